@@ -1,4 +1,7 @@
-/** The answering side of an app: its port, its handlers, and its entries in the registry, from the start to the last call. */
+/**
+ * The server side of an app. It opens the port, connects it to the handlers, registers the app's instances, and drains
+ * calls at shutdown.
+ */
 import { NitroError, hex } from '../../../base/index.ts'
 import { socketTransport } from '../../../net/node.ts'
 import type { Listener } from '../../../net/index.ts'
@@ -32,22 +35,22 @@ export interface AnsweringOptions {
   readonly settings: AppSettings
   readonly ports: GroundPorts
   readonly ground: Ground
-  /** The cluster, or a node in memory that is opened when something is to be stored. */
+  /** Returns the cluster, or an in-memory node that is opened on first use. */
   readonly state: () => Promise<State['value']>
   readonly handlers: readonly Given[]
   readonly subscriptions: readonly Subscription[]
 }
 
-/** Handlers as they were given; without a service they are the app's own. */
+/** The arguments of one `app.handle()` call. Without `service`, the handlers belong to the app's own service. */
 export interface Given {
   readonly service: Definition | undefined
   readonly handlers: Handlers
 }
 
-/** Where the app's own calls go if it has no port. */
+/** The placeholder address at which an app without a port calls itself. */
 export const nowhere = 'own'
 const idBytes = 8
-/** Callers that have been told that a call is over need a moment to hang up. */
+/** Extra time for callers to disconnect after their last call has ended. */
 const partingMs = 1_000
 
 export class Answering {
@@ -128,18 +131,21 @@ export class Answering {
     return createRights({ auth: state.value.auth, clock: ports.clock, logger: settings.logger, namespace, user })
   }
 
-  /** Opens the port and makes the app known. Throws `AddressInUse`, `InsecureAddress`, `PermissionDenied`, `InvalidArgument`. */
+  /**
+   * Opens the port and registers the app. Throws `AddressInUse`, `InsecureAddress`, `PermissionDenied`,
+   * `InvalidArgument`.
+   */
   async open(closing: AbortSignal): Promise<void> {
     await this.rights.check?.()
     await this.listen()
     const registering = this.register()
-    // That waits for as long as the cluster is away, which an app that is to end must not. Its source ends the
-    // attempts.
+    // Registration waits as long as the cluster is unreachable, which must not block shutdown. Closing the discovery
+    // source stops the retries.
     const givenUp = whenAborted(closing).then(() => atMost(this.options.ports.scheduler, partingMs, registering))
     await Promise.race([registering, givenUp])
   }
 
-  /** Answers one more call, and tells when it is over. */
+  /** Serves one more call, and then calls `done`. */
   onlyOnce(done: () => void): void {
     this.serving.onDone = () => {
       this.serving.onDone = undefined
@@ -154,7 +160,8 @@ export class Answering {
     if (listen === undefined) return
     const { http, http2, webSocket, allowOrigins } = this.door
     const addresses = addressesOf(listen)
-    // Any worker of node:cluster may answer a call, but a broadcast must reach each of them. A range asks for a port that nobody has.
+    // Workers of node:cluster can share a port for calls, but a broadcast must reach each worker. A port range also
+    // asks for an unshared port.
     const getsBroadcasts =
       ground.source?.register !== undefined && this.options.subscriptions.some(({ queue }) => queue === '')
     const exclusive = getsBroadcasts || addresses.length > 1
@@ -186,7 +193,7 @@ export class Answering {
     }
     const { version, startId } = settings
     const id = `${startId === undefined ? '' : `${startId}-`}${hex(ports.random.bytes(idBytes))}`
-    // An app that answers nothing is known as a subscriber to no topic, so that no call finds it.
+    // An app without handlers registers as a subscriber with no topics, so that no call is routed to it.
     const { services } = this.serving
     const instances = (services.length > 0 ? services : [topicsService]).map((service): Instance => ({
       id,
@@ -199,14 +206,14 @@ export class Answering {
     this.registration = await ground.source.register(instances)
   }
 
-  /** The option `advertise`, in which the port 0 stands for the one that is listened on. */
+  /** Returns the `advertise` option, with port 0 replaced by the listening port. */
   private advertised(): string | undefined {
     const { advertise } = this.options.settings
     const port = /:\d+$/.exec(this.address ?? '')?.[0]
     return port === undefined ? advertise : advertise?.replace(/:0$/, port)
   }
 
-  /** What others are told of this instance of a service. */
+  /** Returns the registry metadata of this app's instance of a service. */
   metadataOf(service: string): Readonly<Record<string, string>> {
     return service === topicsService ? this.subscriptions.told : this.options.settings.metadata
   }
@@ -219,13 +226,13 @@ export class Answering {
     )
   }
 
-  /** A line on which the app calls itself. */
+  /** Opens an in-process connection on which the app calls itself. */
   ownLine(): Promise<Line> {
     const { settings, ports } = this.options
     return ownLine({ ...ports, limits: settings.limits, take: this.serving.take.bind(this.serving) })
   }
 
-  /** Takes the app out of the registry, and waits until no call can come any more and none runs. */
+  /** Deregisters the app, and waits until no call is running and no new call can arrive. */
   async drain(): Promise<void> {
     const { ports, settings } = this.options
     const { clock, scheduler } = ports
@@ -244,7 +251,8 @@ export class Answering {
   async close(): Promise<void> {
     await this.listener?.close()
     this.door.close()
-    // Without a cluster, ending the session of claims would take a whole timeout. It expires by itself.
+    // If the cluster is unreachable, closing the session of the idempotency claims would take a full timeout. It
+    // expires anyway.
     await atMost(this.options.ports.scheduler, partingMs, this.once.close())
   }
 }

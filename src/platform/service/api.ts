@@ -1,4 +1,4 @@
-/** The public interface of apps: options, calls, handlers. */
+/** The public API of apps, which serve and call services: options, calls, handlers and plugins. */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../base/index.ts'
 import type { Transport } from '../../../net/index.ts'
 import type { RequestOptions, StoreTxn } from '../../api/index.ts'
@@ -18,34 +18,43 @@ import type { RecordStore } from './records/store.ts'
 import type { Settings } from './settings/api.ts'
 import type { Stream, StreamOptions } from './streams/api.ts'
 
-/** Options of `createApp`. Where one is absent, the variable `NITROSTATE_APP_...` of its name counts, where there is one. */
+/**
+ * Options of `createApp`. An omitted option falls back to its `NITROSTATE_APP_...` environment variable, if it has one.
+ */
 export interface AppOptions {
   /** The name of the app's own service. Default `app`. */
   readonly name?: string | undefined
-  /** Default `0.0.0`. */
+  /** The version of the app's services. Default `0.0.0`. */
   readonly version?: string | undefined
   /** Services of different namespaces do not see each other. Default: that of the identity, or `default`. */
   readonly namespace?: string | undefined
-  /** The path of an identity file: it says who the app is, and where the cluster is. */
+  /** The path of an identity file, which contains the app's credentials and the cluster's addresses. */
   readonly identity?: string | undefined
-  /** A node or client, which stay yours to close, or addresses of nodes. Default: those of the identity; without one, a node in memory. */
+  /**
+   * The cluster: a list of node addresses, or a node or client, which the app does not close. Default: the addresses in
+   * the identity, or an in-memory node if there is no identity.
+   */
   readonly cluster?: Node | Client | readonly string[] | undefined
   /**
-   * A port, `host:port`, `host:first-last` for the first free port, `tcp:host:port` for frames alone, or `unix:path`.
-   * Default `127.0.0.1:0`; an app with neither cluster nor discovery listens nowhere.
+   * Where to listen: a port, `host:port`, `host:first-last` for the first free port of a range, `tcp:host:port` for the
+   * native protocol only, or `unix:path`. Default `127.0.0.1:0`, except that an app with neither cluster nor discovery
+   * does not listen.
    */
   readonly listen?: number | string | undefined
-  /** The address that others are told, if it differs from the one that is listened on. Its port 0 stands for the port of that. */
+  /**
+   * The address to publish to callers, if it differs from the listening address. Port 0 is replaced by the listening
+   * port.
+   */
   readonly advertise?: string | undefined
   /** Where instances of other services are found. Default: in the cluster. */
   readonly discovery?: Discovery | undefined
-  /** What callers can choose instances by. */
+  /** Labels for this instance, which callers can use to select instances. */
   readonly metadata?: Readonly<Record<string, string>> | undefined
-  /** How long a call may take, in milliseconds, if neither the call nor the endpoint says it. Default 10,000. */
+  /** The call timeout in milliseconds, if neither the call nor the endpoint sets one. Default 10,000. */
   readonly timeoutMs?: number | undefined
-  /** How long calls under way may go on after `close()`, in milliseconds. Default 10,000. */
+  /** How long in-flight calls may continue after `close()`, in milliseconds. Default 10,000. */
   readonly drainMs?: number | undefined
-  /** Where records lie: `postgresRecords(pool)`. Default: in the cluster. */
+  /** Where records are stored, such as `postgresRecords(pool)`. Default: in the cluster. */
   readonly records?: RecordStore | undefined
   /** Encodings in addition to JSON, MessagePack, text and bytes. */
   readonly codecs?: readonly Codec[] | undefined
@@ -59,84 +68,89 @@ export interface AppOptions {
   readonly ports?: Partial<ServicePorts> | undefined
 }
 
-/** Bounds of an app. */
+/** The resource limits of an app. */
 export interface ServiceLimits {
-  /** Calls that run at once; more are answered `Overloaded`. Default 1,000. */
+  /** The maximum number of calls handled concurrently. Further calls fail with `Overloaded`. Default 1,000. */
   readonly callsMax: number
-  /** The largest message, in bytes; a larger one is `RequestTooLarge`. Default 4 MiB. */
+  /** The maximum message size in bytes. Larger messages fail with `RequestTooLarge`. Default 4 MiB. */
   readonly messageBytesMax: number
-  /** Bytes that one side of a call may send before the other has taken them. Default 256 KiB. */
+  /** The flow control window: how many bytes one side of a call may send ahead of the reader. Default 256 KiB. */
   readonly creditBytes: number
 }
 
-/** What an app has from its surroundings: time, randomness, links, the process. */
+/** An app's replaceable dependencies: time, randomness, network and process. */
 export interface ServicePorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly random: Random
-  /** Links to other apps. Default: WebSocket and sockets. */
+  /** The transport for connections to other apps. Default: WebSocket and plain sockets. */
   readonly transport: Transport
   /** The process: its environment, and its signals. */
   readonly host: Host
 }
 
-/** Goes around each call of an app, and each that it answers. */
+/** An interceptor that wraps an app's outgoing or incoming calls. It calls `next` to proceed. */
 export type Around = (call: PassingCall, next: () => Promise<unknown>) => Promise<unknown>
 
-/** A call as plugins see it. The value is decoded and, on the answering side, checked. */
+/** A call as an interceptor sees it. The input is decoded and, for incoming calls, validated. */
 export interface PassingCall {
   readonly service: string
   readonly endpoint: string
   readonly input: unknown
-  /** On the calling side they can be added to. */
+  /** The request headers. Interceptors of outgoing calls may add to them. */
   readonly headers: Map<string, string>
 }
 
 /**
- * Additions to an app. Hooks run in the order of the list, those of the end in reverse. An error in `start` or `ready` ends the start.
- * Hooks may call `close()`, but not wait for it, because it waits for them.
+ * Extends an app with lifecycle hooks and interceptors. `start` and `ready` run in the order of the plugin list,
+ * `drain` and `stop` in reverse. An error in `start` or `ready` aborts startup. A hook may call `close()` but must not
+ * await it, because `close()` waits for the hooks.
  */
 export interface Plugin {
   readonly name: string
-  /** Before the app listens. */
+  /** Runs before the app starts listening. */
   readonly start?: (app: App) => unknown
-  /** When others can find the app. */
+  /** Runs once callers can discover the app. */
   readonly ready?: (app: App) => unknown
-  /** Before calls under way are waited for. */
+  /** Runs at shutdown, before the app waits for in-flight calls. */
   readonly drain?: (app: App) => unknown
-  /** When nothing runs any more. */
+  /** Runs at the end of shutdown, when everything else has stopped. */
   readonly stop?: (app: App) => unknown
   readonly handle?: Around
   readonly call?: Around
 }
 
-/** What a handler is told of its call, as its last argument. */
+/** The context of a call, passed to its handler as the last argument. */
 export interface Context {
-  /** Aborts when the caller has left, the deadline has passed, or the app's time to drain is over. */
+  /** Aborts when the caller cancels or disconnects, the deadline passes, or the app's `drainMs` runs out. */
   readonly signal: AbortSignal
-  /** What is left of the caller's deadline, in milliseconds. */
+  /** The time until the caller's deadline, in milliseconds. */
   readonly remainingMs: number
   readonly service: string
   readonly endpoint: string
-  /** Who calls; undefined for nobody who has shown who it is. */
+  /** The authenticated user, or undefined for an anonymous caller. */
   readonly user: string | undefined
-  /** By names in small letters. */
+  /** The request headers, with lowercase names. */
   readonly headers: ReadonlyMap<string, string>
-  /** Headers for the answer. */
+  /** Headers to send with the response. */
   readonly replyHeaders: Map<string, string>
   /**
-   * A transaction that also notes that this call is done, with `result` as its answer: if the call has an idempotency key, what the
-   * transaction writes is written once, however often the handler runs. For an event of a stream, it moves the group behind it.
+   * Begins a transaction that also records this call as completed, with `result` as its response. If the call has an
+   * idempotency key, the writes take effect once, however often the handler runs. For a stream event, the transaction
+   * also moves the group's offset past the event.
    */
   txn(result?: unknown): StoreTxn
 }
 
-/** A method, so that handlers may say the type of their input, which nothing else knows. */
+/**
+ * Declared as a method, whose parameters are bivariant, so that a handler can annotate its otherwise unknown input
+ * type.
+ */
 interface Handling {
   handle(input: unknown, context: Context): unknown
 }
 
-/** A handler as people write it without a contract. */
+/** A handler for an endpoint that has no service definition. */
 export type Handler = Handling['handle']
 
 /** Handlers by the names of their methods, or by groups of methods. */
@@ -150,25 +164,25 @@ export type Balancer = (instances: readonly Instance[]) => Instance
 /** Options of a call. */
 export interface CallOptions extends RequestOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined
-  /** The encoding of input and answer. Default `application/msgpack`. */
+  /** The encoding of the request and response. Default `application/msgpack`. */
   readonly contentType?: string | undefined
-  /** The call may run twice, so it is repeated also when it may have run. */
+  /** Marks the call as safe to run twice, so it is retried even if an earlier attempt may have run. */
   readonly idempotent?: boolean | undefined
-  /** Calls with the same key run once, for an hour; all get the same answer. */
+  /** Calls with the same key run once and all get the same response. The key is remembered for an hour. */
   readonly idempotencyKey?: string | undefined
   /** Waits for a first instance instead of failing with `ServiceNotFound`. */
   readonly wait?: boolean | undefined
-  /** A call in a handler takes over its deadline, abort and trace, unless it is detached. */
+  /** If true, a call made inside a handler does not inherit the handler's deadline, abort signal and trace context. */
   readonly detached?: boolean | undefined
-  /** Calls this address, whatever instances there are. */
+  /** Calls this address directly, bypassing discovery. */
   readonly address?: string | undefined
-  /** Leaves out instances. */
+  /** Restricts the call to the instances for which this function returns true. */
   readonly where?: ((instance: Instance) => boolean) | undefined
-  /** Default `load`: of two at random, the one with less to do. */
+  /** The load balancing strategy. The default, `load`, picks the less loaded of two random instances. */
   readonly balance?: 'load' | 'roundRobin' | 'random' | Balancer | undefined
 }
 
-/** How many subscriptions have taken a message, and how many have not. */
+/** The result of a broadcast: how many subscriptions accepted the message, and how many did not. */
 export interface Delivery {
   readonly delivered: number
   readonly failed: number
@@ -177,58 +191,75 @@ export interface Delivery {
 /** Options of a broadcast. */
 export type BroadcastOptions = Pick<CallOptions, 'signal' | 'timeoutMs' | 'headers' | 'contentType' | 'detached'>
 
-/** A process that calls services, answers calls, or both. */
+/** A process that calls services, serves them, or both. */
 export interface App extends AsyncDisposable {
-  /** Names the app's own service. To be called before it starts. */
+  /** Sets the name of the app's own service. Must be called before the app starts. */
   name(name: string): this
-  /** Answers the calls of the app's own service, or of a defined one. To be called before it starts. */
+  /**
+   * Registers handlers for the app's own service, or for a service definition. Must be called before the app starts.
+   */
   handle(handlers: Handlers): this
   handle<E extends Endpoints>(definition: Definition<E>, handlers: HandlersOf<E>): this
   /**
-   * Handles the messages of a topic, one after the other. All subscriptions with one `queue` share them, whatever apps they are in. To be
-   * called before the app starts.
+   * Subscribes to a topic. Messages are handled one at a time. Subscriptions with the same `queue` divide the messages
+   * among themselves, across apps. Must be called before the app starts.
    */
   subscribe<In, Out = In>(
     topic: string | Topic<In, Out>,
     handler: (message: Out, context: Context) => unknown,
     options?: { readonly queue?: string | undefined },
   ): this
-  /** Calls an endpoint, `method` or `group.method`, and returns its answer. */
+  /** Calls an endpoint, given as `method` or `group.method`, and returns its response. */
   call<T>(service: string, endpoint: string, input?: unknown, options?: CallOptions): Promise<T>
-  /** As `call`, for endpoints with many answers. Leaving the loop ends the call. */
+  /** Like `call`, for endpoints that stream their responses. Leaving the loop cancels the call. */
   callMany<T>(service: string, endpoint: string, input?: unknown, options?: CallOptions): AsyncIterable<T>
-  /** The endpoints of a defined service as functions. */
+  /** Returns a typed client with one function for each endpoint of a service definition. */
   client<E extends Endpoints>(definition: Definition<E>, options?: CallOptions): ClientOf<E>
   /**
-   * Sends a message to all who have subscribed to a topic: to each subscription without a queue, and to one of each queue. At most once,
-   * and nothing is kept for those who are away. Tells how many subscriptions have taken it, and how many have not: they are out of reach,
-   * or have 1,000 messages waiting.
+   * Sends a message to the subscribers of a topic: to every subscription without a queue, and to one member of each
+   * queue. Delivery is at most once, and nothing is stored for offline subscribers. Resolves with the number of
+   * subscriptions that accepted the message and the number that did not, for example because they are unreachable or
+   * have 1,000 messages pending.
    */
   broadcast<In>(topic: string | Topic<In, unknown>, message: In, options?: BroadcastOptions): Promise<Delivery>
-  /** Passes a call on as bytes, for gateways. */
+  /** Forwards a call without decoding its messages. Meant for gateways. */
   forward(call: ForwardedCall): Promise<ForwardedAnswer>
-  /** Starts, and resolves when the app has ended: by SIGINT, SIGTERM, `signal` or `close()`, with `once` after its first call. */
+  /**
+   * Starts the app and resolves after it has shut down. It shuts down on SIGINT, SIGTERM, `signal` or `close()`, or
+   * after its first call if `once` is set.
+   */
   run(options?: { readonly once?: boolean | undefined; readonly signal?: AbortSignal | undefined }): Promise<void>
-  /** Resolves when others can call the app. */
+  /** Starts the app and resolves when it can be called. */
   start(): Promise<void>
-  /** Takes no more calls, lets those under way end, and closes what the app has opened. */
+  /**
+   * Shuts down gracefully: stops accepting calls, waits for in-flight calls, and closes everything that the app opened.
+   */
   close(): Promise<void>
-  /** Where the app listens; undefined while it does not. */
+  /** The listening address, or undefined while the app is not listening. */
   readonly address: string | undefined
   /**
-   * Follows a configuration, once all its sources have values. Throws `InvalidArgument` if the schema refuses them, or a source is broken.
+   * Loads a configuration and keeps it up to date. Resolves once all sources have loaded. Throws `InvalidArgument` if
+   * the values don't match the schema or a source is malformed.
    */
   config<T = unknown>(options?: ConfigOptions<T>): Promise<Config<T>>
-  /** A table of records, which all apps of the namespace share. Throws `InvalidArgument` for a wrong name or option. */
+  /**
+   * Returns a table of records, shared by all apps in the namespace. Throws `InvalidArgument` for an invalid name or
+   * option.
+   */
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In>
-  /** Settings that lie in the cluster: those of the app, or of another name. Throws `InvalidArgument` for what is no name. */
+  /**
+   * Returns the settings stored in the cluster under `name`, by default the app's name. Throws `InvalidArgument` for an
+   * invalid name.
+   */
   settings(name?: string): Settings
-  /** A stream of the app's namespace. The first append or consumer makes it. Throws `InvalidArgument`. */
+  /**
+   * Returns a stream in the app's namespace. It is created by the first append or consumer. Throws `InvalidArgument`.
+   */
   stream<In = unknown, Out = In>(name: string, options?: StreamOptions<In, Out>): Stream<In, Out>
-  /** The cluster's store, sync, leases, auth. */
+  /** Returns the app's node or client, for direct access to `store`, `sync`, `leases` and `auth`. */
   state(): Promise<Node | Client>
   services(): Promise<readonly ServiceSummary[]>
-  /** The endpoints of a service, with JSON Schemas. */
+  /** Returns the endpoints of a service, with their JSON Schemas. */
   describe(service: string): Promise<Description>
   instances(service: string): Promise<Instances>
 }

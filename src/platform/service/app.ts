@@ -1,4 +1,7 @@
-/** The app: what it answers, what it calls, and its life. */
+/**
+ * Implements `createApp`. It assembles an app's server side, outgoing calls, configuration, records and streams, and
+ * controls their startup and shutdown.
+ */
 import { NitroError, OptionRules, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Node } from '../../node/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -54,8 +57,8 @@ const subscribeRules = new OptionRules<{ queue: string }>({ queue: 'string' })
 const runRules = new OptionRules<{ once: boolean; signal: AbortSignal }>({ once: 'truthy', signal: 'signal' })
 
 /**
- * Makes an app, which calls services, answers calls, or both. Nothing is opened before its first call or its start. Throws
- * `InvalidArgument`, which names the option or the variable that is wrong.
+ * Creates an app, which calls services, serves them, or both. It opens nothing until it starts or makes its first call.
+ * Throws `InvalidArgument`, naming the invalid option or environment variable.
  */
 export function createApp(options: AppOptions = {}): App {
   const { host = systemHost } = Object((Object(options) as AppOptions).ports) as Partial<ServicePorts>
@@ -71,9 +74,9 @@ class ServiceApp implements App {
   private readonly configs: Configs
   private readonly tables: Tables
   private readonly streams: Streams
-  /** What `standing()` and `state()` have given, for those who can't wait. */
+  /** The resolved results of `getContext()` and `state()`, for synchronous callers. */
   private readonly known: { namespace: string | undefined; state: Node | Client | undefined }
-  /** Finds mistakes in handlers when they are given. */
+  /** Used only to validate handlers as soon as they are registered. */
   private readonly checked: EndpointTable
   private readonly given: Given[] = []
   private readonly subscriptions: Subscription[] = []
@@ -85,9 +88,9 @@ class ServiceApp implements App {
   private answering: Answering | undefined
   private starting: Promise<void> | undefined
   private ending: Promise<void> | undefined
-  /** Nothing runs any more. Until then, handlers of an app that drains can store and call. */
+  /** Set when draining has finished. Until then, handlers can still write and make calls. */
   private isOver = false
-  /** What waits for the end. */
+  /** Callbacks that resolve pending `run()` calls after shutdown. */
   private readonly runs: (() => void)[] = []
 
   constructor(settings: AppSettings, host: Host) {
@@ -180,7 +183,7 @@ class ServiceApp implements App {
     options: BroadcastOptions = {},
   ): Promise<Delivery> {
     const { name, schema } = topicOf(topic)
-    // What is sent is the message itself: the schema makes something else of it where it arrives.
+    // Send the original message, not the schema's output. The subscriber applies the schema again.
     if (schema !== undefined) await check(schema, message, inputRefused)
     return this.calling.broadcast(name, message, options)
   }
@@ -239,7 +242,7 @@ class ServiceApp implements App {
     return this.known.state
   }
 
-  /** Waits while the cluster is out of reach. */
+  /** Retries `reach` while the cluster is unreachable. */
   private reached<T>(reach: () => Promise<T>): Promise<T> {
     const { logger } = this.options
     return untilReached(reach, {
@@ -270,7 +273,7 @@ class ServiceApp implements App {
     if (this.isOver) throw closed()
   }
 
-  /** Calls that are made while the app starts wait for that, because they may be for the app itself. */
+  /** Calls made during startup wait for it to finish, because they may target the app itself. */
   private async source(): Promise<Source> {
     await this.starting
     const { source } = await this.standing()
@@ -300,7 +303,7 @@ class ServiceApp implements App {
     const { plugins } = this.options
     try {
       const ground = await this.reached(() => this.standing())
-      // A runner takes an app for ready when it has registered, also one that only consumes.
+      // A runner considers an app ready once it has registered, so even an app that only consumes must register.
       const isAwaited = this.options.startId !== undefined && this.options.listen !== undefined
       if (isAwaited || this.given.length + this.subscriptions.length > 0) {
         this.answering = new Answering({
@@ -318,7 +321,7 @@ class ServiceApp implements App {
       for (const { ready } of plugins) await ready?.(this)
     } catch (error) {
       this.starting = undefined
-      // Whoever has closed the app meanwhile waits for this start to end.
+      // A `close()` that is already in progress waits for this startup, so awaiting it here would deadlock.
       if (this.ending === undefined) await this.close()
       throw error
     }
@@ -352,10 +355,10 @@ class ServiceApp implements App {
   }
 
   private async end(): Promise<void> {
-    // A start may wait for the registry, and for consumers.
+    // Unblock a startup that is waiting for the registry or for consumers.
     this.closing.abort()
     const consumed = this.streams.drain()
-    // What has begun to open must be there before it can be closed.
+    // Let startup settle, so that everything it opens can be closed.
     await this.starting?.catch(() => undefined)
     const last = [...this.options.plugins].reverse()
     const failures: unknown[] = []

@@ -1,4 +1,7 @@
-/** What manages services without being an app needs to know: rights to call, entries of the registry, and the fields of inputs. */
+/**
+ * Exports for code that manages services without running an app: call permissions, registry entries and the fields of
+ * input schemas.
+ */
 export { allowCalls, forbidCalls, withoutFinding } from './rights/granting.ts'
 export { callPermission, calledBy } from './rights/permission.ts'
 export { decodeEntry, servicesPrefix } from './discovery/entry.ts'

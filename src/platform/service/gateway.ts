@@ -1,4 +1,4 @@
-/** The parts of apps that the gateway is made of. Users do not get them. */
+/** Internal exports of the service framework for the HTTP gateway. They are not part of the public API. */
 export type { App, ServiceLimits, ServicePorts } from './api.ts'
 export { createApp } from './app.ts'
 export { topicsService } from './broadcast/topic.ts'

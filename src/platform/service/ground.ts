@@ -1,4 +1,7 @@
-/** What an app stands on: its cluster, its identity, its names, and where it finds others. */
+/**
+ * Sets up the context that all parts of an app share: its cluster connection, identity, name, namespace, discovery
+ * source and transports.
+ */
 import { resolve } from 'node:path'
 import { isLoopback, parseAddress, socketTransport } from '../../../net/node.ts'
 import type { Encryption, LinkLimits, Transport } from '../../../net/index.ts'
@@ -18,7 +21,7 @@ export type GroundPorts = Pick<ServicePorts, 'clock' | 'scheduler' | 'random'> &
   Pick<Partial<ServicePorts>, 'transport'>
 
 export interface Ground {
-  /** The app's own service, if its options do not name it. */
+  /** The name of the app's own service: from the options, else from the identity, else `app`. */
   readonly name: string
   readonly namespace: string
   readonly identity: ClientIdentity | undefined
@@ -50,7 +53,7 @@ export async function layGround(settings: AppSettings, environment: Environment,
   }
 }
 
-/** Transports for calls, one for each way to encrypt. */
+/** Caches the transports for outgoing calls, one per encryption configuration. */
 export class Dials {
   private readonly ports: GroundPorts
   private readonly limits: LinkLimits
@@ -71,17 +74,17 @@ export class Dials {
   }
 }
 
-/** The transport of the ports, if there is one, for this way to encrypt. */
+/** Returns the injected transport, configured for this encryption, or undefined if none was injected. */
 export function encrypted({ transport }: GroundPorts, encryption: Encryption | undefined): Transport | undefined {
   return encryption === undefined ? transport : (transport?.encrypted?.(encryption) ?? transport)
 }
 
-/** An address as others can use it, whatever directory they run in. */
+/** Makes the path of a Unix socket absolute, so that processes in other directories can use it. */
 export function toldTo(others: string): string {
   return others.startsWith('unix:') ? `unix:${resolve(others.slice('unix:'.length))}` : others
 }
 
-/** Whether an address stands for all addresses of a machine, so that others can't use it. */
+/** Whether this is a wildcard address, which can't be advertised to callers. */
 export function isEverywhere(address: string): boolean {
   if (address.startsWith('unix:')) return false
   const { host } = parseAddress(address.replace(/^tcp:/, ''))

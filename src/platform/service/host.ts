@@ -1,4 +1,7 @@
-/** The process that an app lives in: its environment, its files, and the signals that ask it to end. Nothing else here knows `process`. */
+/**
+ * An app's interface to its process: environment variables, files, the default logger and termination signals. It keeps
+ * `process` out of the app's own code.
+ */
 import { readFile, stat } from 'node:fs/promises'
 import { NitroError } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'
@@ -12,20 +15,23 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 export interface Host {
   readonly environment: Environment
-  /** Where an app without a logger says what went wrong. */
+  /** The default logger, for apps that are given none. */
   readonly logger: Logger
-  /** A file that people edit; undefined if there is none. Throws if it is longer, or can't be read. */
+  /**
+   * Reads a configuration file, or returns undefined if it does not exist. Throws if it exceeds `bytesMax` or can't be
+   * read.
+   */
   readFile(path: string, bytesMax: number): Promise<Uint8Array | undefined>
   /**
-   * Calls `end` at the first request to end. A second one ends the process at once, as it does without an app. Returns a function that
-   * stops this.
+   * Calls `end` on the first termination signal. A second signal terminates the process immediately. Returns a function
+   * that removes the handlers.
    */
   onEnd(end: (signal: string) => void): () => void
 }
 
 /**
- * A text in which callers may have a say, as one entry of the log: its further lines are indented, so that none looks like an entry, and
- * characters that steer a terminal are told by their numbers.
+ * Prevents log injection by text that callers control. Indents continuation lines so that none looks like a new entry,
+ * and escapes terminal control characters.
  */
 function harmless(text: string): string {
   return text

@@ -1,5 +1,8 @@
 /// <reference types="node" preserve="true" />
-/** Services: functions that programs, browsers and `curl` call by name. */
+/**
+ * The public entry point of the service framework. A service is a set of functions that programs, browsers and `curl`
+ * call by name.
+ */
 export { NitroError, isNitroError } from '../../../base/index.ts'
 export type * from './api.ts'
 export { createApp } from './app.ts'

@@ -1,4 +1,4 @@
-/** Where an app listens, as people say it: a port, an address, a range of ports, a socket file. */
+/** Parses an app's `listen` option (a port, address, port range or Unix socket) and finds the first free address. */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 
 const loopback = '127.0.0.1'
@@ -43,7 +43,7 @@ export async function firstFree<T>(candidates: Candidates, open: (address: strin
   throw new NitroError('AddressInUse', `all ${count} ports from ${first} on are in use`, { cause: last })
 }
 
-/** The hosts in addresses as people wrote them: names by which others know this machine. */
+/** Extracts the host names from configured addresses. Callers may use these names for this machine. */
 export function hostsIn(...addresses: readonly (number | string | undefined)[]): readonly string[] {
   return addresses.flatMap((one) => /^(?:tcp:)?(?!unix:)([^:]+):[\d-]+$/.exec(String(one))?.[1] ?? [])
 }

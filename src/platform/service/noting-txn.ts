@@ -1,8 +1,11 @@
-/** The transaction of a handler, which also notes that its call or event is done. */
+/**
+ * The transaction builder behind `context.txn()`. It adds a completion marker (an idempotency record or a consumer
+ * offset) to a handler's transaction, so that both commit atomically.
+ */
 import type { Condition, Op, RequestOptions, StoreTxn, Txn, TxnResult } from '../../api/index.ts'
 import { txn } from '../../store/index.ts'
 
-/** Commits what a handler has asked for. */
+/** Commits the transaction that a handler has built. */
 type Commit = (asked: Txn, options: RequestOptions | undefined) => Promise<TxnResult<[], []>>
 
 /** Begins a transaction as handlers build it. */
@@ -10,7 +13,7 @@ export function handlerTxn(commit: Commit): StoreTxn {
   return new HandlerTxn(commit, txn()) as unknown as StoreTxn
 }
 
-/** Adds the note to the branches that end the work: the first one, and the other if it writes. */
+/** Appends the marker to the `then` branch, and to the `else` branch if that writes. */
 export function withNote(asked: Txn, note: Op): Op<Outcome> {
   const noted = asked.then(note)
   return isDoneElse(asked) ? noted.else(note) : noted
@@ -21,7 +24,7 @@ interface Outcome {
   readonly results: readonly unknown[]
 }
 
-/** What the handler is told of a transaction of {@link withNote}, and whether its note was written. */
+/** Strips the marker's result from the outcome of {@link withMarker}, and reports whether the marker was written. */
 export function ownResult(
   asked: Txn,
   { succeeded, results }: Outcome,

@@ -1,4 +1,4 @@
-/** The options of an app, checked, and completed from the environment. */
+/** Validates the options of `createApp`, and fills in missing ones from environment variables and defaults. */
 import { NitroError, OptionRules, checkObject, nearestName, readOrigin } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
@@ -14,7 +14,7 @@ export const defaultLimits: ServiceLimits = {
   creditBytes: 256 << 10,
 }
 
-/** Options that are texts, with what they are read from when they are absent. */
+/** The string options, and the environment variable that each falls back to. */
 const texts = {
   name: 'NITROSTATE_APP_NAME',
   version: 'NITROSTATE_APP_VERSION',
@@ -56,7 +56,7 @@ const variables = [...Object.values(texts), `${prefix}LISTEN`, `${prefix}ENDPOIN
 
 const textMax = 256
 
-/** Options as the app uses them: `undefined` stands only where nothing was said. */
+/** The resolved options. A field is undefined only if it was not set and has no default. */
 export interface AppSettings {
   readonly timeoutMs: number
   readonly drainMs: number
@@ -69,7 +69,7 @@ export interface AppSettings {
   readonly namespace: string | undefined
   readonly identity: string | undefined
   readonly advertise: string | undefined
-  /** What a runner calls this start of the process; it finds the app's entries in the registry by that. */
+  /** The id that a runner gave this process start. The runner uses it to find the app's registry entries. */
   readonly startId: string | undefined
   readonly cluster: AppOptions['cluster']
   readonly listen: AppOptions['listen']
@@ -130,7 +130,7 @@ export function readOptions(
   }
 }
 
-/** A variable without the blanks and line ends that files of variables leave in it; undefined if nothing else is there. */
+/** Returns a variable without the surrounding whitespace that env files leave, or undefined if it is blank. */
 function textIn(environment: Environment, variable: string): string | undefined {
   return environment[variable]?.trim() || undefined
 }
@@ -148,7 +148,10 @@ function named(value: string, name: string): string {
   }
 }
 
-/** Others are no mistakes: Kubernetes sets such variables for each of its services, also for one called `nitrostate-app`. */
+/**
+ * Warns only about near misses. Kubernetes sets other variables with this prefix if a service is named
+ * `nitrostate-app`.
+ */
 function warnOfMistyped(environment: Environment, logger: Logger): void {
   for (const name of Object.keys(environment)) {
     if (!name.startsWith(prefix)) continue
@@ -198,7 +201,7 @@ function checkMetadata(metadata: unknown): Readonly<Record<string, string>> {
   throw wrongOption('metadata', metadata, "an object of at most 64 texts, such as { zone: 'a' }")
 }
 
-/** Longer timers do not exist. */
+/** The longest delay that timers support. */
 const msMax = 0x7fff_ffff
 
 function checkMs(value: unknown, name: string, min: number): number {

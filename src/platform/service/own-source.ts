@@ -1,4 +1,4 @@
-/** The registry of an app that belongs to no cluster: it finds its own services, and no others. */
+/** The discovery source of an app without a cluster, which finds only the app's own services. */
 import type { Answering } from './answering.ts'
 import type { ServiceSummary, Source } from './discovery/discovery.ts'
 import { instanceAt, listed } from './discovery/fixed.ts'

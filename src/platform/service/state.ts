@@ -1,4 +1,4 @@
-/** The cluster that an app belongs to, or the node in memory that stands for one. */
+/** Connects an app to its cluster, or opens an in-memory node for an app that has none. */
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Logger, Scheduler } from '../../../base/index.ts'
 import { connect } from '../../client/index.ts'
@@ -9,10 +9,10 @@ import { pause } from '../../waiting/index.ts'
 import type { Environment } from './host.ts'
 import type { AppSettings } from './options.ts'
 
-/** A node or client, and what to do with it at the end. */
+/** The app's node or client. */
 export interface State {
   readonly value: Node | Client
-  /** Closes what was opened here. */
+  /** Closes the node or client if the app opened it. */
   close(): Promise<void>
 }
 
@@ -31,7 +31,7 @@ export async function openState(settings: AppSettings, environment: Environment)
   return owned(await connectWithIdentity({ identity, endpoints: cluster, logger }))
 }
 
-/** Whoever names nothing but addresses means a cluster in plain text, whatever identity the environment has. */
+/** Addresses without an `identity` option mean an unencrypted cluster, even if the environment provides an identity. */
 async function connectPlainly(endpoints: readonly string[], environment: Environment, logger: Logger): Promise<Client> {
   try {
     return await connect({ endpoints, logger })
@@ -46,7 +46,7 @@ async function connectPlainly(endpoints: readonly string[], environment: Environ
   }
 }
 
-/** Between two attempts. Some fail at once. */
+/** The delay between attempts, some of which fail immediately. */
 const pauseMs = 500
 
 interface ReachPorts {
@@ -56,8 +56,8 @@ interface ReachPorts {
 }
 
 /**
- * Tries again while the cluster is out of reach, until the app closes: after a failure of both, nobody has to start the app last.
- * Rejects if the cluster refuses.
+ * Retries while the cluster is unreachable, until the app closes, so that app and cluster can start in any order.
+ * Rejects on other errors.
  */
 export async function untilReached<T>(
   reach: () => Promise<T>,

@@ -1,4 +1,4 @@
-/** What tools for people need that show and make the messages of services without knowing their types. */
+/** Internal exports for command-line tools that build and display service messages without knowing their types. */
 export { json } from './codecs/json.ts'
 export { decodeMsgpack } from './codecs/msgpack-decoder.ts'
 export { endpointName, serviceName } from './definition/names.ts'

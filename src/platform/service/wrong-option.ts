@@ -1,7 +1,7 @@
-/** What is said about an option that cannot be used. */
+/** Builds the `InvalidArgument` error for an invalid option of the service framework. */
 import { NitroError } from '../../../base/index.ts'
 
-/** Names the option, and tells what it is and what it must be. */
+/** The message names the option, its value and the expected value. */
 export function wrongOption(name: string, value: unknown, must: string): NitroError {
   return new NitroError('InvalidArgument', `${name} is ${shown(value)}; it must be ${must}`, {
     details: { option: name },

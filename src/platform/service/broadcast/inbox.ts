@@ -1,4 +1,7 @@
-/** The queue of one subscription. Its handler takes one message after the other, in the order in which they came. */
+/**
+ * The bounded message queue of one topic subscription. It passes messages to the handler one at a time, in arrival
+ * order.
+ */
 import { messageOf, stackOf } from '../../../../base/index.ts'
 import type { Logger, Metrics, SharedTurns } from '../../../../base/index.ts'
 import { within } from '../ambient.ts'
@@ -7,7 +10,7 @@ import type { Schema } from '../definition/contract.ts'
 import { passAround } from '../serve/around.ts'
 import type { Notice } from './notice.ts'
 
-/** A subscription as an app has made it. Names are canonical; the queue is empty for none. */
+/** A subscription registered by an app. Names are canonical, and `queue` is empty if there is none. */
 export interface Subscription {
   readonly topic: string
   readonly queue: string
@@ -15,7 +18,7 @@ export interface Subscription {
   readonly handler: (message: unknown, context: Context) => unknown
 }
 
-/** Bounds of one queue. A single message is taken however long it is. */
+/** The limits of one inbox. An empty inbox accepts a message of any size. */
 export interface InboxLimits {
   readonly messagesMax: number
   readonly bytesMax: number
@@ -25,10 +28,10 @@ export interface InboxPorts {
   readonly logger: Logger
   readonly metrics: Metrics | undefined
   readonly around: readonly Around[]
-  /** The time that all queues of the app share: handlers that never wait must leave some for everything else. */
+  /** A time budget shared by all inboxes of the app, so that synchronous handlers don't starve the event loop. */
   readonly turns: SharedTurns
   readonly limits: InboxLimits
-  /** Nothing waits any more, and the handler has ended. */
+  /** Called when the inbox is empty and its handler has finished. */
   readonly idle: () => void
 }
 
@@ -54,7 +57,7 @@ export class Inbox {
     return !this.isWorking
   }
 
-  /** Returns whether there was room. The handler never runs within this call. */
+  /** Enqueues a message, or returns false if the inbox is full. Never runs the handler synchronously. */
   take(message: unknown, bytes: number, notice: Notice): boolean {
     const { messagesMax, bytesMax } = this.ports.limits
     const { length } = this.waiting
@@ -65,7 +68,7 @@ export class Inbox {
     return true
   }
 
-  /** Forgets what waits, and tells how much that was. */
+  /** Drops the pending messages and returns their number. */
   clear(): number {
     this.bytes = 0
     return this.waiting.splice(0).length
@@ -99,7 +102,7 @@ export class Inbox {
       await within(notice, around.length === 0 ? handle : () => passAround(around, passing, handle))
     } catch (error) {
       metrics?.add('nitrostate_service_messages_failed_total')
-      // At the end of the app, most errors are the handler's way to stop.
+      // During shutdown, most errors are just handlers reacting to the abort.
       const level = notice.signal.aborted ? 'debug' : 'error'
       const fields = { topic, ...(queue === '' ? {} : { queue }), reason: messageOf(error), stack: stackOf(error) }
       logger[level](fields, 'the handler of a topic failed')

@@ -1,11 +1,13 @@
-/** A message of a topic, from its arrival to the end of its handler. It is also what calls made by that handler take over. */
+/**
+ * The handler context for a topic message. Calls made by the handler inherit their deadline, signal and trace from it.
+ */
 import type { StoreTxn } from '../../../api/index.ts'
 import type { Ambient } from '../ambient.ts'
 import type { Context } from '../api.ts'
 import type { BeginTxn } from '../serve/late-store.ts'
 import { topicsService } from './topic.ts'
 
-/** How long the handlers of an app have: for ever, until the app ends. */
+/** State shared by all topic handlers of an app. They have no deadline until the app shuts down. */
 export interface Patience {
   readonly signal: AbortSignal
   /** By the monotonic clock; Infinity for never. */
@@ -15,14 +17,14 @@ export interface Patience {
 }
 
 /**
- * What its handler is told of a message. It keeps nothing of the call that brought it, since that may hold on to a large piece of memory.
+ * The `Context` of one message. It keeps no reference to the call that delivered it, which may retain a large buffer.
  */
 export class Notice implements Context, Ambient {
   readonly service = topicsService
   readonly endpoint: string
   readonly user: string | undefined
   readonly headers: ReadonlyMap<string, string>
-  /** Nobody waits for an answer, so nobody sees them. */
+  /** Ignored, because topic handlers send no response. */
   readonly replyHeaders = new Map<string, string>()
   readonly #patience: Patience
 
@@ -49,7 +51,7 @@ export class Notice implements Context, Ambient {
     return this.headers.get('traceparent')
   }
 
-  /** Not a method, so that handlers can take it out of their context. */
+  /** A getter instead of a method, so that handlers can destructure it. */
   get txn(): () => StoreTxn {
     return () => this.#patience.beginTxn()
   }

@@ -1,28 +1,34 @@
-/** Sends one message to every subscription of a topic, and to one member of each queue. */
+/**
+ * The fan-out of a broadcast: sends one message to every subscription of a topic that has no queue, and to one member
+ * of each queue.
+ */
 import { isNitroError } from '../../../../base/index.ts'
 import type { ErrorCode } from '../../../../base/index.ts'
 import type { Delivery } from '../api.ts'
 import type { Instance } from '../discovery/discovery.ts'
 import { queuesOf } from './topic.ts'
 
-/** An instance that can be told something. */
+/** An instance that can receive messages. */
 interface Reachable {
   readonly instance: Instance
 }
 
 export interface Sending<R extends Reachable> {
-  /** Everybody who has subscribed to anything. */
+  /** All instances that subscribe to any topic. */
   readonly to: readonly R[]
   readonly topic: string
-  /** Gives the message to a queue of an instance, or to its subscriptions without one. Called at most once for each. */
+  /**
+   * Delivers the message to one queue of an instance, or to its subscriptions without a queue. Called at most once per
+   * pair.
+   */
   readonly tell: (to: R, queue: string) => Promise<Delivery>
-  /** A number in [0, bound). */
+  /** Returns a random integer in [0, bound). */
   readonly draw: (bound: number) => number
 }
 
 const lost: Delivery = { delivered: 0, failed: 1 }
 
-/** What is wrong with the caller, and not with one subscription. */
+/** Errors that concern the sender, not a single subscription. */
 const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...([
     'PermissionDenied',
@@ -34,11 +40,14 @@ const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ] as const),
 ])
 
-/** Resolves when all have answered. Rejects if nobody took the message because the caller may not broadcast. */
+/**
+ * Resolves when all recipients have responded. Rejects if nothing was delivered and the sender is not allowed to
+ * broadcast.
+ */
 export async function sendToAll<R extends Reachable>(sending: Sending<R>): Promise<Delivery> {
   const { to, topic, tell, draw } = sending
   let refusal: unknown
-  /** Undefined if the message surely has not arrived. */
+  /** Returns undefined if the message was definitely not delivered. */
   const attempt = async (one: R, queue: string): Promise<Delivery | undefined> => {
     try {
       const delivery = await tell(one, queue)
@@ -49,7 +58,7 @@ export async function sendToAll<R extends Reachable>(sending: Sending<R>): Promi
       return error.executed === 'no' ? undefined : lost
     }
   }
-  /** Tries one member after the other, in any order, until one may have taken the message. */
+  /** Tries the members in random order until one may have accepted the message. */
   const toOne = async (members: R[], queue: string): Promise<Delivery> => {
     while (members.length > 0) {
       const [member] = members.splice(draw(members.length), 1)

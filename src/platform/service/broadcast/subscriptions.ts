@@ -1,4 +1,7 @@
-/** The subscriptions of one app. What comes is put into their queues; the caller is told how many have taken it. */
+/**
+ * The receiving side of broadcasts. It puts incoming messages into the inboxes of an app's subscriptions, and reports
+ * to the sender how many accepted them.
+ */
 import { NitroError, SharedTurns, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
@@ -15,7 +18,7 @@ import type { Topic } from './topic.ts'
 
 const defaultLimits: InboxLimits = { messagesMax: 1_000, bytesMax: 16 << 20 }
 
-/** A subscription as users make it. Throws `InvalidArgument`. */
+/** Validates the arguments of `app.subscribe()`. Throws `InvalidArgument`. */
 export function subscriptionOf(
   topic: string | Topic,
   handler: Handler,
@@ -46,7 +49,7 @@ export class Subscriptions {
   private readonly ending = new AbortController()
   private readonly patience: Patience
   private deadlineMs = Infinity
-  /** Which of several members of one queue in this app is next. */
+  /** The round-robin counter for queues that have several members in this app. */
   private turn = 0
   private whenIdle: (() => void) | undefined
 
@@ -67,7 +70,7 @@ export class Subscriptions {
     }
   }
 
-  /** What others are told: the metadata of this app's entry. */
+  /** The registry metadata that lists this app's topics and queues. */
   get told(): Readonly<Record<string, string>> {
     return toldOf(this.inboxes.map(({ subscription }) => subscription))
   }
@@ -114,7 +117,10 @@ export class Subscriptions {
     return false
   }
 
-  /** Resolves when everything that was taken is handled. After `patienceMs` handlers are aborted, and what waits is dropped. */
+  /**
+   * Resolves when all accepted messages have been handled. After `graceMs`, aborts the handlers and drops pending
+   * messages.
+   */
   drain(patienceMs: number): Promise<void> {
     const { clock, scheduler, logger } = this.options
     this.deadlineMs = clock.monotonicMs() + patienceMs

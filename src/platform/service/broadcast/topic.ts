@@ -1,8 +1,9 @@
 /**
- * Topics, and how apps tell each other what they have subscribed to.
+ * Defines broadcast topics, and the registry metadata in which apps publish their subscriptions.
  *
- * To the registry and to permissions, all topics of a namespace are one service, `topics`, and each topic is an endpoint of it. So who
- * may broadcast is decided as who may call: `shop/topics/orders`. The metadata of an instance list its topics, each with its queues.
+ * For the registry and for permissions, all topics of a namespace form one service, `topics`, with one endpoint per
+ * topic. The permission to broadcast is thus an ordinary call permission, such as `shop/topics/orders`. An instance's
+ * metadata lists its topics and their queues.
  */
 import { NitroError, OptionRules, checkObject } from '../../../../base/index.ts'
 import type { Schema } from '../definition/contract.ts'
@@ -13,21 +14,26 @@ const topicRules = new OptionRules<{ schema: Schema }>({ schema: 'any' })
 
 /** The service whose endpoints are topics. */
 export const topicsService = 'topics'
-/** A header: the queue whose member is meant. Empty for subscriptions without one; absent for all subscriptions of the app. */
+/**
+ * The header that names the target queue. An empty value targets the subscriptions without a queue. Without the header,
+ * all subscriptions of the app are targeted.
+ */
 export const queueHeader = 'nitrostate-queue'
-/** Stands for subscriptions without a queue. */
+/** In metadata, the queue name of subscriptions without a queue. */
 const everyone = '*'
 
-/** What messages to many are about. `In` is what is sent, `Out` what the schema makes of it. */
+/**
+ * A broadcast topic. `In` is the type that senders pass, and `Out` is the schema's output, which subscribers receive.
+ */
 export interface Topic<In = unknown, Out = In> {
-  /** Canonical. */
+  /** The canonical name. */
   readonly name: string
   readonly schema: Schema<In, Out> | undefined
 }
 
 /**
- * A topic whose messages have a type, and are checked if there is a schema: `topic('orders', { schema: Order })`, or
- * `topic<{ id: string }>('orders')`. Case, `-` and `_` do not count in its name, and it may have one dot. Throws `InvalidArgument`.
+ * Defines a typed topic: `topic('orders', { schema: Order })` validates messages, and `topic<{ id: string }>('orders')`
+ * only types them. The name may contain one dot. Case, `-` and `_` are ignored in it. Throws `InvalidArgument`.
  */
 export function topic<In, Out = In>(
   name: string,
@@ -38,7 +44,7 @@ export function topic<In, Out = In>(
   return { name: topicName(name), schema: options.schema }
 }
 
-/** The topic that is meant by a name, or by a topic itself. Throws `InvalidArgument`. */
+/** Converts a name or topic to a topic with a canonical name. Throws `InvalidArgument`. */
 export function topicOf(given: string | Topic): Topic {
   if (typeof given === 'string') return { name: topicName(given), schema: undefined }
   const { name, schema } = Object(given) as Partial<Topic>

@@ -1,22 +1,28 @@
-/** Signals that end calls. */
+/** Cancels outgoing service calls when their abort signals fire, using one listener per signal. */
 
-/** What a signal ends. */
+/** A call that a signal can cancel. */
 export interface Abortable {
-  /** Nothing goes on. */
+  /** Cancels the call. */
   stopped(reason: unknown): void
 }
 
-/** Most signals end one call at a time, which then needs no set: one that is filled and emptied makes a new table each time. */
+/**
+ * The calls attached to one signal. Usually there is only one, so it is kept outside the set: a Set reallocates its
+ * table each time it is filled and emptied.
+ */
 interface Joined {
   one: Abortable | undefined
   others: Set<Abortable> | undefined
 }
 
-/** A signal has one listener, however many calls it can end: listeners cost more than calls, and signals live long. */
+/**
+ * Shares one listener among all calls of a signal. Adding a listener costs more than making a call, and signals are
+ * long-lived.
+ */
 export class Aborts {
   private readonly callsOf = new WeakMap<AbortSignal, Joined>()
 
-  /** Makes the signal, which has not aborted, end the call. */
+  /** Attaches a call to a signal that has not aborted yet. */
   join(signal: AbortSignal, call: Abortable): void {
     const joined = this.callsOf.get(signal) ?? this.listen(signal)
     if (joined.one === undefined) joined.one = call
@@ -37,7 +43,7 @@ export class Aborts {
     return joined
   }
 
-  /** The call is over. */
+  /** Detaches a finished call. */
   leave(signal: AbortSignal, call: Abortable): void {
     const joined = this.callsOf.get(signal)
     if (joined?.one === call) joined.one = undefined

@@ -1,9 +1,9 @@
-/** Answers as their readers take them. */
+/** Decodes the responses to outgoing service calls, and buffers streamed responses until the caller reads them. */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { Route } from './directory.ts'
 
-/** The value of an answer. Whatever is wrong with it, the call has run. */
+/** Decodes a response. Errors have `executed: 'yes'`, because the handler has already run. */
 export function decodeAnswer(codec: Codec, message: Uint8Array, route: Route): unknown {
   try {
     return codec.decode(message, route.output)
@@ -26,14 +26,14 @@ interface Item<T> {
 
 const over = { done: true, value: undefined } as const
 
-/** Answers that wait for their reader, or readers that wait for answers. The sender is told of each answer that is taken. */
+/** Matches streamed responses with pending reads. It reports each consumed response, for flow control. */
 export class AnswerQueue<T> {
   private readonly taken: (bytes: number) => void
   private items: Item<T>[] = []
   private next = 0
   private readers: Reader<T>[] = []
   private isEnded = false
-  /** What the next reader is thrown after the last item. */
+  /** The error to throw after the last item has been read. */
   private error: { readonly thrown: unknown } | undefined
 
   constructor(taken: (bytes: number) => void) {
@@ -63,7 +63,7 @@ export class AnswerQueue<T> {
     this.end()
   }
 
-  /** The reader has left: nothing is kept for it. */
+  /** Discards everything, because the reader has stopped iterating. */
   clear(): void {
     this.items = []
     this.next = 0
@@ -75,7 +75,7 @@ export class AnswerQueue<T> {
     const item = this.items[this.next]
     if (item !== undefined) {
       this.next++
-      // What was taken is let go of in large steps, because each step moves the rest.
+      // Remove consumed items in batches, because each splice moves the remaining items.
       if (this.next * 2 >= this.items.length) {
         this.items.splice(0, this.next)
         this.next = 0

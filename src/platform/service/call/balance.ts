@@ -1,18 +1,24 @@
-/** Which of several instances gets a call. */
+/** Client-side load balancing: picks the service instance for a call. */
 import { NitroError } from '../../../../base/index.ts'
 import type { Random } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import type { Callee, Callees } from './callees.ts'
 
-/** An average latency is worth a quarter after this time without calls, so that an instance that was slow is tried again. */
+/**
+ * An instance's average latency decays to a quarter after this idle time, so that a slow instance is eventually tried
+ * again.
+ */
 const forgetMs = 1_000
 
-/** Below this, differences are chance, and would send most calls to one of two equal instances. */
+/** Latency differences below this are noise, and would send most calls to one of two equal instances. */
 const noticeableMs = 1
-/** An instance that hangs has lost its line by then. One that has not, but gives no answer, has calls that take long. */
+/**
+ * After this long, a hung instance has lost its connection. One that is still connected but silent just has
+ * long-running calls.
+ */
 const silentMs = 20_000
 
-/** Random numbers for choices (G. Marsaglia's xorshift, 2003): the system's generator takes longer than a choice. */
+/** A xorshift generator (G. Marsaglia, 2003). The system's generator would cost more than picking an instance does. */
 export class Draws {
   private state: number
 
@@ -31,7 +37,7 @@ export class Draws {
   }
 }
 
-/** Draws two instances, and takes the one that has less to do. */
+/** Power of two choices: samples two instances and picks the one with the lower (calls in flight + 1) * latency. */
 export function byLoad(from: readonly Callee[], draws: Draws, nowMs: number): Callee | undefined {
   const { length } = from
   if (length < 2) return from[0]
@@ -41,7 +47,7 @@ export function byLoad(from: readonly Callee[], draws: Draws, nowMs: number): Ca
   const other = from[second] as Callee
   const oneMs = latencyOf(one, nowMs)
   const otherMs = latencyOf(other, nowMs)
-  // Nothing is known of a new instance, so it counts as fast as the other one.
+  // A new instance has no latency yet, so assume that it is as fast as the other one.
   const oneCost = (one.calls + 1) * Math.max(oneMs || otherMs, noticeableMs)
   const otherCost = (other.calls + 1) * Math.max(otherMs || oneMs, noticeableMs)
   return oneCost <= otherCost ? one : other
@@ -49,7 +55,8 @@ export function byLoad(from: readonly Callee[], draws: Draws, nowMs: number): Ca
 
 function latencyOf({ latencyMs, calls, endedMs, askedMs }: Callee, nowMs: number): number {
   if (calls > 0) {
-    // Who has been silent for longer than usual may hang: otherwise every caller in turn would wait for it.
+    // An instance that has been silent for longer than usual may be hung. Count the silence as latency, or one caller
+    // after another would get stuck on it.
     const silenceMs = askedMs === 0 ? 0 : nowMs - askedMs
     return silenceMs < silentMs ? Math.max(latencyMs, silenceMs) : latencyMs
   }
@@ -57,7 +64,10 @@ function latencyOf({ latencyMs, calls, endedMs, askedMs }: Callee, nowMs: number
   return latencyMs * worth * worth
 }
 
-/** Chooses as the caller's options say. Throws `InvalidArgument` if a caller's own function returns something else. */
+/**
+ * Picks an instance according to the `balance` option. Throws `InvalidArgument` if a custom balancer returns an unknown
+ * instance.
+ */
 export function choose(
   from: readonly Callee[],
   balance: CallOptions['balance'],

@@ -1,21 +1,24 @@
 /**
- * The instances of one service as their callers see them: which of them can be called, and how they do.
+ * A caller's view of the instances of one service: their load and latency, outlier ejection, and the retry budget.
  *
- * `usable` holds those that calls may go to. It is made anew when something happens: the list changes, a line comes or goes, an instance
- * is ejected, or `reviewAtMs` has passed. So a call only draws from it.
+ * `usable` caches the instances that may receive calls, so that a call only has to pick one. It is rebuilt when the
+ * instance list changes, a connection opens or closes, an instance is ejected, or `reviewAtMs` has passed.
  */
 import type { Instance } from '../discovery/discovery.ts'
 import type { Connection, ConnectionOwner, Connections } from './connection.ts'
 
 /**
- * After so many failures in a row an instance gets no calls for a time, which doubles when it goes on to fail. The calls that end with
- * their line are one failure.
+ * After this many consecutive failures an instance is ejected, for a period that doubles if it keeps failing. All calls
+ * that fail with one lost connection count as one failure.
  */
 const failuresMax = 5
 const ejectMsMin = 5_000
 const ejectMsMax = 60_000
 
-/** Repeated calls: one for five calls, of which so many are saved up, and a few for callers that make single calls. */
+/**
+ * The retry budget earns one retry per five calls, up to a maximum. It also refills over time to a small minimum, for
+ * infrequent callers.
+ */
 const repeatsPerCall = 0.2
 const repeatsMax = 1_000
 const repeatsFloor = 10
@@ -25,27 +28,27 @@ const repeatsPerMs = 0.001
 const sampleWeight = 0.1
 const sampleMs = 100
 
-/** The first answers of a process take long whatever its speed, since its code is not compiled yet. */
+/** The first responses of a process are not sampled. They are always slow, because its code is not compiled yet. */
 const coldAnswers = 10
 
 /** One instance. */
 export class Callee {
   readonly instance: Instance
   readonly connection: Connection
-  /** Calls under way. */
+  /** The number of calls in flight. */
   calls = 0
   /** The moving average; 0 before there is one. */
   latencyMs = 0
   private answers = 0
   /** When the last call ended. */
   endedMs = 0
-  /** When the first call was sent that has not been followed by any answer; 0 if there is none. */
+  /** When the first call since the last response was sent. 0 if there is no such call. */
   askedMs = 0
   /** Failures in a row. */
   failures = 0
   ejections = 0
   ejectedUntilMs = 0
-  /** The loss of a line that was counted last. */
+  /** The channel's `losses` when a lost connection was last counted as a failure. */
   private loss = -1
 
   constructor(instance: Instance, connection: Connection) {
@@ -53,7 +56,7 @@ export class Callee {
     this.connection = connection
   }
 
-  /** A call was answered, be it with an error of its handler. */
+  /** Records a response, which may be an error from the handler. */
   answered(latencyMs: number, nowMs: number): void {
     if (this.answers < coldAnswers) this.answers++
     else this.average(latencyMs, nowMs - this.endedMs)
@@ -68,7 +71,7 @@ export class Callee {
     this.latencyMs += (latencyMs - this.latencyMs) * weight
   }
 
-  /** Whether the end of a call with its line is news. All calls of a line end together, and that is one failure. */
+  /** Returns true once per lost connection, so that all of its calls count as one failure. */
   isNewLoss(): boolean {
     const { losses } = this.connection
     if (this.loss === losses) return false
@@ -82,7 +85,7 @@ export class Callees implements ConnectionOwner {
   /** All instances that are listed. */
   all: readonly Callee[] = []
   usable: readonly Callee[] = []
-  /** The turn of callers that take one instance after the other. */
+  /** The round-robin counter. */
   turn = 0
   /** Is called when another instance may be usable. */
   onChange: () => void = () => undefined
@@ -95,14 +98,14 @@ export class Callees implements ConnectionOwner {
     this.connections = connections
   }
 
-  /** Takes a new list. What is known of instances that stay is kept. */
+  /** Replaces the instance list, keeping the statistics of the instances that remain. */
   update(instances: readonly Instance[]): void {
     const present = new Map(this.all.map((callee) => [callee.instance.id, callee]))
     this.all = instances.map((instance) => {
       const known = present.get(instance.id)
       if (known !== undefined && isSamePlace(known.instance, instance)) return known
       const connection = this.connections.to(instance)
-      // Another process is at this address, so it does not matter that the one before it had gone.
+      // A new process has this address, so the reconnect backoff of its predecessor does not apply.
       connection.againMs = 0
       return new Callee(instance, connection)
     })
@@ -138,24 +141,24 @@ export class Callees implements ConnectionOwner {
     this.reviewAtMs = atMs
   }
 
-  /** A call timed out, lost its line, or was refused. Returns whether this ejects the instance. */
+  /** Records that a call timed out, lost its connection or was rejected. Returns whether this ejects the instance. */
   failed(callee: Callee, nowMs: number): boolean {
     callee.endedMs = nowMs
     if (++callee.failures < failuresMax || callee.ejectedUntilMs > nowMs) return false
     const ejected = this.all.filter(({ ejectedUntilMs }) => ejectedUntilMs > nowMs).length
-    // If most of them fail, the fault is likely elsewhere, and the few that are left could not do all the work.
+    // Eject at most half. If more fail, the cause is probably elsewhere, and the rest could not carry the load.
     if ((ejected + 1) * 2 > this.all.length) return false
     callee.ejectedUntilMs = nowMs + Math.min(ejectMsMin * 2 ** callee.ejections++, ejectMsMax)
     this.reviewAtMs = 0
     return true
   }
 
-  /** A new call has begun, which allows a fifth of a repetition. */
+  /** Records a new call, which adds a fifth of a retry to the budget. */
   begun(): void {
     if (this.repeats < repeatsMax) this.repeats += repeatsPerCall
   }
 
-  /** Whether one more call may be repeated. */
+  /** Takes one retry from the budget. Returns false if the budget is exhausted. */
   mayRepeat(nowMs: number): boolean {
     const saved = (nowMs - this.repeatedMs) * repeatsPerMs
     if (this.repeats < repeatsFloor) this.repeats = Math.min(repeatsFloor, this.repeats + saved)

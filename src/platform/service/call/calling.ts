@@ -1,4 +1,4 @@
-/** Calls services: from a name to an answer. */
+/** The interface between an app and the component that makes its outgoing service calls. */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../../base/index.ts'
 import type { Around, BroadcastOptions, CallOptions, Delivery, ServiceLimits } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'
@@ -15,14 +15,14 @@ export interface CallingOptions {
   readonly random: Random
   readonly limits: ServiceLimits
   readonly timeoutMs: number
-  /** In addition to those that every app has. */
+  /** Codecs in addition to the built-in ones. */
   readonly codecs: readonly Codec[]
   readonly around: readonly Around[]
   readonly logger: Logger
   readonly metrics: Metrics | undefined
-  /** The source of instances, from the first call on. */
+  /** Returns the discovery source. Not used before the first call. */
   readonly source: () => Promise<Source>
-  /** A new line to an instance, which must show the certificate of `user` if that is given. */
+  /** Connects to an instance. If `user` is set, the instance must present that user's certificate. */
   readonly dial: (to: Pick<Instance, 'address' | 'user'>, options: DialingOptions) => Promise<Line>
 }
 
@@ -31,19 +31,19 @@ export interface DialingOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** The calls of one app. */
+/** Makes the outgoing calls of one app. */
 export interface Calling {
   call(service: string, endpoint: string, input: unknown, options: CallOptions): Promise<unknown>
   callMany(service: string, endpoint: string, input: unknown, options: CallOptions): AsyncIterable<unknown>
   client<E extends Endpoints>(definition: Definition<E>, options: CallOptions): ClientOf<E>
   forward(call: ForwardedCall): Promise<ForwardedAnswer>
-  /** Sends a message to all who have subscribed to a topic, by its canonical name. */
+  /** Sends a message to the subscribers of a topic, given by its canonical name. */
   broadcast(topic: string, message: unknown, options: BroadcastOptions): Promise<Delivery>
   instances(service: string): Promise<Instances>
   services(): Promise<readonly ServiceSummary[]>
   describe(service: string): Promise<Description>
-  /** The app has another certificate: later calls go over new lines, which show it. */
+  /** Called when the app's certificate has been renewed. Later calls use new connections, which present it. */
   renewed(): void
-  /** Fails calls under way with `Closed`, and closes all lines. */
+  /** Fails in-flight calls with `Closed`, and closes all connections. */
   close(): Promise<void>
 }

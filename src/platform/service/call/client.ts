@@ -1,4 +1,4 @@
-/** The endpoints of a defined service as functions. */
+/** Builds the typed client of `app.client()`: one function for each endpoint of a service definition. */
 import { NitroError, checkObject } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import type { Definition, Endpoint, Endpoints } from '../definition/contract.ts'
@@ -6,14 +6,14 @@ import type { ClientOf } from '../definition/inference.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
 import { isMany } from './parcels.ts'
 
-/** What a definition says of the calls of one endpoint. */
+/** The call defaults that a service definition sets for one endpoint. */
 export interface EndpointTerms {
   readonly timeoutMs: number | undefined
   /** The call may run twice. */
   readonly isRepeatable: boolean
 }
 
-/** Calls with the terms of their endpoint. */
+/** Makes calls with the defaults of their endpoint. */
 export interface TermedCalls {
   ask(terms: EndpointTerms, service: string, endpoint: string, input: unknown, options: CallOptions): Promise<unknown>
   askMany(

@@ -1,4 +1,7 @@
-/** The lines of an app: one to each address and user, dialled when first needed and replaced when it has broken. */
+/**
+ * An app's pool of outgoing connections. There is one channel per address and user. A channel connects on first use,
+ * and reconnects with backoff after a failure.
+ */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Instance } from '../discovery/discovery.ts'
@@ -7,27 +10,30 @@ import type { CallingOptions } from './calling.ts'
 
 /** How long one dial may take. */
 const dialMs = 3_000
-/** Pauses between dials to an address that does not answer. */
+/** The backoff range for an address that does not respond. */
 const pauseMsMin = 100
 const pauseMsMax = 5_000
-/** An instance that drains accepts connections to the end, and refuses the calls on them. */
+/**
+ * The delay before reconnecting to a draining instance, which accepts connections until it exits but rejects their
+ * calls.
+ */
 const drainPauseMs = 500
-/** A line that nobody needs any more is closed after this time without calls. */
+/** An unreferenced channel is closed after this time without calls. */
 const idleMs = 30_000
 
 /**
- * How long calls wait for others when all instances are leaving: the registry tells of new ones a little later, and one may come back at
- * the same address.
+ * How long calls wait when all instances are draining. The registry reports replacements slightly later, and an
+ * instance may restart at the same address.
  */
 export const leavingMs = 2_000
 
-/** Waits for a line. */
+/** A call that waits for a channel to connect. */
 export interface LineWaiter {
   connected(): void
   notConnected(error: NitroError): void
 }
 
-/** Is told when a line has come or gone. */
+/** Is notified when a channel connects or disconnects. */
 export interface ConnectionOwner {
   connectionChanged(): void
 }
@@ -36,19 +42,19 @@ interface ConnectionPorts extends Pick<CallingOptions, 'clock' | 'dial'> {
   readonly signal: AbortSignal
 }
 
-/** The way to one address. */
+/** Maintains the connection to one address. */
 export class Connection {
   line: Line | undefined
-  /** The line broke, or could not be made, and none has been made since. Then calls go elsewhere, if they can. */
+  /** The last connection broke or could not be established. Calls prefer other instances until a dial succeeds. */
   isOut = false
-  /** The instance said that it leaves. */
+  /** The instance has announced that it is draining. */
   isLeaving = false
   /** When to dial again. */
   againMs = 0
-  /** Calls under way. */
+  /** The number of calls in flight. */
   calls = 0
   usedMs = 0
-  /** How many lines have gone. */
+  /** The number of connections lost so far. */
   losses = 0
   readonly owners = new Set<ConnectionOwner>()
   private readonly to: Pick<Instance, 'address' | 'user'>
@@ -64,13 +70,13 @@ export class Connection {
     this.ports = ports
   }
 
-  /** Tells the waiter when there is a line, or that there is none. Never within this call. */
+  /** Dials if needed, and notifies the waiter of the outcome. Never does so synchronously. */
   wait(waiter: LineWaiter): void {
     this.waiters.push(waiter)
     this.dial()
   }
 
-  /** Makes a line, unless one is there or on its way. */
+  /** Opens a connection, unless one is open or being opened. */
   dial(): void {
     if (this.isDialling || this.line !== undefined) return
     this.isDialling = true
@@ -108,15 +114,15 @@ export class Connection {
   }
 
   /**
-   * The app shows another certificate from now on. Instances ask again and again whether the one that a line began with is good, so a line
-   * must not outlive it.
+   * Called when the app's certificate has been renewed. Servers keep revalidating the certificate that a connection was
+   * opened with, so the connection must not outlive it.
    */
   renew(): void {
     this.renewals++
     this.retire()
   }
 
-  /** The next call has a new line made. */
+  /** Lets the current connection finish its calls. The next call opens a new one. */
   private retire(): void {
     const { line } = this
     this.line = undefined
@@ -136,7 +142,7 @@ export class Connection {
     this.line = undefined
     this.losses++
     if (line.isDraining) this.leave()
-    // A line may break although its instance is well, so the first dial follows at once.
+    // A connection can break while its instance is healthy, so the first reconnect is immediate.
     this.out(this.isLeaving ? drainPauseMs : 0)
   }
 
@@ -161,7 +167,7 @@ export class Connection {
     return waiters
   }
 
-  /** Whether nobody needs the connection any more. */
+  /** Whether the channel is unused and can be closed. */
   isIdle(nowMs: number): boolean {
     return this.owners.size === 0 && this.calls === 0 && !this.isDialling && nowMs - this.usedMs > idleMs
   }
@@ -171,14 +177,14 @@ export class Connection {
   }
 }
 
-/** Whatever went wrong with a dial, no call has run. */
+/** Marks a dial error with `executed: 'no'`, since no call was sent. */
 function notRun(error: NitroError): NitroError {
   if (error.executed === 'no') return error
   const { code, message, retryable, details } = error
   return new NitroError(code, message, { retryable, details, executed: 'no', cause: error })
 }
 
-/** All connections of an app. */
+/** All channels of an app. */
 export class Connections {
   private readonly clock: Clock
   private readonly ports: ConnectionPorts
@@ -189,7 +195,7 @@ export class Connections {
     this.ports = ports
   }
 
-  /** The connection to an address at which this user's certificate must be shown. */
+  /** Returns the channel to an address whose server must present this user's certificate. */
   to({ address, user }: Pick<Instance, 'address' | 'user'>): Connection {
     const place = `${address} ${user ?? ''}`
     let connection = this.byPlace.get(place)
@@ -201,7 +207,7 @@ export class Connections {
     return connection
   }
 
-  /** Closes what nobody needs. */
+  /** Closes idle channels. */
   sweep(nowMs: number): void {
     for (const [place, connection] of this.byPlace) {
       if (!connection.isIdle(nowMs)) continue

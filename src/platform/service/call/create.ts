@@ -1,4 +1,7 @@
-/** The calls of one app. */
+/**
+ * Implements an app's outgoing calls, forwarded calls and broadcasts: validates options, encodes the input, runs
+ * interceptors and starts the call.
+ */
 import { NitroError, nearestName } from '../../../../base/index.ts'
 import { ambient } from '../ambient.ts'
 import type { Ambient } from '../ambient.ts'
@@ -37,16 +40,16 @@ import { attemptOnce } from './single-attempt.ts'
 
 const noTerms: EndpointTerms = { timeoutMs: undefined, isRepeatable: false }
 const noOptions: CallOptions = {}
-/** How long a call that finds no instance waits for the names of others. */
+/** How long a call to an unknown service waits for the list of services, to suggest a similar name. */
 const namesMs = 1_000
-/** What can be told to callers of a service that is not found. */
+/** Hints for a `ServiceNotFound` error. */
 interface Known {
   readonly names: readonly string[]
   readonly remark?: string | undefined
 }
 const nothingKnown: Known = { names: [] }
 
-/** Makes the calls of an app. Nothing is dialled or followed before the first call. Throws `InvalidArgument`. */
+/** Creates an app's caller. It opens no connection or watch before the first call. Throws `InvalidArgument`. */
 export function createCalling(options: CallingOptions): Calling {
   return new AppCalls(options)
 }
@@ -115,7 +118,7 @@ class AppCalls implements Calling, TermedCalls {
     return this.options.around.length === 0 ? start() : this.pass(service, endpoint, input, options, around, start)
   }
 
-  /** Makes the call within the plugins. */
+  /** Runs the call through the interceptors. */
   private async pass(
     service: string,
     endpoint: string,
@@ -160,7 +163,7 @@ class AppCalls implements Calling, TermedCalls {
     options: CallOptions,
     around: Ambient | undefined,
     headers: Headers | undefined,
-    // Inputs and answers may come for days, so only a caller or a definition ends calls with many of them.
+    // Streaming calls may last for days, so they time out only if the caller or the definition sets a limit.
     standardMs = isMany(input) ? Infinity : this.ports.timeoutMs,
   ): Parcel {
     const { timeoutMs, idempotent, idempotencyKey } = options
@@ -198,7 +201,7 @@ class AppCalls implements Calling, TermedCalls {
       codec: this.codecs.toSend(contentType).name,
       headers: headersOfForwarded(call),
       input: isOne ? this.checkSize(body) : undefined,
-      // Without a limit of the caller, the service knows best how long its endpoint may take.
+      // If the caller sets no timeout, the service applies the endpoint's own.
       timeoutMs: checkTimeout(timeoutMs),
       isRepeatable: call.idempotencyKey !== undefined || call.idempotent === true,
       around: ambient(),
@@ -279,7 +282,7 @@ class AppCalls implements Calling, TermedCalls {
     return (await this.call(service, describeEndpoint, undefined, { idempotent: true })) as Description
   }
 
-  /** The error for a service without instances. It names the service that was likely meant, if the registry tells in time. */
+  /** Builds the error for a service without instances. It suggests a similar name if the registry responds in time. */
   private async notFound(service: string): Promise<NitroError> {
     const { names, remark } = await new Promise<Known>((resolve) => {
       const timer = this.options.scheduler.after(namesMs, () => resolve(nothingKnown))
@@ -319,12 +322,12 @@ class AppCalls implements Calling, TermedCalls {
   }
 }
 
-/** The call in whose handler this one is made. */
+/** Returns the call whose handler is making this call, unless this call is detached. */
 function aroundOf({ detached }: CallOptions): Ambient | undefined {
   return detached === true ? undefined : ambient()
 }
 
-/** What plugins see. Names are canonical. */
+/** Builds the view of a call that interceptors get. Names are canonical. */
 function passingCall(
   { input: { service, endpoint } }: Route,
   input: unknown,

@@ -1,6 +1,6 @@
 /**
- * Deadlines of calls. Most calls are answered long before theirs, so a deadline costs two list operations: calls whose time is over at
- * nearly the same moment share one timer.
+ * Tracks the deadlines of outgoing service calls. Most calls finish long before their deadline, so calls that expire at
+ * nearly the same time share a bucket with one timer. A deadline then costs only two linked list operations.
  */
 import { timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
@@ -9,16 +9,16 @@ import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
 const fineMs = 500
 const coarseMs = 10
 
-/** What has a deadline. It is in the list of one moment, from {@link Deadlines.add} until it is over. */
+/** An item with a deadline. It is linked into one bucket from {@link Deadlines.add} until it expires or is removed. */
 export abstract class Due {
-  /** For {@link Deadlines} alone. */
+  /** Used only by {@link Deadlines}. */
   moment: Moment | undefined = undefined
   after: Due | undefined = undefined
   before: Due | undefined = undefined
 
   /** The deadline has passed. */
   abstract late(): void
-  /** Nothing goes on. */
+  /** Cancels the item. */
   abstract stopped(reason: unknown): void
 }
 
@@ -32,7 +32,7 @@ export class Deadlines {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly moments = new Map<number, Moment>()
-  /** The moment that was used last: calls that begin together mostly share it. */
+  /** The most recently used bucket. Calls that start together usually share it. */
   private latest: Moment = { atMs: Number.NaN, first: undefined, timer: undefined }
 
   constructor(clock: Clock, scheduler: Scheduler) {
@@ -40,7 +40,7 @@ export class Deadlines {
     this.scheduler = scheduler
   }
 
-  /** Calls `due.late()` at `deadlineMs` by the monotonic clock, or up to 10 ms later; never for Infinity. */
+  /** Calls `entry.expired()` at `deadlineMs` on the monotonic clock, or up to 10 ms later. Infinity never expires. */
   add(due: Due, deadlineMs: number, nowMs: number): void {
     const step = deadlineMs - nowMs > fineMs ? coarseMs : 1
     const atMs = Math.ceil(deadlineMs / step) * step

@@ -1,4 +1,7 @@
-/** The services that an app calls. Each is followed from its first call on, until it has not been called for a time. */
+/**
+ * Caches the instance lists of the services that an app calls. A service is watched from its first call until it has
+ * been idle for a while.
+ */
 import { NitroError, asNitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
 import type { MessagePlace } from '../codecs/codec.ts'
@@ -10,14 +13,14 @@ import type { Connections } from './connection.ts'
 
 const sweepMs = 30_000
 const idleMs = 600_000
-/** Names without instances are mistakes, which should cost little. */
+/** A service without instances is probably a misspelled name, so it is evicted sooner. */
 const emptyIdleMs = 30_000
-/** While calls wait for an instance, this often somebody looks whether one can be reached. */
+/** How often calls that wait for an instance check again. */
 const pollMs = 100
-/** Spellings of endpoints that are remembered for a service. */
+/** The maximum number of endpoint spellings cached per service. */
 const routesMax = 1_000
 
-/** An endpoint as its calls need it. */
+/** A resolved endpoint: its service, and the canonical names that codecs need. */
 export interface Route {
   readonly service: Service
   readonly input: MessagePlace
@@ -44,15 +47,15 @@ class Service {
   readonly callees: Callees
   /** When it was last called. */
   usedMs = 0
-  /** When the registry last had other instances; -Infinity for lists of other sources. */
+  /** When the registry's instance list last changed. -Infinity for other discovery sources. */
   changedMs = -Infinity
   private readonly ports: DirectoryPorts
   private readonly routes = new Map<string, Route>()
   private readonly waiters = new Set<InstanceWaiter>()
   private following: Following | undefined
-  /** Stands for one following, until that ends. */
+  /** A token for the current watch, used to ignore the results of an earlier one. */
   private opening: object | undefined
-  /** The callees are those that the source has listed. */
+  /** Whether `callees` reflects a list from the discovery source. */
   private isKnown = false
   private poll: Timer | undefined
 
@@ -63,7 +66,7 @@ class Service {
     this.callees.onChange = () => this.wake()
   }
 
-  /** Throws `InvalidArgument` if this is no name of an endpoint. */
+  /** Resolves an endpoint name. Throws `InvalidArgument` if it is invalid. */
   route(typed: string): Route {
     const known = this.routes.get(typed)
     if (known !== undefined) return known
@@ -78,7 +81,7 @@ class Service {
     return route
   }
 
-  /** The present list; undefined before the first answer of the source, which is asked then. */
+  /** The current instance list, or undefined until the source has responded. The first access starts the watch. */
   get listed(): Instances | undefined {
     if (this.opening === undefined) this.open()
     return this.isKnown ? this.following?.now : undefined
@@ -112,7 +115,7 @@ class Service {
     this.callees.update(now.instances)
   }
 
-  /** Calls the waiter when instances or lines have changed, and several times a second. */
+  /** Wakes the waiter when instances or connections change, or at the next poll. */
   wait(waiter: InstanceWaiter): void {
     this.waiters.add(waiter)
     this.poll ??= this.ports.scheduler.after(pollMs, () => {
@@ -150,7 +153,7 @@ class Service {
     for (const waiter of waiters) waiter.stopped(reason)
   }
 
-  /** Ends following. The next call begins it anew. */
+  /** Stops the watch. The next call restarts it. */
   end(): void {
     this.following?.close()
     this.following = undefined
@@ -170,12 +173,12 @@ export class Directory {
     this.ports = ports
   }
 
-  /** Throws `InvalidArgument` if this is no name of a service, `Closed`. */
+  /** Returns the entry for a service. Throws `InvalidArgument` for an invalid name, and `Closed`. */
   service(typed: string): Service {
     return this.byTyped.get(typed) ?? this.add(typed, serviceName(typed), this.ports)
   }
 
-  /** The service as it is at one address, whatever instances are listed. */
+  /** Returns an entry for a service at one fixed address, bypassing discovery. */
   at(address: string, typed: string): Service {
     const place = `${address} ${typed}`
     const known = this.byTyped.get(place)
@@ -199,7 +202,10 @@ export class Directory {
     return service
   }
 
-  /** The present instances. Rejects with `Unavailable` if the source does not answer in time, and with what it refuses. */
+  /**
+   * Returns the current instances. Rejects with the discovery source's error, or with `Unavailable` if it does not
+   * respond in time.
+   */
   list(typed: string, timeoutMs: number): Promise<Instances> {
     return new Promise((resolve, reject) => {
       const service = this.service(typed)

@@ -1,20 +1,20 @@
-/** Calls that are passed on as bytes. */
+/** The public types of `app.forward()`, which relays a service call without decoding its messages. */
 import type { RequestOptions } from '../../../api/index.ts'
 
 /** A call whose messages are encoded already. */
 export interface ForwardedCall extends RequestOptions {
   readonly service: string
   readonly endpoint: string
-  /** The media type of the messages, both ways. */
+  /** The media type of both request and response messages. */
   readonly contentType: string
   readonly headers?: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined
-  /** One message, or many. */
+  /** One message, or a stream of messages. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>
-  /** The caller's login, which the service checks. */
+  /** The original caller's token, which the service verifies. */
   readonly token?: string | undefined
-  /** The user for whom the call is made, if there is no login. Only the user `nitro/gateway` is believed. */
+  /** The user to act for if there is no token. Services accept this only from the user `nitro/gateway`. */
   readonly onBehalfOf?: string | undefined
-  /** The call may run twice, so it is repeated also when it may have run. */
+  /** Marks the call as safe to run twice, so it is retried even if an earlier attempt may have run. */
   readonly idempotent?: boolean | undefined
   readonly idempotencyKey?: string | undefined
 }
@@ -23,6 +23,6 @@ export interface ForwardedCall extends RequestOptions {
 export interface ForwardedAnswer {
   readonly contentType: string
   readonly headers: ReadonlyMap<string, string>
-  /** One message, or many. */
+  /** One message, or a stream of messages. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>
 }

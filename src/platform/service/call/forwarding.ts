@@ -1,4 +1,4 @@
-/** Calls that are passed on as bytes: nobody here reads their messages. */
+/** Implements `app.forward()`, which relays a service call and its responses as opaque bytes. */
 import type { Headers } from '../wire/arrival.ts'
 import type { ForwardedAnswer, ForwardedCall } from './forward.ts'
 import { ManyAnswers } from './many-answers.ts'
@@ -6,19 +6,19 @@ import { headersOf } from './parcels.ts'
 
 const noHeaders: Headers = new Map()
 
-/** The headers of a call on behalf of somebody: what its caller has shown goes on, for the service to check. */
+/** Builds the headers of a forwarded call, including the original caller's credentials for the service to verify. */
 export function headersOfForwarded({ headers, token, onBehalfOf }: ForwardedCall): Headers {
   const all = new Map(headersOf(headers, undefined))
-  // Only who forwards says for whom: a caller's own header of this name is not passed on.
+  // Only the forwarder may name the user, so drop this header if the original caller set it.
   all.delete('nitrostate-user')
   if (token !== undefined) all.set('authorization', `Bearer ${token}`)
   if (onBehalfOf !== undefined) all.set('nitrostate-user', onBehalfOf)
   return all
 }
 
-/** A call of which only its first answer shows whether it has one or many. */
+/** A forwarded call. Whether its response is unary or streamed is known only when the first message arrives. */
 export class PassedOn extends ManyAnswers<Uint8Array> {
-  /** The headers of the one answer; undefined if there are many. */
+  /** The headers of a unary response. Undefined for a streamed one. */
   private replied: Headers | undefined = undefined
 
   protected override answered(message: Uint8Array, headers: Headers = noHeaders): void {
@@ -36,7 +36,7 @@ export class PassedOn extends ManyAnswers<Uint8Array> {
   }
 }
 
-/** The first item, which was taken already, and the rest. */
+/** Prepends an item that was already read to the rest of its iterator. */
 function from<T>(first: IteratorResult<T>, rest: AsyncIterableIterator<T>): AsyncIterableIterator<T> {
   let taken: IteratorResult<T> | undefined = first
   return {

@@ -1,23 +1,23 @@
-/** Sends the many inputs of a call. */
+/** Sends the input stream of a client-streaming call, and buffers its beginning so that the call can be retried. */
 import type { Outgoing } from '../wire/line.ts'
 
-/** Inputs that are kept until the first answer, in bytes: with them the call can be made again elsewhere. */
+/** How many bytes of input are buffered for a retry, until the first response arrives. */
 const keptBytesMax = 64 * 1024
 
-/** Reads inputs as fast as the other side takes them. */
+/** Pulls inputs from the caller's iterable as fast as flow control allows. */
 export class Inputs {
   private readonly from: AsyncIterator<unknown>
   private readonly encode: (input: unknown) => Uint8Array
   private readonly onError: (error: unknown) => void
   private outgoing: Outgoing | undefined
-  /** What was sent; undefined when that is too much to keep, or has been answered. */
+  /** The messages sent so far. Undefined once they exceed the limit or a response has arrived. */
   private kept: Uint8Array[] | undefined = []
   private keptBytes = 0
   private isEnded = false
   private isStopped = false
   private resume: (() => void) | undefined
 
-  /** `onError` gets what the inputs throw, or their encoding. */
+  /** `onError` receives errors thrown by the iterable or by `encode`. */
   constructor(
     inputs: AsyncIterable<unknown>,
     encode: (input: unknown) => Uint8Array,
@@ -34,28 +34,28 @@ export class Inputs {
   }
 
   /**
-   * Begins to read, as soon as there is somewhere to send to. The inputs run in the asynchronous context of this call, and not in that of a
-   * line, which others may have made.
+   * Starts the read loop, which waits until a connection is attached. Starting it here runs the iterable in this call's
+   * async context, not in that of a connection that another call may have opened.
    */
   begin(): void {
     this.pump().catch(this.onError)
   }
 
-  /** Sends what was sent before, and goes on. */
+  /** Replays the buffered messages on a new attempt, and resumes reading. */
   attach(outgoing: Outgoing): void {
     this.outgoing = outgoing
-    // The kept inputs are fewer than the credit that a call begins with.
+    // The buffer is smaller than a call's initial credit, so there is no need to wait.
     for (const input of this.kept ?? []) void outgoing.send(input)
     if (this.isEnded) outgoing.end()
     this.resume?.()
   }
 
-  /** The call has lost its line, and may get another one. */
+  /** Pauses sending because the attempt has ended. A retry may attach again. */
   detach(): void {
     this.outgoing = undefined
   }
 
-  /** The call is answered, so it is not made again. */
+  /** Drops the buffer, because a call that has received a response is never retried. */
   forget(): void {
     this.kept = undefined
   }
@@ -81,11 +81,11 @@ export class Inputs {
     if (this.kept === undefined) return
     this.kept.push(bytes)
     this.keptBytes += bytes.length
-    // Without a line, what was read last is sent from here later.
+    // While detached, keep the buffer even above the limit: the last message has not been sent yet.
     if (this.keptBytes > keptBytesMax && this.outgoing !== undefined) this.kept = undefined
   }
 
-  /** Nothing more is sent. The source of the inputs is told, so that it can end. */
+  /** Stops sending, and calls `return()` on the iterator so that it can clean up. */
   stop(): void {
     if (this.isStopped) return
     this.isStopped = true
@@ -95,7 +95,7 @@ export class Inputs {
     try {
       Promise.resolve(this.from.return?.()).catch(() => undefined)
     } catch {
-      // The call is over, and nobody is left to tell.
+      // The call has ended, so there is nowhere to report this error.
     }
   }
 }

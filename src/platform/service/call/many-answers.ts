@@ -1,4 +1,7 @@
-/** A call with any number of answers, to be iterated once. It is sent when the first answer is asked for. */
+/**
+ * An outgoing service call with streamed responses, as a single-use async iterator. The call is sent on the first
+ * `next()`.
+ */
 import { AnswerQueue } from './answers.ts'
 import type { Route } from './directory.ts'
 import { Request } from './request.ts'
@@ -11,7 +14,7 @@ export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> 
   private hasBegun = false
   private hasLeft = false
 
-  /** `read` makes an item of a message whose bytes are only valid within the call. */
+  /** `read` converts a message to an item. The bytes are valid only until it returns. */
   constructor(ports: CallerPorts, route: Route, parcel: Parcel, options: Choice, read: (message: Uint8Array) => T) {
     super(ports, route, parcel, options)
     this.read = read
@@ -29,7 +32,7 @@ export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> 
     return this.queue.take()
   }
 
-  /** The reader leaves, which ends the call at the other side, too. */
+  /** Stops iterating, which also cancels the call on the server. */
   return(): Promise<IteratorResult<T>> {
     this.hasBegun = true
     this.hasLeft = true
@@ -50,7 +53,7 @@ export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> 
     this.queue.end()
   }
 
-  /** An endpoint with one answer has many with one item. */
+  /** Treats a unary response as a stream of one item. */
   protected answered(message: Uint8Array): void {
     this.take(message)
     this.queue.end()

@@ -1,4 +1,4 @@
-/** A call with one answer. */
+/** An outgoing service call that expects a single response and settles a promise with it. */
 import { NitroError } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'

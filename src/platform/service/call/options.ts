@@ -1,4 +1,4 @@
-/** The names of the options of calls: a mistyped one would count for nothing, and nobody would notice. */
+/** Validates the options of service calls and broadcasts, so that a misspelled option is not silently ignored. */
 import { NitroError, OptionRules } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 

@@ -1,11 +1,11 @@
-/** Makes what is sent of what callers give: encodings, headers, time limits. */
+/** Derives the headers, timeout and streaming mode of an outgoing service call from the caller's arguments. */
 import { NitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Ambient } from '../ambient.ts'
 import type { Headers } from '../wire/arrival.ts'
 
 const noHeaders: Headers = new Map()
 
-/** The headers of a call. The trace of the call around goes on, unless the caller gives another one. */
+/** Builds the request headers. The parent call's `traceparent` is propagated unless the caller sets one. */
 export function headersOf(
   given: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined,
   around: Ambient | undefined,
@@ -30,7 +30,7 @@ export function checkTimeout(timeoutMs: number): number {
   throw new NitroError('InvalidArgument', message)
 }
 
-/** Whether a call's input is many inputs. */
+/** Whether a call's input is a stream. */
 export function isMany(input: unknown): input is AsyncIterable<unknown> {
   return typeof input === 'object' && input !== null && Symbol.asyncIterator in input
 }

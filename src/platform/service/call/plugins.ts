@@ -1,4 +1,4 @@
-/** Takes calls through the plugins of an app. */
+/** Runs outgoing service calls through the interceptors of an app's plugins. */
 import type { Around, PassingCall } from '../api.ts'
 
 /** Goes through all plugins, the first one outermost, and then makes the call. */
@@ -14,7 +14,7 @@ export function passThrough(
   return step(0)
 }
 
-/** As {@link passThrough}, for a call with many answers: `next()` gives plugins the iterable that they come from. */
+/** Like {@link intercept}, for streamed responses. An interceptor's `next()` resolves with the response iterable. */
 export async function* passThroughMany(
   around: readonly Around[],
   call: PassingCall,

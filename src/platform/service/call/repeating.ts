@@ -1,26 +1,29 @@
-/** When a call that has failed is made again. */
+/** The retry policy for service calls: which errors allow a retry, and which count against an instance's health. */
 import type { ErrorCode, NitroError } from '../../../../base/index.ts'
 
-/** Refusals that say something about one instance, such as one of an older version, and may not be repeated by others. */
+/**
+ * Rejections that are specific to one instance, for example one that runs an older version. Another instance may accept
+ * the call.
+ */
 const onlyThere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...(['EndpointNotFound', 'ServiceNotFound', 'Closed', 'UnsupportedVersion'] as const),
   ...(['EncryptionRequired', 'CertificateInvalid', 'WrongCluster', 'InsecureAddress'] as const),
 ])
 
-/** What is wrong with an instance, and not with a call. */
+/** Errors that indicate an unhealthy instance rather than a bad request. */
 const unwell: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...(['Timeout', 'ConnectionClosed', 'Unavailable', 'Overloaded', 'Closed', 'MalformedFrame'] as const),
   ...(['EncryptionRequired', 'CertificateInvalid', 'WrongCluster', 'UnsupportedVersion'] as const),
 ])
 
-/** Whether an answer counts against the instance. */
+/** Whether an error counts toward ejecting the instance. */
 export function isUnwell({ code }: NitroError): boolean {
   return unwell.has(code)
 }
 
 /**
- * Where a failed call may be made again: `anywhere`, only on instances that have not refused it (`elsewhere`), or `nowhere`. A call that
- * may have run is repeated only if it may run twice.
+ * Returns where a failed call may be retried: `anywhere`, only on instances that have not rejected it (`elsewhere`), or
+ * `nowhere`. A call that may have run is retried only if it is safe to run twice.
  */
 export function whereAgain(error: NitroError, mayRunTwice: boolean): 'anywhere' | 'elsewhere' | 'nowhere' {
   if (error.executed === 'no') {

@@ -1,6 +1,6 @@
 /**
- * One call on its way to an answer: sent to whom the search has found, and made again where that is allowed. Everything ends at the
- * deadline. On the usual way there are no promises and no timers of one call alone.
+ * The lifecycle of one outgoing service call: sends it to the selected instance, retries it where that is allowed, and
+ * fails it at its deadline. The fast path allocates no promise or timer per call.
  */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { Ambient } from '../ambient.ts'
@@ -16,11 +16,11 @@ import type { CallerPorts, Choice } from './search.ts'
 
 const attemptsMax = 3
 
-/** What is sent. */
+/** The encoded input of a call, and the parameters that all its attempts share. */
 export interface Parcel {
   readonly codec: string
   readonly headers: Headers
-  /** The one input; undefined if there are `inputs`. */
+  /** The input message, or undefined if inputs are streamed. */
   readonly input: Uint8Array | undefined
   /** Infinity for a call that may go on for ever. */
   readonly timeoutMs: number
@@ -46,13 +46,13 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     this.parcel = parcel
   }
 
-  /** The call has its one answer. */
+  /** Called with a unary response. */
   protected abstract answered(message: Uint8Array, headers: Headers): void
   protected abstract refused(error: unknown): void
   abstract message(message: Uint8Array): void
   abstract end(headers: Headers): void
 
-  /** Gives the call many inputs. To be called before it begins. */
+  /** Sets the input stream. Must be called before `begin`. */
   feed(inputs: AsyncIterable<unknown>, encode: (input: unknown) => Uint8Array): void {
     this.inputs = new Inputs(inputs, encode, (error) => this.stopped(error))
   }
@@ -74,7 +74,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
       aborts.join(signal, this)
     }
     if (this.deadlineMs <= nowMs) return this.late()
-    // Also a call that may go on for ever reaches an instance soon, or fails.
+    // A call without a deadline must still find an instance within the app's timeout.
     const isBounded = this.deadlineMs !== Infinity || this.options.wait === true
     deadlines.add(this, isBounded ? this.deadlineMs : nowMs + this.ports.timeoutMs, nowMs)
     const { service } = this.route
@@ -108,7 +108,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     this.inputs?.attach(this.outgoing)
   }
 
-  /** The call is not with an instance any more. */
+  /** Ends the current attempt and updates the in-flight counters. */
   private release(nowMs: number): Callee {
     const callee = this.callee as Callee
     callee.calls--
@@ -119,7 +119,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     return callee
   }
 
-  /** Notes the time to the first answer; from then on the call is not made again. */
+  /** Records the latency of the first response. After that the call is never retried. */
   protected begun(nowMs: number): void {
     if (this.isAnswered) return
     this.isAnswered = true
@@ -137,7 +137,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     this.answered(message, headers)
   }
 
-  /** The call has ended well. */
+  /** Finishes a successful call. */
   protected complete(): void {
     const nowMs = this.ports.clock.monotonicMs()
     this.begun(nowMs)
@@ -172,7 +172,8 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     if (again === 'nowhere') return false
     this.avoid(callee)
     this.isOnlyElsewhere = again === 'elsewhere'
-    // Who leaves refuses everything, so each instance does it once: that is no load, and no failure of the service.
+    // A draining instance rejects a call only once. That adds no load and is no failure, so it is exempt from the retry
+    // budget.
     if (isLeaving) return true
     return this.attempts < attemptsMax && this.route.service.callees.mayRepeat(nowMs)
   }
@@ -198,7 +199,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     this.fail(new NitroError('Unavailable', message, { cause: this.lastError }), nowMs)
   }
 
-  /** The caller has given up, the app was closed, or the registry refuses. */
+  /** Cancels the call because the caller aborted it, the app was closed, or the registry rejected the lookup. */
   stopped(reason: unknown): void {
     if (this.isOver) return
     const nowMs = this.ports.clock.monotonicMs()
@@ -213,7 +214,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
   protected fail(error: NitroError, nowMs: number): void {
     this.finish(nowMs)
     this.ports.metrics?.add('nitrostate_service_calls_failed_total')
-    // The error was made where bytes were read. People want to know which call it was.
+    // The original stack points at the frame decoder. The name of the call is more useful.
     error.stack = `${error.name}: ${error.message}\n    at the call of ${this.route.service.name}.${this.route.input.endpoint}`
     if (!this.mayHaveRun || error.executed !== 'no') return this.refused(error)
     // The last attempt surely did not run, but one before it may have.

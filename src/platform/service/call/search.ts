@@ -1,12 +1,13 @@
 /**
- * A call that looks for somebody to take it. On the usual way it draws one of those who are ready, and has a line at once.
+ * Finds a service instance and a connection for an outgoing call. The fast path picks a ready instance that is already
+ * connected.
  *
  *     attempt --> send
  *       ^  |
  *       |  v
- *      seek          nobody is ready
+ *      seek          no instance is ready
  *
- * `seek` waits for the registry, for a line, or for an instance in place of one that leaves; or it gives up.
+ * `seek` waits for the registry, for a connection or for the replacement of a draining instance, or it fails the call.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
@@ -36,14 +37,14 @@ export interface CallerPorts {
   readonly notFound: (service: string) => Promise<NitroError>
 }
 
-/** What callers say about instances, and about the end of a call. */
+/** The call options that control instance selection, cancellation and deduplication. */
 export type Choice = Pick<CallOptions, 'signal' | 'wait' | 'where' | 'balance' | 'idempotencyKey'>
 
 export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
   protected isOver = false
   protected callee: Callee | undefined = undefined
   protected lastError: NitroError | undefined = undefined
-  /** The last error said something about its instance alone: only others may be asked. */
+  /** The last error was specific to its instance, so only other instances may be tried. */
   protected isOnlyElsewhere = false
   protected readonly ports: CallerPorts
   protected readonly route: Route
@@ -51,7 +52,7 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
   /** Instances that have failed this call. */
   private avoided: Callee[] | undefined = undefined
   private isWaiting = false
-  /** When a call that waits for instances in place of leaving ones gives up. */
+  /** When to stop waiting for the replacements of draining instances. */
   private patienceEndsMs = 0
 
   constructor(ports: CallerPorts, route: Route, options: Choice) {
@@ -62,7 +63,7 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
   }
 
   protected abstract send(callee: Callee, line: Line, nowMs: number): void
-  /** Ends the call with an error of ours. */
+  /** Fails the call with a NitroError. */
   protected abstract fail(error: NitroError, nowMs: number): void
 
   protected attempt(nowMs: number): void {
@@ -86,7 +87,7 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     return choose(this.fitting(from), options.balance, route.service.callees, ports.draws, nowMs)
   }
 
-  /** Those that the caller allows and that have not failed the call. */
+  /** Returns the instances that match `where` and have not already failed this call. */
   private fitting(from: readonly Callee[]): readonly Callee[] {
     const { avoided } = this
     const { where } = this.options
@@ -95,7 +96,10 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     )
   }
 
-  /** Has an instance dialled. If the choice was ours, and another one can be called at once, the call does not wait for that. */
+  /**
+   * Dials the chosen instance. With the default balancer, the call goes to an already connected instance instead of
+   * waiting, if there is one.
+   */
   private reach(callee: Callee, ready: readonly Callee[], nowMs: number): void {
     const { balance } = this.options
     if (balance === undefined || balance === 'load') {
@@ -110,7 +114,7 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     callee.connection.wait(this)
   }
 
-  /** The line that the call waited for is there. */
+  /** Called when the awaited connection is established. */
   connected(): void {
     if (this.isOver) return
     const nowMs = this.ports.clock.monotonicMs()
@@ -132,7 +136,7 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     else this.avoided.push(callee)
   }
 
-  /** Nobody is ready: waits, tries those that were out of reach, or gives up. */
+  /** Handles the case that no instance is ready: waits, tries unreachable instances again, or fails. */
   private seek(nowMs: number): void {
     const { service } = this.route
     if (service.listed === undefined) return this.wait()
@@ -153,14 +157,17 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     this.goOn(allowed, nowMs)
   }
 
-  /** All have been tried. The call begins anew a little later if that may help. */
+  /**
+   * Handles the case that all instances have been tried: starts over after a delay if that may help, and otherwise
+   * fails.
+   */
   private goOn(allowed: readonly Callee[], nowMs: number): void {
     const { lastError } = this
     if (lastError !== undefined && this.isOnlyElsewhere) return this.fail(lastError, nowMs)
     this.avoided = undefined
     const isReachable = allowed.some(({ connection }) => !connection.isOut)
     const isLeaving = allowed.some(({ connection }) => connection.isLeaving)
-    // While instances come and go, the list may lag behind those that are there.
+    // While instances are being replaced, the list may be out of date.
     const isOld = nowMs - this.route.service.changedMs > leavingMs
     if ((isLeaving || !isOld) && this.patienceEndsMs === 0) this.patienceEndsMs = nowMs + leavingMs
     if (this.options.wait === true || isReachable || nowMs < this.patienceEndsMs) return this.wait()
@@ -173,13 +180,13 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     this.route.service.wait(this)
   }
 
-  /** Instances or lines have changed. */
+  /** Called when instances or connections may have changed. */
   retry(): void {
     this.isWaiting = false
     if (!this.isOver) this.attempt(this.ports.clock.monotonicMs())
   }
 
-  /** The call looks for nobody any more. */
+  /** Stops waiting for an instance. */
   protected leave(): void {
     if (this.isWaiting) this.route.service.leave(this)
   }

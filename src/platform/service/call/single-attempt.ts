@@ -1,4 +1,4 @@
-/** A call to one certain instance, made at most once. It has one answer. */
+/** Sends a unary service call to one specific instance, without retries. Broadcasts use it to reach each subscriber. */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { CallHead } from '../wire/arrival.ts'
 import type { AnswerTaker, Outgoing } from '../wire/line.ts'
@@ -8,18 +8,18 @@ import type { LineWaiter } from './connection.ts'
 import { Due } from './deadlines.ts'
 import type { CallerPorts } from './search.ts'
 
-/** What is sent, and how long an answer is waited for. */
+/** The request and its deadline. */
 export interface Attempt<T> {
   readonly head: Omit<CallHead, 'timeoutMs'>
   readonly input: Uint8Array
   /** By the monotonic clock; Infinity for ever. */
   readonly deadlineMs: number
   readonly signals: readonly AbortSignal[]
-  /** Makes the answer of bytes that are only valid within the call. */
+  /** Decodes the response. The bytes are valid only until it returns. */
   readonly read: (message: Uint8Array) => T
 }
 
-/** Rejects with what `executed` says about, or with the reason of a signal. */
+/** Rejects with a signal's reason, or with a NitroError whose `executed` shows whether the call may have run. */
 export function attemptOnce<T>(
   ports: Pick<CallerPorts, 'clock' | 'deadlines' | 'aborts'>,
   callee: Callee,

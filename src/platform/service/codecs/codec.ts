@@ -1,6 +1,6 @@
-/** How values of calls become bytes. */
+/** The `Codec` interface, which converts the messages of service calls to and from bytes. */
 
-/** Which message of which endpoint is encoded: formats with a schema of their own need to know. Names are canonical. */
+/** Identifies the message being encoded or decoded, for formats that have their own schemas. Names are canonical. */
 export interface MessagePlace {
   readonly service: string
   /** `group.method`, or `method` if the group is the service. */
@@ -8,14 +8,14 @@ export interface MessagePlace {
   readonly side: 'input' | 'output'
 }
 
-/** How the messages of calls are encoded. An app can be given more of them. */
+/** An encoding for the messages of calls. Add custom codecs with the app's `codecs` option. */
 export interface Codec {
-  /** How calls between apps name it: small letters. */
+  /** The lowercase name that identifies the codec in calls between apps. */
   readonly name: string
-  /** Media types in small letters, without parameters. Answers carry the first one. */
+  /** Lowercase media types, without parameters. Responses use the first one. */
   readonly types: readonly string[]
-  /** Throws `NotCanonical` for a value that the format does not have. */
+  /** Encodes a value. Throws `NotCanonical` if the format can't represent it. */
   encode(value: unknown, place: MessagePlace): Uint8Array
-  /** The bytes may be a view, and must not be kept. Throws `InvalidArgument`. */
+  /** Decodes a message. `bytes` may be a view of a shared buffer and must not be retained. Throws `InvalidArgument`. */
   decode(bytes: Uint8Array, place: MessagePlace): unknown
 }

@@ -1,4 +1,4 @@
-/** Dates as values of messages. No clock is read here. */
+/** Creates and recognizes `Date` values for the message codecs. Nothing here reads the clock. */
 import { types } from 'node:util'
 
 export function newDate(ms: number): Date {

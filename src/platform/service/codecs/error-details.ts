@@ -1,6 +1,6 @@
 /**
- * The details of a handler's error as canonical values, for every protocol. The error itself must always reach the caller, so a part
- * that can't be sent is replaced by a string that says why.
+ * Converts the details of a service handler's error to canonical values, for every protocol. The error itself must
+ * always reach the caller, so a part that can't be sent is replaced by a string with the reason.
  */
 import { RefusedValue, plainBytes } from '../../../../base/index.ts'
 import type { ErrorDetails } from '../../../../base/index.ts'

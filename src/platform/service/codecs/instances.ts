@@ -1,4 +1,7 @@
-/** Instances of classes are sent as their own enumerable fields. This file finds the objects whose content is somewhere else. */
+/**
+ * Decides how the message codecs encode class instances. An instance is sent as its own enumerable fields, and is
+ * rejected if its content is stored elsewhere and would be lost.
+ */
 import { types } from 'node:util'
 import { unsendable } from './refusals.ts'
 

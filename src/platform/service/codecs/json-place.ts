@@ -1,12 +1,15 @@
-/** Where a text stops being JSON. Engines tell it in some of their messages only, so the text is read once more. */
+/**
+ * Locates the syntax error in invalid JSON, for error messages. JavaScript engines don't always report the position, so
+ * the text is scanned again.
+ */
 
 const space = /[ \t\n\r]*/y
 const escape = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y
 const scalar = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y
 
-/** The index of the first character that can't be there; the text's length if it ends too early. */
+/** Returns the index of the first unexpected character, or the text's length if it ends too early. */
 export function jsonErrorPlace(text: string): number {
-  /** The brackets that are open, as those that close them. */
+  /** The stack of expected closing brackets. */
   const open: string[] = []
   let at = 0
   const skip = (pattern: RegExp): boolean => {
@@ -15,7 +18,7 @@ export function jsonErrorPlace(text: string): number {
     if (found !== null) at = pattern.lastIndex
     return found !== null
   }
-  /** Not a pattern: one for whole texts would remember each letter of them. */
+  /** A loop, because a regular expression for a whole string would keep backtracking state for each character. */
   const skipText = (): boolean => {
     at++
     for (;;) {

@@ -1,17 +1,19 @@
 /**
- * The codec `json`: JSON in UTF-8. What JSON lacks is written as the text or list that comes closest, and is not turned back, because
- * nothing in the text says what it was: schemas can do that, for example `z.coerce.date()`.
+ * The `json` codec for service messages: JSON in UTF-8. Types that JSON lacks are encoded as shown below. Decoding does
+ * not restore them, because the text has no type information, but a schema can, for example with `z.coerce.date()`.
  *
- *   Date                text as in 2026-01-31T12:00:00.000Z; null if invalid
+ *   Date                a string such as 2026-01-31T12:00:00.000Z; null if invalid
  *   Uint8Array          base64
- *   bigint              its decimal digits, as text
- *   Map, Set            an object with the keys as texts; a list
+ *   bigint              a decimal string
+ *   Map, Set            an object with string keys; an array
  *   NaN                 null
- *   undefined           left out in objects, null in lists
+ *   undefined           omitted in objects, null in arrays
  *
- * Whatever else would be lost is refused. An integer whose digits a number would change is read as a bigint.
+ * Any other value that would lose data is rejected. An integer whose digits a number can't preserve is decoded as a
+ * bigint.
  *
- * No value at all is an empty message as input, and `null` as output, because browsers refuse to read an empty answer as JSON.
+ * A top-level `undefined` is an empty message as input, and `null` as output, because browsers can't parse an empty
+ * response as JSON.
  */
 import { emptyBytes, isNitroError, parseExactJson, plainBytes, strictText } from '../../../../base/index.ts'
 import { describeEndpoint } from '../definition/describe.ts'
@@ -41,7 +43,8 @@ export function parseJson(text: string): unknown {
   } catch (error) {
     throw isNitroError(error) ? error : invalid(text)
   }
-  // Nothing can be nested deeper than half of its length, and only an escape can hide a name.
+  // Skip the check where possible: nesting depth is at most half the length, and only an escape can disguise
+  // `__proto__`.
   if (text.length > 2 * depthMax || text.includes('__proto__') || text.includes('\\u')) checkParsed(value, 0)
   return value
 }
@@ -74,7 +77,7 @@ function checkParsed(value: unknown, depth: number): void {
   for (const key in value) checkParsed((value as Record<string, unknown>)[key], depth + 1)
 }
 
-/** Whether `JSON.stringify` alone does what this codec promises. It is fastest without a function that replaces values. */
+/** Whether `JSON.stringify` encodes the value correctly as it is. This is the fast path, since a replacer is slow. */
 function isPlain(value: unknown, depth: number): boolean {
   if (typeof value === 'number') return Number.isFinite(value)
   if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean' || value === undefined
@@ -89,7 +92,7 @@ function isPlain(value: unknown, depth: number): boolean {
   return true
 }
 
-/** A copy of which `JSON.stringify` makes what this codec promises. */
+/** Returns a copy in which the types that JSON lacks are converted. */
 function plain(value: unknown, depth: number, infinity: 'null' | 'refuse'): unknown {
   const level = plainLevel(value, 'JSON', depth)
   if (infinity === 'refuse' && (level === Infinity || level === -Infinity)) throw unsendable(String(level), 'JSON')

@@ -1,4 +1,7 @@
-/** Names of fields that were read before. Messages repeat them, and making a text of bytes costs more than comparing. */
+/**
+ * Caches field names for the MessagePack decoder. Messages repeat them, and comparing bytes is cheaper than decoding a
+ * string.
+ */
 
 const slots = 1024
 const texts: (string | undefined)[] = Array.from({ length: slots }, () => undefined)

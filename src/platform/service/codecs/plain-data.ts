@@ -6,7 +6,10 @@ import { RefusedValue } from '../../../../base/index.ts'
 import { fieldsOfInstance } from './instances.ts'
 import { depthMax, tooDeep, unsendable } from './refusals.ts'
 
-/** Converts one level: the items and fields of the result are still the caller's. Bytes are a `Uint8Array`. Throws `NotCanonical`. */
+/**
+ * Converts the top level only: the items and fields of the result are still unconverted. Bytes become a `Uint8Array`.
+ * Throws `NotCanonical`.
+ */
 export function plainLevel(value: unknown, format: string, depth: number): unknown {
   if (typeof value === 'function' || typeof value === 'symbol') throw unsendable(`a ${typeof value}`, format)
   if (typeof value !== 'object' || value === null) return value

@@ -1,6 +1,7 @@
 /**
- * Converts a handler's value to the JSON form of a message. It follows the message's type, because a field that the type lacks is
- * ignored whatever it holds, and because the library's option to ignore such fields would also drop unknown names of enums.
+ * Converts a handler's value to the JSON form of a Protocol Buffers message. The conversion walks the message type, so
+ * that unknown fields are ignored whatever they contain. The library's own option for that would also silently drop
+ * unknown enum names.
  */
 import type { Enum, Field, Type } from 'protobufjs'
 import { RefusedValue } from '../../../../base/index.ts'

@@ -1,7 +1,7 @@
 /**
- * Protocol Buffers for services that have a `.proto` file. Handlers see values in the form of its JSON, so they get the same from callers
- * that send JSON: names in camelCase, 64-bit numbers as texts, enums by name, bytes in base64, times as RFC 3339.
- * See https://protobuf.dev/programming-guides/json/.
+ * The Protocol Buffers codec, for services that have a `.proto` file. Handlers see values in the standard JSON mapping,
+ * so protobuf and JSON callers look the same to them: camelCase names, 64-bit integers as strings, enums by name, bytes
+ * in base64, and RFC 3339 timestamps. See https://protobuf.dev/programming-guides/json/.
  */
 import { createRequire } from 'node:module'
 import type { Field, NamespaceBase, ReflectionObject, Root, Type } from 'protobufjs'
@@ -12,7 +12,7 @@ import { protoJsonOf } from './protobuf-values.ts'
 type Library = typeof import('protobufjs')
 type JsonForm = typeof import('protobufjs/ext/protojson.js')
 
-/** Loads at once, but only when there is a file to read: who calls no such service need not wait for it. */
+/** Loads the library synchronously on first use, so that apps without protobuf don't pay for it. */
 const load = createRequire(import.meta.url)
 
 interface Rpc {
@@ -21,9 +21,9 @@ interface Rpc {
 }
 
 /**
- * A codec made of the text of a `.proto` file, for calls of its services: `service Greeter { rpc Hello (Request) returns (Answer); }` has
- * the messages of `greeter.hello`. The file may import what Google defines (`google/protobuf/timestamp.proto` and others). Throws
- * `InvalidArgument`.
+ * Creates a codec from the text of a `.proto` file. For example, `service Greeter { rpc Hello (Request) returns
+ * (Answer); }` defines the messages of `greeter.hello`. The file may import Google's well-known types, such as
+ * `google/protobuf/timestamp.proto`. Throws `InvalidArgument`.
  */
 export function protobuf(source: string): Codec {
   const library = load('protobufjs') as Library
@@ -40,7 +40,7 @@ export function protobuf(source: string): Codec {
     encode(value, place) {
       const type = typeOf(place)
       try {
-        // A handler may know more than the file: what has no field there is not sent.
+        // Fields that the .proto file does not define are dropped.
         return type
           .encode(form.fromJson(type, protoJsonOf(value ?? {}, type, 0), { ignoreUnknownFields: true }))
           .finish()
@@ -73,7 +73,7 @@ function rootOf(library: Library, source: string): Root {
       const bundled = library.common.get(name)
       if (bundled === null) throw refuse(`it imports ${name}; put that text into the same file`)
       root.addJSON(bundled.nested ?? {})
-      // Google's Any and Struct need no others, so nothing is imported by what is imported.
+      // The bundled well-known types have no imports of their own, so there is no need to recurse.
     }
     for (const name of [...imports, ...weakImports]) add(name)
     root.resolveAll()
@@ -108,7 +108,7 @@ function plain(name: string): string {
 
 interface FieldPlan {
   readonly name: string
-  /** What the value is if it was not sent; undefined if the field can be absent. */
+  /** Returns the default for a field that was not sent. Undefined if the field may stay absent. */
   readonly absent: (() => unknown) | undefined
   /** The type of the messages in it. */
   readonly inner: Type | undefined
@@ -117,9 +117,11 @@ interface FieldPlan {
 
 const plans = new WeakMap<Type, readonly FieldPlan[]>()
 
-/** Adds the fields that have their default value, which are not sent: a handler that wants a number should get 0. */
+/**
+ * Fills in default values, which protobuf omits on the wire, so that a handler gets 0 and not undefined for a number.
+ */
 function complete(type: Type, value: unknown): unknown {
-  // Google's own types have a JSON of their own, which is always whole.
+  // Well-known types have their own JSON form, which is always complete.
   if (type.fullName.startsWith('.google.protobuf.') || typeof value !== 'object' || value === null) return value
   let plan = plans.get(type)
   if (plan === undefined) {

@@ -1,9 +1,9 @@
-/** The codecs `text` and `bytes`: messages that are one text, or any bytes. */
+/** The `text` and `bytes` codecs, for service messages that are a single string or raw bytes. */
 import { emptyBytes, plainBytes, strictText } from '../../../../base/index.ts'
 import type { Codec } from './codec.ts'
 import { checkWellFormed, malformed, unsendable } from './refusals.ts'
 
-/** UTF-8. Numbers, bigints and booleans are written as people read them; nothing at all is the empty text. */
+/** UTF-8 text. Numbers, bigints and booleans are converted to strings. Null and undefined become the empty string. */
 export const text: Codec = {
   name: 'text',
   types: ['text/plain'],
@@ -24,7 +24,10 @@ export const text: Codec = {
   },
 }
 
-/** Bytes as they are; a text as UTF-8, nothing at all as no bytes. What is sent is not copied, so it must not change afterwards. */
+/**
+ * Raw bytes. Strings are encoded as UTF-8, null and undefined as no bytes. Encoding does not copy, so the bytes must
+ * not be modified afterwards.
+ */
 export const bytes: Codec = {
   name: 'bytes',
   types: ['application/octet-stream'],

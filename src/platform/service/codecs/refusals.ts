@@ -1,10 +1,12 @@
-/** What codecs refuse, in the same words. */
+/** The errors and the nesting limit that all message codecs share. */
 import { NitroError, RefusedValue } from '../../../../base/index.ts'
 
-/** How deeply lists and objects of a message may be nested. Checks and encoders of others recurse, and a stack has an end. */
+/**
+ * The maximum nesting depth of a message. Third-party validators and encoders recurse, and could overflow the stack.
+ */
 export const depthMax = 64
 
-/** For bytes that are no message. */
+/** The error for bytes that can't be decoded. */
 export function malformed(message: string, place?: number): NitroError {
   const details = place === undefined ? {} : { details: { place } }
   return new NitroError('InvalidArgument', message, details)

@@ -1,4 +1,4 @@
-/** Finds codecs by their names, and by the media types that HTTP uses. */
+/** Looks up an app's message codecs by name or by HTTP media type. */
 import { NitroError } from '../../../../base/index.ts'
 import type { Codec } from './codec.ts'
 import { json } from './json.ts'
@@ -12,11 +12,11 @@ export interface CodecTable {
   named(name: string): Codec
   /** The codec of a media type, which may have parameters, as in `application/json; charset=utf-8`; undefined if there is none. */
   ofType(mediaType: string): Codec | undefined
-  /** The codec of a call that says, or does not say, in which type it wants to be sent. Throws `InvalidArgument`. */
+  /** Returns the codec for a call's `contentType` option, by default MessagePack. Throws `InvalidArgument`. */
   toSend(contentType: string | undefined): Codec
 }
 
-/** A table of the codecs that every app has, and others. Of two with one name or type the later one counts. */
+/** Builds a table of the built-in codecs and `others`. If two share a name or media type, the later one wins. */
 export function codecTable(others: readonly Codec[] = []): CodecTable {
   const names = new Map<string, Codec>()
   const types = new Map<string, Codec>()

@@ -1,22 +1,27 @@
-/** Configurations as users see them. */
+/** The public types of `app.config()`, which provides a validated configuration that updates while the app runs. */
 import type { Schema } from '../definition/contract.ts'
 import type { ConfigSource } from './source.ts'
 
 /** Options of `app.config`. */
 export interface ConfigOptions<T> {
-  /** What the merged values must be. Without it they are taken as they come, and variables and keys are texts. */
+  /**
+   * Validates and converts the merged values. Without a schema they are used as they are, so values from environment
+   * variables and store keys stay strings.
+   */
   readonly schema?: Schema<unknown, T> | undefined
-  /** Merged field by field; later ones count before earlier ones. Default: the app's settings, then `env()`. */
+  /**
+   * The sources, merged field by field. Later sources override earlier ones. Default: the app's settings, then `env()`.
+   */
   readonly sources?: readonly ConfigSource[] | undefined
 }
 
 /**
- * A configuration that follows its sources. Iterating gives the present value, then always the latest one: a slow reader skips what is
- * outdated. The iteration ends when the configuration or its app is closed.
+ * A configuration that updates when its sources change. Iterating yields the current value and then each new one. A
+ * slow reader skips to the latest value. The iteration ends when the configuration or its app is closed.
  */
 export interface Config<T> extends AsyncIterable<T>, AsyncDisposable {
   /** The last value that the schema has accepted. */
   readonly value: T
-  /** Follows the sources no longer. The app does this at its end. */
+  /** Stops watching the sources. The app does this automatically when it closes. */
   close(): Promise<void>
 }

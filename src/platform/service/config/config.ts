@@ -1,4 +1,7 @@
-/** Configurations: sources that are followed, merged, and checked by a schema. */
+/**
+ * Implements `app.config()`: watches the configuration sources, merges their values, and validates the result with a
+ * schema.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
@@ -9,7 +12,7 @@ import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
 const configRules = new OptionRules<ConfigOptions<unknown>>({ schema: 'any', sources: 'any' }, { strict: true })
 
 export interface ConfigPorts extends Omit<SourcePorts, 'signal' | 'schema'> {
-  /** What counts where no sources are named. */
+  /** Returns the sources to use if the caller gives none. */
   readonly usual: () => readonly ConfigSource[]
 }
 
@@ -23,7 +26,10 @@ export class Configs {
     this.ports = ports
   }
 
-  /** Resolves with a first value. Throws `InvalidArgument` if the schema refuses it, or a source is broken. */
+  /**
+   * Resolves once the first value is available. Throws `InvalidArgument` if the schema rejects it or a source is
+   * malformed.
+   */
   async follow<T>(options: ConfigOptions<T>): Promise<Config<T>> {
     checkOptions(options)
     const config = new FollowedConfig(this.ports, options, () => this.open.delete(config))
@@ -66,12 +72,12 @@ class FollowedConfig<T> implements Config<T> {
   private readonly options: ConfigOptions<T>
   private readonly left: () => void
   private readonly stop = new AbortController()
-  /** What each source gives, in order; undefined before its first value. */
+  /** The latest layer of each source, in order. Undefined until the source has loaded. */
   private readonly layers: (Layer | undefined)[] = []
-  /** Those of each source. */
+  /** The secret paths of each source. */
   private readonly secrets: Secrets[] = []
   private accepted: Accepted<T> | undefined
-  /** The merged values that the schema has refused last, so that the log tells it once. */
+  /** The merged values that the schema rejected last, kept so that the rejection is logged only once. */
   private refused: unknown
   /** Whether the values were never merged, or a source has changed since. */
   private isStale = true
@@ -106,11 +112,13 @@ class FollowedConfig<T> implements Config<T> {
     this.layers[at] = layer
     this.secrets[at] = secrets
     this.isStale = true
-    // Before the first value, all sources are waited for.
+    // The first merge is left to `begin`, which waits for all sources.
     if (this.accepted !== undefined && !this.isRenewing) void this.renew()
   }
 
-  /** Merges and checks until no source has changed meanwhile. Throws only if the schema refuses the first value. */
+  /**
+   * Merges and validates, and repeats if a source changed meanwhile. Throws only if the schema rejects the first value.
+   */
   private async renew(): Promise<void> {
     this.isRenewing = true
     try {

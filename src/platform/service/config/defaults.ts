@@ -1,9 +1,9 @@
-/** Values that are written down in the program. */
+/** The `defaults` configuration source: constant values given in code. */
 import { checkObject } from '../../../../base/index.ts'
 import { over } from './merge.ts'
 import type { ConfigSource } from './source.ts'
 
-/** Values that count where no later source has others: `defaults({ db: { poolSize: 10 } })`. */
+/** A source of constant values, which later sources can override: `defaults({ db: { poolSize: 10 } })`. */
 export function defaults(values: object): ConfigSource {
   checkObject(values, 'what defaults is given', '{ port: 8080 }')
   return {

@@ -1,4 +1,4 @@
-/** Values from the environment of the process. */
+/** The `env` configuration source, which maps environment variables to configuration paths. */
 import { NitroError } from '../../../../base/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
 import { childOf, isBranch, over, treeOf } from './merge.ts'
@@ -6,8 +6,9 @@ import { LooseText } from './source.ts'
 import type { ConfigSource } from './source.ts'
 
 /**
- * Values from variables: `DB_POOL_SIZE` is `db.poolSize` if the schema or an earlier source has that. With a prefix such as `SHOP_`, all
- * variables that begin with it count, and `SHOP_DB_URL` is `db.url` also if nothing else knows it. Empty variables count as absent.
+ * A source that reads environment variables. `DB_POOL_SIZE` sets `db.poolSize` if the schema or an earlier source has
+ * that field. With a prefix such as `SHOP_`, all variables with that prefix are used, so `SHOP_DB_URL` sets `db.url`
+ * even if the field is otherwise unknown. Empty variables are ignored.
  */
 export function env(prefix = ''): ConfigSource {
   if (typeof prefix !== 'string') throw new NitroError('InvalidArgument', "env takes a prefix such as 'SHOP_'")
@@ -31,7 +32,7 @@ export function env(prefix = ''): ConfigSource {
   }
 }
 
-/** What is known of the values at one place. */
+/** The schema and the earlier sources' values at one path, which together define the known fields. */
 interface Known {
   readonly schema: JsonSchema
   /** The whole schema, to which references point. */
@@ -39,7 +40,10 @@ interface Known {
   readonly below: unknown
 }
 
-/** The path that a variable names; undefined if there is none. With `isOpen`, words that nobody knows are fields, too. */
+/**
+ * Returns the path for a variable name, or undefined if none matches. With `isOpen`, unknown words become nested
+ * fields.
+ */
 function pathOf(words: string, known: Known, isOpen: boolean): readonly string[] | undefined {
   const names = namesIn(known)
   const same = names.find((name) => wordsOf(name) === words)
@@ -80,7 +84,7 @@ function childIn({ schema, root, below }: Known, name: string): Known {
 
 const referencesMax = 16
 
-/** A JSON Schema and those that it is made of. */
+/** Returns a JSON Schema and its subschemas from `anyOf`, `allOf`, `oneOf` and `$ref`. */
 function formsOf(schema: JsonSchema, root: JsonSchema, depth = 0): readonly JsonSchema[] {
   if (depth > referencesMax) return []
   const parts = [schema['anyOf'], schema['allOf'], schema['oneOf']].flatMap((list): unknown[] =>
@@ -91,7 +95,7 @@ function formsOf(schema: JsonSchema, root: JsonSchema, depth = 0): readonly Json
   return [schema, ...parts.filter(isBranch).flatMap((part) => formsOf(part, root, depth + 1))]
 }
 
-/** What `#/$defs/name` stands for. */
+/** Resolves a reference such as `#/$defs/name`. */
 function referred(reference: string, root: JsonSchema): unknown {
   const names = reference.replace(/^#\/?/, '').split('/')
   return names.filter((name) => name !== '').reduce<unknown>((at, name) => childOf(at, name), root)

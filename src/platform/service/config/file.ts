@@ -1,4 +1,4 @@
-/** Values from a file that people edit while the app runs. */
+/** The `file` configuration source, which polls a JSON file for changes while the app runs. */
 import { NitroError, decodeInput, equalBytes, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
 import { parseJson } from '../codecs/json.ts'
@@ -6,15 +6,17 @@ import { isBranch, over } from './merge.ts'
 import type { Branch } from './merge.ts'
 import type { ConfigSource, SourcePorts } from './source.ts'
 
-/** How often the file is read. Watches of file systems miss changes in containers, on network disks and behind links. */
+/**
+ * The polling interval. File system watchers miss changes in containers, on network disks and behind symbolic links.
+ */
 const pollMs = 400
-/** A file that is being written when the app starts is soon whole. */
+/** The first read is retried, because the file may be half written when the app starts. */
 const firstAttempts = 3
 const fileBytesMax = 1024 * 1024
 
 /**
- * Values from a file in JSON, which is read again when it changes. A file that can't be read is logged, and its last values stay. If it is
- * broken when the app starts, `config` rejects; a file that does not exist yet has no values.
+ * A source that reads a JSON file and reloads it when it changes. A file that does not exist yet has no values. If the
+ * file is invalid at startup, `config` rejects. Later failures are logged, and the last values are kept.
  */
 export function file(path: string): ConfigSource {
   if (typeof path !== 'string' || path === '') {
@@ -33,9 +35,9 @@ class FollowedFile {
   private readonly path: string
   private readonly ports: SourcePorts
   private readonly take: (values: Branch) => void
-  /** What was read last, also if it was broken. Undefined while there is no file. */
+  /** The content that was read last, even if invalid. Undefined until the file exists. */
   private bytes: Uint8Array | undefined
-  /** What is in the log already. */
+  /** The last reason that was logged, to avoid repeating it. */
   private told: string | undefined
 
   constructor(path: string, ports: SourcePorts, take: (values: Branch) => void) {

@@ -1,23 +1,25 @@
-/** Keys of the cluster that are followed for as long as somebody wants their values. */
+/** Watches a key prefix in the cluster for a configuration source, and restarts the watch after errors. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
 import { Pauses } from '../discovery/pauses.ts'
 import type { SourcePorts } from './source.ts'
 
 interface Followed {
-  /** The beginning of the keys. */
   readonly prefix: string
-  /** What they are, for people: `the settings of shop`. */
+  /** Describes the keys in messages, such as `the settings of shop`. */
   readonly what: string
-  /** Called with all entries by their keys, first and after every change, one after the other. What it throws counts as a refusal. */
+  /**
+   * Called with all entries, initially and after every change, never concurrently. An error that it throws is treated
+   * like a failed watch.
+   */
   readonly take: (entries: ReadonlyMap<string, Entry>) => unknown
 }
 
 type KeyPorts = Pick<SourcePorts, 'store' | 'signal' | 'logger' | 'scheduler' | 'random'>
 
 /**
- * Follows keys until the signal aborts. Resolves when they are known. Rejects if the cluster refuses at once; later refusals are logged,
- * and the last state stays.
+ * Watches keys until the signal aborts. Resolves after the initial load, and rejects if that fails with a non-retryable
+ * error. Later errors are logged, and the last state is kept.
  */
 export function followKeys(followed: Followed, ports: KeyPorts): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -51,7 +53,7 @@ async function run({ prefix, what, take }: Followed, ports: KeyPorts, known: () 
         known()
         pauses.reset()
       }
-      // The node or client was closed: what is known stays in use.
+      // The node or client was closed. Keep using the last values.
       return
     } catch (error) {
       if (signal.aborted) return

@@ -1,4 +1,4 @@
-/** Trees of values: how one is laid over another, and what they become. */
+/** Builds, merges and traverses the trees of values that make up a configuration. */
 import { depthMax } from '../codecs/refusals.ts'
 import { LooseText } from './source.ts'
 
@@ -18,20 +18,20 @@ export function childOf(tree: unknown, name: PropertyKey): unknown {
     : undefined
 }
 
-/** Merges objects field by field. Of everything else, the upper value counts, unless it is undefined. */
+/** Merges objects field by field. For other values `above` wins, unless it is undefined. */
 export function over(below: unknown, above: unknown): unknown {
   if (!isBranch(above)) return above === undefined ? below : above
   const merged: Record<string, unknown> = isBranch(below) ? { ...below } : {}
   for (const [name, value] of Object.entries(above)) {
-    // As a field, this name would change what an object is.
+    // Assigning this name would change the object's prototype.
     if (name !== '__proto__') merged[name] = over(childOf(merged, name), value)
   }
   return merged
 }
 
 /**
- * A tree of values that are given by their paths. Where a path ends within another one, the longer one counts. Paths deeper than messages
- * are left out.
+ * Builds a tree from paths and values. If one path is a prefix of another, the longer one wins. Paths beyond the
+ * nesting limit of messages are skipped.
  */
 export function treeOf(values: Iterable<readonly [path: readonly string[], value: unknown]>): Branch {
   const tree: Record<string, unknown> = {}
@@ -50,7 +50,7 @@ export function treeOf(values: Iterable<readonly [path: readonly string[], value
   return tree
 }
 
-/** The tree with what `read` makes of its texts. */
+/** Returns a copy of the tree with each `LooseText` replaced by the result of `read`. */
 export function withTexts(tree: unknown, read: (text: LooseText) => unknown): unknown {
   if (tree instanceof LooseText) return read(tree)
   if (!isBranch(tree)) return tree

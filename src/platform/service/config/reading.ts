@@ -1,4 +1,7 @@
-/** What a schema makes of merged values. */
+/**
+ * Validates merged configuration values with a schema. Untyped strings, such as environment variables, are parsed as
+ * JSON if the schema rejects them as strings.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import { parseJson } from '../codecs/json.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
@@ -6,16 +9,19 @@ import { textsOf } from '../definition/check.ts'
 import { textsAt, withTexts } from './merge.ts'
 import type { LooseText, Secrets } from './source.ts'
 
-/** What was tried with a text that the schema refuses: its JSON, and then the text again, so that the issues of both are told. */
+/**
+ * The state of a string that the schema rejected. It is tried as JSON and then as a string again, so that both issues
+ * can be reported.
+ */
 interface Attempt {
   isJson: boolean
-  /** What the schema says of the JSON. */
+  /** The schema's issue for the JSON interpretation. */
   asJson?: string
 }
 
 /**
- * The value that a schema makes of a tree. Texts that it refuses are read as JSON. Throws `InvalidArgument` with all issues, and where the
- * refused texts stand.
+ * Returns the schema's output for a tree. For example, `PORT=8080` is first offered as `'8080'`, and as `8080` if that
+ * is rejected. Throws `InvalidArgument` with all issues and the origin of each rejected string.
  */
 export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: unknown, secrets: Secrets): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
@@ -44,7 +50,7 @@ export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: un
   }
 }
 
-/** Undefined for a text that is no JSON. */
+/** Returns undefined if the text is not valid JSON. */
 function jsonOf({ text }: LooseText): unknown {
   try {
     return parseJson(text)
@@ -57,7 +63,10 @@ function pathOf({ path = [] }: SchemaIssue): readonly PropertyKey[] {
   return path.map((part) => (typeof part === 'object' ? part.key : part))
 }
 
-/** Schemas quote what they refuse: a secret or a part of it, or an object around it, which shows by the name of its field. */
+/**
+ * Redacts an issue that may quote a secret. That applies to issues at or below a secret's path, and to issues on an
+ * enclosing object whose message contains the field that leads to the secret.
+ */
 function withoutSecrets(issue: SchemaIssue, secrets: Secrets): SchemaIssue {
   const path = pathOf(issue)
   const mayShow = (secret: readonly string[]): boolean => {

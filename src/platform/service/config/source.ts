@@ -1,16 +1,16 @@
-/** Where values of a configuration come from, and what is made of them. */
+/** The interface that the sources of `app.config()` implement. */
 import type { Clock, Logger, Random, Scheduler } from '../../../../base/index.ts'
 import type { Store } from '../../../api/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
 import type { Host } from '../host.ts'
 
 /**
- * A text that stands where no type can be written, such as in a variable. If the schema refuses it, it is read as JSON: only the schema
- * knows whether `8080` is a number or a text.
+ * A string from an untyped source, such as an environment variable. It is parsed as JSON if the schema rejects it,
+ * because only the schema knows whether `8080` is a number or a string.
  */
 export class LooseText {
   readonly text: string
-  /** Where it stands, for people. */
+  /** Where the string came from, for error messages. */
   readonly place: string
 
   constructor(text: string, place: string) {
@@ -19,22 +19,22 @@ export class LooseText {
   }
 }
 
-/** Lays the values of a source over those of the sources before it. */
+/** Merges a source's values over the values of the earlier sources. */
 export type Layer = (below: unknown) => unknown
 
 /** The paths of values that no error and no log may show. */
 export type Secrets = readonly (readonly string[])[]
 
-/** What a source can use. */
+/** The dependencies that the app provides to a source. */
 export interface SourcePorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly random: Random
   readonly host: Host
   readonly logger: Logger
-  /** Aborts when nobody wants to know any more. */
+  /** Aborts when the configuration is closed. */
   readonly signal: AbortSignal
-  /** What the values must become; `{}` if the schema does not tell it. */
+  /** The JSON Schema of the configuration, or `{}` if none is available. */
   readonly schema: JsonSchema
   /** The store of the app. Waits while the cluster is out of reach. */
   readonly store: () => Promise<Store>
@@ -43,8 +43,8 @@ export interface SourcePorts {
 /** A source of values for `app.config`: made by `defaults`, `file`, `env` and `stored`. */
 export interface ConfigSource {
   /**
-   * Hands its values to `take`, and again after each change. Resolves when it has done so for the first time. Rejects if there can be no
-   * values. What goes wrong later is logged, and the last values stay.
+   * Passes the source's values to `take`, initially and after each change. Resolves after the first time, or rejects if
+   * the values can't be loaded. Later errors are logged, and the last values are kept.
    */
   follow(take: (layer: Layer, secrets?: Secrets) => void, ports: SourcePorts): Promise<void>
 }

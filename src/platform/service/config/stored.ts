@@ -1,11 +1,17 @@
-/** Values that lie in the store, where `etcdctl put` and everybody else can write them. */
+/**
+ * The `stored` configuration source, which reads ordinary store keys that any client can write, including `etcdctl
+ * put`.
+ */
 import { NitroError, strictText } from '../../../../base/index.ts'
 import { followKeys } from './keys.ts'
 import { over, treeOf } from './merge.ts'
 import { LooseText } from './source.ts'
 import type { ConfigSource } from './source.ts'
 
-/** Values from the store: with `stored('config/shop/')`, the key `config/shop/db/url` is `db.url`. Changes are seen at once. */
+/**
+ * A source that watches keys in the store. With `stored('config/shop/')`, the key `config/shop/db/url` sets `db.url`.
+ * Changes apply immediately.
+ */
 export function stored(prefix: string): ConfigSource {
   if (typeof prefix !== 'string' || prefix === '') {
     throw new NitroError('InvalidArgument', "stored takes the beginning of keys, such as 'config/shop/'")

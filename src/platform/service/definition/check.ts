@@ -1,13 +1,15 @@
-/** Checks values by schemas. A schema that answers at once costs no promise. */
+/**
+ * Validates service messages with Standard Schema and formats the issues. A synchronous schema allocates no promise.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { Schema, SchemaIssue, SchemaResult } from './contract.ts'
 
-/** As many issues of a value are told; a list with a million wrong items has a million. */
+/** The maximum number of issues reported. A list with a million invalid items has a million issues. */
 const issuesMax = 20
 
 /**
- * What the schema makes of a value, as a promise only if the schema needs one. Throws, or rejects with, what `refuse` makes of the
- * issues.
+ * Returns the schema's output, as a promise only if the schema is asynchronous. For an invalid value, throws or rejects
+ * with `refuse(issues)`.
  */
 export function check(schema: Schema, value: unknown, refuse: (issues: readonly SchemaIssue[]) => unknown): unknown {
   const result = schema['~standard'].validate(value)
@@ -24,8 +26,8 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
 }
 
 /**
- * The error of a caller whose input is wrong. The message names the first issue, as in `address.city: expected string`; the details have
- * its `path`, and `issues` as texts like this.
+ * Builds the error for invalid input. The message shows the first issue, as in `address.city: expected string`. The
+ * details contain its `path`, and `issues` in the same format.
  */
 export function inputRefused(issues: readonly SchemaIssue[]): NitroError {
   const texts = textsOf(issues)
@@ -43,7 +45,7 @@ export function textsOf(issues: readonly SchemaIssue[]): readonly string[] {
   })
 }
 
-/** `address.lines[2]`. */
+/** Formats an issue's path, as in `address.lines[2]`. */
 function pathOf(issue: SchemaIssue): string {
   let path = ''
   for (const part of issue.path ?? []) {

@@ -1,4 +1,4 @@
-/** What a service is defined by: endpoints with the schemas of their messages. */
+/** The public types of a service definition: its endpoints and the schemas of their messages. */
 
 /** A schema of any library that follows Standard Schema (https://standardschema.dev), such as zod, valibot or arktype. */
 export interface Schema<Input = unknown, Output = Input> {
@@ -10,7 +10,7 @@ export interface Schema<Input = unknown, Output = Input> {
   }
 }
 
-/** What a schema makes of a value: another value, or issues. */
+/** The result of validation: the output value, or a list of issues. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] }
@@ -21,23 +21,25 @@ export interface SchemaIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 
-/** That side of a call is any number of messages: an AsyncIterable. */
+/** Marks the input or output of an endpoint as a stream of messages, passed as an AsyncIterable. */
 export interface Many<S extends Schema = Schema> {
   readonly many: S
 }
 
 /** The contract of one endpoint. */
 export interface Endpoint {
-  /** Default: anything. */
+  /** The schema of the input. By default any value is accepted. */
   readonly input?: Schema | Many | undefined
   readonly output?: Schema | Many | undefined
-  /** The call changes nothing: it may be made by GET, and is repeated when it may have run. */
+  /**
+   * Marks the endpoint as read-only. It can be called with GET, and is retried even if an earlier attempt may have run.
+   */
   readonly reads?: boolean | undefined
   /** The call may run twice without harm. */
   readonly idempotent?: boolean | undefined
   /** How long a call may take, in milliseconds. Default: that of the caller's app. */
   readonly timeoutMs?: number | undefined
-  /** One sentence for people. */
+  /** A one-sentence description of the endpoint. */
   readonly doc?: string | undefined
 }
 

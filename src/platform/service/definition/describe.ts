@@ -1,4 +1,4 @@
-/** What a service tells about itself. */
+/** The types of a service's self-description, which lists its endpoints with their JSON Schemas. */
 
 /** A JSON Schema, draft 2020-12. */
 export type JsonSchema = Readonly<Record<string, unknown>>
@@ -11,7 +11,7 @@ export interface EndpointDescription {
   readonly reads: boolean
   readonly idempotent: boolean
   readonly timeoutMs: number | undefined
-  /** `{}` where everything is allowed, or the schema's library can't say. */
+  /** `{}` if any value is allowed, or if the schema library can't produce a JSON Schema. */
   readonly input: JsonSchema
   readonly output: JsonSchema
   readonly manyInputs: boolean
@@ -25,5 +25,5 @@ export interface Description {
   readonly endpoints: readonly EndpointDescription[]
 }
 
-/** Every service has this endpoint. It answers with the service's {@link Description}; to call it is a right as for others. */
+/** The built-in endpoint that returns a service's {@link Description}. It requires a call permission like any other. */
 export const describeEndpoint = 'nitro.describe'

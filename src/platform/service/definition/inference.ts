@@ -1,8 +1,9 @@
 /**
- * The types of handlers and clients, which follow from a definition.
+ * Infers the types of handlers and clients from a service definition.
  *
- * A schema may change what it checks, by defaults and transformations. So it has two types: what goes in, and what comes out. The serving
- * side checks both ways: callers give what goes into the input's schema, and get what comes out of the output's.
+ * Because of defaults and transformations, a schema has an input type and an output type. The server validates both
+ * requests and responses. So callers pass the input type of the request schema, and receive the output type of the
+ * response schema.
  */
 import type { CallOptions, Context } from '../api.ts'
 import type { Endpoint, Endpoints, Many, Schema } from './contract.ts'
@@ -22,7 +23,7 @@ type Taken<E extends Endpoint> = E extends { readonly input: infer I }
       : unknown
   : unknown
 
-/** What a handler gives back, at once or as a promise. A text can be iterated, too, but is no list of answers: hence `object`. */
+/** A handler's return type. `& object` excludes strings, which are iterable but are not a stream of responses. */
 type Given<E extends Endpoint> = E extends { readonly output: infer O }
   ? O extends Many<infer S>
     ? AsyncIterable<InputOf<S>> | (Iterable<InputOf<S>> & object)
@@ -51,7 +52,7 @@ type Received<E extends Endpoint> = E extends { readonly output: infer O }
 
 export type HandlerOf<E extends Endpoint> = (input: Taken<E>, context: Context) => Given<E> | Promise<Given<E>>
 
-/** One handler for each endpoint: a function, an async function, or, where there are many answers, a generator. */
+/** One handler for each endpoint: a function, an async function, or a generator for streamed responses. */
 export type HandlersOf<E extends Endpoints> = { readonly [Name in keyof E]: HandlerOf<E[Name]> }
 
 /** A function that calls an endpoint. The argument may be left out where the endpoint can do without. */

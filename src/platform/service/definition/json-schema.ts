@@ -1,10 +1,10 @@
-/** JSON Schemas of schemas, for people and tools that read what a service takes. */
+/** Converts a Standard Schema to JSON Schema, for service descriptions and configuration. */
 import type { Schema } from './contract.ts'
 import type { JsonSchema } from './describe.ts'
 
 type Side = 'input' | 'output'
 
-/** Standard JSON Schema (https://standardschema.dev/json-schema): how a schema of any library tells its JSON Schema. */
+/** The converter interface of Standard JSON Schema (https://standardschema.dev/json-schema). */
 type Converter = Readonly<Record<Side, (options: ConverterOptions) => unknown>>
 
 interface ConverterOptions {
@@ -12,12 +12,12 @@ interface ConverterOptions {
   readonly libraryOptions?: Readonly<Record<string, unknown>>
 }
 
-/** What the libraries want to hear, so that a part that JSON Schema lacks, such as a date, becomes `{}` instead of an error. */
+/** Library options that turn a type that JSON Schema lacks, such as a date, into `{}` instead of an error. */
 const lenient = { unrepresentable: 'any', errorMode: 'ignore' } as const
 
 /**
- * The JSON Schema of what goes into a schema, or comes out of it. `{}` if the schema's library does not know: valibot says it for schemas
- * that went through `toStandardJsonSchema` of `@valibot/to-json-schema`. Never throws.
+ * Returns the JSON Schema of a schema's input or output, or `{}` if its library provides none. Valibot provides one
+ * only for schemas wrapped in `toStandardJsonSchema` of `@valibot/to-json-schema`. Never throws.
  */
 export function jsonSchemaOf(schema: Schema, side: Side): JsonSchema {
   const { jsonSchema } = schema['~standard'] as { readonly jsonSchema?: Partial<Converter> }

@@ -1,10 +1,12 @@
-/** Names of services and endpoints: what people may type, and the one form in which they are compared and stored. */
+/**
+ * Validates service and endpoint names, and converts them to the canonical form in which they are compared and stored.
+ */
 import { NitroError } from '../../../../base/index.ts'
 
 const label = /^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
 const word = /^[a-z][a-z0-9]{0,62}$/
 
-/** The canonical name of a service: small letters, and dashes for underscores. Throws `InvalidArgument`. */
+/** Returns the canonical service name: lowercase, with dashes in place of underscores. Throws `InvalidArgument`. */
 export function serviceName(typed: unknown): string {
   const name = String(typed).toLowerCase().replaceAll('_', '-')
   if (label.test(name)) return name
@@ -13,8 +15,8 @@ export function serviceName(typed: unknown): string {
 }
 
 /**
- * The canonical name of an endpoint: `group.method`, or `method` if the group is the service itself. Case, dashes and underscores do not
- * count. Throws `InvalidArgument`.
+ * Returns the canonical endpoint name: `group.method`, or `method` if the group is the service itself. Case, dashes and
+ * underscores are ignored. Throws `InvalidArgument`.
  */
 export function endpointName(service: string, typed: unknown): string {
   const parts = String(typed)

@@ -1,12 +1,13 @@
-/** Writes contracts: `service`, `many`, `type`. */
+/** The functions with which users write service definitions: `service`, `many` and `type`. */
 import { NitroError, checkObject } from '../../../../base/index.ts'
 import type { Definition, Endpoint, Endpoints, Many, Schema } from './contract.ts'
 import type { JsonSchema } from './describe.ts'
 import { endpointName, serviceName } from './names.ts'
 
 /**
- * Defines a service by its endpoints. Both sides import the definition, and their types follow from it. Throws `InvalidArgument` for
- * names that can't be, or that are the same endpoint, for a side of an endpoint that is no schema, and for what endpoints do not have.
+ * Defines a service by its endpoints. Server and callers import the definition and infer their types from it. Throws
+ * `InvalidArgument` for an invalid or duplicate name, an input or output that is not a schema, or an unknown endpoint
+ * property.
  */
 export function service<const E extends Endpoints>(name: string, endpoints: E): Definition<E> {
   const canonical = serviceName(name)
@@ -23,15 +24,18 @@ export function service<const E extends Endpoints>(name: string, endpoints: E): 
   return { name: canonical, endpoints }
 }
 
-/** That side of a call is any number of messages, each of which follows the schema. Handlers and callers have an AsyncIterable there. */
+/**
+ * Marks an input or output as a stream of messages that each match the schema. Handlers and callers see an
+ * AsyncIterable.
+ */
 export function many<const S extends Schema>(schema: S): Many<S> {
   if (!isSchema(schema)) throw refused('many() takes a schema, such as z.string() or type<string>()')
   return { many: schema }
 }
 
 /**
- * A schema that has a type but checks nothing: `input: type<{ name: string }>()`. Whoever reads the service's description sees the
- * given JSON Schema.
+ * Creates a schema that provides a type but validates nothing: `input: type<{ name: string }>()`. The optional JSON
+ * Schema appears in the service's description.
  */
 export function type<T>(jsonSchema: JsonSchema = {}): Schema<T> {
   const given = (): JsonSchema => jsonSchema
@@ -64,7 +68,7 @@ const parts: Readonly<Record<keyof Endpoint, true>> = {
   doc: true,
 }
 
-/** Finds mistyped names, which the types let pass beside right ones. */
+/** Rejects misspelled properties, which TypeScript accepts if valid ones are also present. */
 function checkParts(name: string, endpoint: Endpoint): void {
   checkObject(endpoint, name, '{ input: z.string() }')
   const unknown = Object.keys(endpoint).find((part) => !Object.hasOwn(parts, part))

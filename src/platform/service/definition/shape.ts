@@ -1,7 +1,10 @@
-/** The fields of an input, as its JSON Schema tells them. Schemas come from services, so nothing in them is trusted to have its type. */
+/**
+ * Derives the fields of an endpoint's input from its JSON Schema, for command-line flags and forms. The schemas come
+ * from remote services, so the type of every part is checked.
+ */
 import type { JsonSchema } from './describe.ts'
 
-/** What a schema says of one value, with its references and alternatives put together. */
+/** A summary of one value's schema, with references resolved and alternatives merged. */
 export interface Shape {
   /** Empty if anything is allowed. */
   readonly types: ReadonlySet<string>
@@ -9,7 +12,7 @@ export interface Shape {
   readonly choices: readonly unknown[]
   readonly description: string | undefined
   readonly usual: unknown
-  /** Of an object. */
+  /** The property names, if the value is an object. */
   readonly names: readonly string[]
   readonly required: ReadonlySet<unknown>
   /** Whether it takes other names than `names`. */
@@ -55,7 +58,7 @@ export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]):
     names,
     usual: each('default')[0],
     description: each('description').find((one) => typeof one === 'string'),
-    // Of alternatives, only what all of them need.
+    // A property is required only if all alternatives require it.
     required: new Set(
       lists.length < properties.length ? [] : names.filter((name) => lists.every((one) => one.includes(name))),
     ),
@@ -69,7 +72,7 @@ export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]):
   }
 }
 
-/** The fields of an object; those of objects in it stand in their place. */
+/** Returns the fields of an object, with nested objects flattened. */
 export function fieldsOf(shape: Shape): readonly Field[] {
   const fields: Field[] = []
   const visit = (object: Shape, path: readonly string[], isNeeded: boolean): void => {
@@ -85,7 +88,7 @@ export function fieldsOf(shape: Shape): readonly Field[] {
   return fields
 }
 
-/** Whether it is yes or no, so that its flag needs no value. */
+/** Whether the value is a boolean, so that its flag needs no argument. */
 export function isSwitch({ types }: Shape): boolean {
   return types.has('boolean') && [...types].every((type) => type === 'boolean' || type === 'null')
 }

@@ -1,6 +1,6 @@
 /**
- * Instances in the records of DNS-SD (RFC 6763). All services have the type `_nitrostate._tcp`; what they are stands in the texts of each
- * instance. One packet has all records of an instance, and the reader looks for them in one packet.
+ * Converts service instances to and from DNS-SD records (RFC 6763) for mDNS discovery. All services use the type
+ * `_nitrostate._tcp`, and the TXT record names the actual service. All records of an instance must be in one packet.
  */
 import { isIP } from 'node:net'
 import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
@@ -11,10 +11,10 @@ import type { DnsMessage, DnsName, DnsRecord } from './dns-message.ts'
 const domain = 'local'
 /** The type of all instances. */
 export const serviceType: DnsName = ['_nitrostate', '_tcp', domain]
-/** How long others may believe an entry that is not said again. */
+/** How long an announcement stays valid unless it is repeated. */
 export const ttlSeconds = 60
 
-/** An instance that was heard of, or that says goodbye. */
+/** A received announcement or goodbye. */
 export interface Heard {
   /** Names the entry. */
   readonly label: string
@@ -23,7 +23,10 @@ export interface Heard {
   readonly ttlMs: number
 }
 
-/** The records of an instance; with `ttl` 0 they say goodbye. Throws `InvalidArgument` for texts that are too long. */
+/**
+ * Returns the records of an instance. A `ttl` of 0 makes them a goodbye. Throws `InvalidArgument` for strings that are
+ * too long.
+ */
 export function announcementOf(
   instance: Instance,
   namespace: string,
@@ -54,7 +57,7 @@ function keyOf(name: DnsName): string {
   return name.join('\0').toLowerCase()
 }
 
-/** The instances of a namespace that a packet tells of. What is incomplete is left out. */
+/** Returns the announcements for a namespace in a packet, skipping incomplete ones. */
 export function heardIn({ records }: DnsMessage, namespace: string, isOwn: () => boolean): readonly Heard[] {
   const byName = new Map<string, DnsRecord[]>()
   for (const record of records) {

@@ -1,4 +1,7 @@
-/** The registry in the cluster: instances are keys on a session, so the entries of a process that died go by themselves. */
+/**
+ * Service discovery through the registry in the cluster. Each instance is a key attached to a session's lease, so the
+ * entries of a dead process expire.
+ */
 import type { OpenSession, Store } from '../../../api/index.ts'
 import type { Discovery, Instance, Registration, ServiceSummary, Source, SourcePorts } from './discovery.ts'
 import { decodeEntry, placeOf, servicesPrefix } from './entry.ts'
@@ -12,11 +15,11 @@ import { Vitality } from './vitality.ts'
 export interface ClusterState {
   readonly store: Store
   readonly session: OpenSession
-  /** Of a client: empty while it is disconnected. */
+  /** Only clients have this. It is empty while the client is disconnected. */
   readonly endpoint?: string
 }
 
-/** Finds services in the cluster, and makes them known there. The node or client stays its owner's to close. */
+/** Discovers and registers services in the cluster. Does not close the node or client. */
 export function clusterDiscovery(state: ClusterState): Discovery {
   return { open: (ports) => new ClusterSource(state, ports) }
 }
@@ -62,7 +65,7 @@ class ClusterSource implements Source {
         try {
           instances.push(decodeEntry(place, entry.value))
         } catch {
-          // Whoever follows the service logs it.
+          // Skip a malformed entry. The service's watch logs it.
         }
       }
     } catch (error) {

@@ -1,13 +1,13 @@
-/** Who is there: instances of services, and where they are learnt from. */
+/** The interfaces of service discovery: instances, and the sources that list, watch and register them. */
 import type { Clock, Logger, Random, Scheduler } from '../../../../base/index.ts'
 
-/** One running app that answers for a service. */
+/** One running app that serves a service. */
 export interface Instance {
   /** Different for each start of each app. */
   readonly id: string
   readonly service: string
   readonly address: string
-  /** The user whose certificate it must show; undefined where nothing is encrypted. */
+  /** The user whose certificate the instance must present. Undefined without encryption. */
   readonly user: string | undefined
   readonly version: string
   readonly metadata: Readonly<Record<string, string>>
@@ -16,46 +16,46 @@ export interface Instance {
 /** The instances of a service, and how old the list is. */
 export interface Instances {
   readonly instances: readonly Instance[]
-  /** The registry's revision that the list is of; 0 for other sources. */
+  /** The registry revision of this list. 0 for other sources. */
   readonly revision: number
-  /** `stale`: the source does not answer, and the list is as old as `ageMs` says. */
+  /** `stale` means that the source is not responding. `ageMs` is then the age of the list. */
   readonly state: 'live' | 'stale'
   readonly ageMs: number
 }
 
-/** A service, as lists show it. */
+/** One entry of `app.services()`. */
 export interface ServiceSummary {
   readonly name: string
   readonly instances: number
-  /** Versions that run, without repetitions. */
+  /** The distinct versions of the running instances. */
   readonly versions: readonly string[]
 }
 
-/** The instances of one service, kept up to date until it is closed. */
+/** A watch on the instances of one service. */
 export interface Following {
-  /** The present list; undefined before the first answer. */
+  /** The current list, or undefined until it has been loaded. */
   readonly now: Instances | undefined
-  /** Resolves when there is a first answer. Rejects if the source refuses, for example `PermissionDenied`. */
+  /** Resolves when the list has been loaded. Rejects with the source's error, for example `PermissionDenied`. */
   readonly first: Promise<void>
   close(): void
 }
 
-/** An entry that others find, while it lasts. */
+/** A handle to registered instances. */
 export interface Registration {
-  /** Takes the entry away. Resolves when it is gone, or when its source can't be reached: then it goes by itself. */
+  /** Deregisters the instances. Also resolves if the source is unreachable, in which case the entries expire. */
   close(): Promise<void>
 }
 
 /** A source of instances, in use by one app. */
 export interface Source {
-  /** `changed` is called after each change of the list, never within this call. */
+  /** Watches a service. `changed` is called after each change of the list, never synchronously. */
   follow(service: string, changed: () => void): Following
   /** Every service that is known. */
   services(): Promise<readonly ServiceSummary[]>
-  /** Makes instances known. Undefined where instances are listed by others. */
+  /** Registers instances. Undefined for sources whose lists are maintained externally. */
   register?(instances: readonly Instance[]): Promise<Registration>
   close(): Promise<void>
-  /** Why services may be missing here, for people. */
+  /** A hint for error messages about why a service may be missing. */
   readonly remark?: string
 }
 

@@ -1,4 +1,4 @@
-/** Finds the addresses of a `host:port` or of an SRV name. */
+/** Resolves a `host:port` or an SRV name to addresses, for DNS-based service discovery. */
 import { promises } from 'node:dns'
 import type { SrvRecord } from 'node:dns'
 import { isIP } from 'node:net'
@@ -11,7 +11,7 @@ const lookupMs = 2_000
 /** The system's resolver does not tell the time to live of its answers. */
 const systemTtlMs = 2_000
 
-/** Addresses as `host:port`, and for how long DNS may be believed. */
+/** Addresses as `host:port`, with their time to live. */
 export interface Found {
   readonly addresses: readonly string[]
   readonly ttlMs: number
@@ -19,7 +19,7 @@ export interface Found {
 
 /** How the operating system resolves names. */
 export interface SystemResolver {
-  /** The addresses that every other program finds for a host, by the hosts file and the search list, too. */
+  /** Resolves a host as other programs do, including the hosts file and the search list. */
   lookup(host: string): Promise<readonly { readonly address: string }[]>
   searchList(): Promise<SearchList>
 }
@@ -28,7 +28,7 @@ export function isServiceRecord(name: string): boolean {
   return /^_[a-z0-9-]+\._(?:tcp|udp)(?:\.[^:\s]+)?$/i.test(name)
 }
 
-/** Whether an error says that there is no such record, and not that nobody knows. */
+/** Whether an error means that the record does not exist, as opposed to a failed lookup. */
 export function isAbsent(error: unknown): boolean {
   return ['ENOTFOUND', 'ENODATA', 'NotFound'].includes(codeOf(error))
 }
@@ -48,7 +48,7 @@ export class Lookup {
   private readonly resolver: promises.Resolver
   private readonly system: SystemResolver | undefined
 
-  /** Without `system`, only `resolver` is asked, and for names as they are. */
+  /** Without `system`, only `resolver` is queried, and no search list is applied. */
   constructor(resolver: promises.Resolver, system?: SystemResolver) {
     this.resolver = resolver
     this.system = system
@@ -107,7 +107,7 @@ async function askSystem(system: SystemResolver, host: string, port: number): Pr
   return { addresses: [...new Set(addresses)].sort(), ttlMs: systemTtlMs }
 }
 
-/** What was found, if anything was. Throws the first error otherwise. */
+/** Merges the successful results. Throws the first error if there is no address. */
 function joined(answers: readonly PromiseSettledResult<Found>[]): Found {
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
   const addresses = [...new Set(found.flatMap((one) => one.addresses))].sort()

@@ -1,4 +1,7 @@
-/** Instances as DNS lists them: the addresses of a name, or its SRV records. They are looked up again while a service is called. */
+/**
+ * Service discovery through DNS address or SRV records. A name is resolved periodically while its service is being
+ * called.
+ */
 import type { promises } from 'node:dns'
 import { OptionRules, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
@@ -14,19 +17,19 @@ const dnsRules = new OptionRules<DnsOptions>({ resolver: 'object' })
 /** Options of {@link dns}. */
 export interface DnsOptions {
   /**
-   * Asks other DNS servers than those of the system: `new dns.promises.Resolver()` of Node, with its `setServers`. Names are then asked for
-   * as they are, without the system's hosts file and search list.
+   * A custom resolver, to use other DNS servers than the system's: Node's `new dns.promises.Resolver()` with
+   * `setServers`. The system's hosts file and search list are then not used.
    */
   readonly resolver?: promises.Resolver | undefined
 }
 
-/** A name is asked for again after its time to live, but within these bounds. */
+/** A name is resolved again after its time to live, clamped to this range. */
 const askMsMin = 1_000
 const askMsMax = 5_000
 
 /**
- * Finds services by DNS: `{ greeter: 'greeter.example:8080' }` at all addresses of the name, `{ greeter: '_greeter._tcp.example' }` as its
- * SRV records say. Throws `InvalidArgument`.
+ * Discovers services through DNS. `{ greeter: 'greeter.example:8080' }` uses all addresses of the name, and `{ greeter:
+ * '_greeter._tcp.example' }` uses its SRV records. Throws `InvalidArgument`.
  */
 export function dns(services: Readonly<Record<string, string>>, options: DnsOptions = {}): Discovery {
   dnsRules.check(options, 'dns()')
@@ -80,7 +83,7 @@ interface FollowingEvents {
   readonly ended: () => void
 }
 
-/** The addresses of one name. When a lookup fails, the last list stays: whoever is gone is found out by calling. */
+/** Polls the addresses of one name. If a lookup fails, the last list is kept, and calls detect dead instances. */
 class NameFollowing implements Following {
   readonly first: Promise<void>
   private readonly service: string

@@ -1,8 +1,9 @@
 /**
- * Entries of the registry.
+ * The key and value format of the service registry.
  *
- * The key is `\0n` NAMESPACE `/services/` SERVICE `/` INSTANCE. The value begins with the version of its format, 1; then come fields, each
- * as a number and a blob. Unknown fields are skipped, so later releases can add some; a new version is for what older ones must not read.
+ * The key is `\0n` NAMESPACE `/services/` SERVICE `/` INSTANCE. The value is the format version, 1, followed by fields,
+ * each a number and a blob. Unknown fields are skipped, so later releases can add some. A new version is needed only
+ * for entries that older releases must not read.
  */
 import { ByteReader, ByteWriter, NitroError, utf8 } from '../../../../base/index.ts'
 import type { Instance } from './discovery.ts'
@@ -10,12 +11,12 @@ import type { Instance } from './discovery.ts'
 const formatVersion = 1
 const fields = { address: 1, user: 2, version: 3, metadata: 4 } as const
 
-/** The beginning of the keys of all services of a namespace. */
+/** The key prefix of all services in a namespace. */
 export function servicesPrefix(namespace: string): string {
   return `\0n${namespace}/services/`
 }
 
-/** The beginning of the keys of one service's instances. */
+/** The key prefix of one service's instances. */
 export function servicePrefix(namespace: string, service: string): string {
   return `${servicesPrefix(namespace)}${service}/`
 }

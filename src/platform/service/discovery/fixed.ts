@@ -1,4 +1,4 @@
-/** Instances that are written down: for tests, and where something else keeps the list. */
+/** Service discovery from a static list of addresses, for tests and for lists that are managed elsewhere. */
 import { NitroError, checkList, checkObject } from '../../../../base/index.ts'
 import { parseAddress } from '../../../../net/index.ts'
 import { serviceName } from '../definition/names.ts'

@@ -1,4 +1,4 @@
-/** One service as the cluster lists it. */
+/** Watches the registry entries of one service in the cluster, and maintains its instance list. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry, FollowItem, Store } from '../../../api/index.ts'
 import type { Following, Instance, Instances, SourcePorts } from './discovery.ts'
@@ -12,7 +12,7 @@ interface FollowedPorts extends SourcePorts {
   readonly vitality: Vitality
   readonly service: string
   readonly changed: () => void
-  /** The service is followed no longer. */
+  /** Called when the watch is closed. */
   readonly ended: () => void
 }
 
@@ -22,7 +22,7 @@ export class FollowedService implements Following {
   private readonly prefix: string
   private readonly stop = new AbortController()
   private readonly byKey = new Map<string, Instance>()
-  /** Keys whose damage is in the log already. */
+  /** Malformed entries that have already been logged. */
   private readonly damaged = new Set<string>()
   private list: readonly Instance[] | undefined
   private revision = 0
@@ -37,7 +37,7 @@ export class FollowedService implements Following {
       this.known = resolve
       this.run().catch(reject)
     })
-    // Whoever does not wait for it hears of the refusal at the next call.
+    // Avoid an unhandled rejection. Code that does not await this sees the error at its next call.
     this.first.catch(() => undefined)
   }
 
@@ -51,7 +51,7 @@ export class FollowedService implements Following {
     return { instances: list, revision, state, ageMs }
   }
 
-  /** Follows the keys again and again. Throws only what the first attempt was refused with. */
+  /** Runs the watch and restarts it after errors. Throws only for a non-retryable error before the first list. */
   private async run(): Promise<void> {
     const { store, service, namespace, clock, logger } = this.ports
     const { signal } = this.stop
@@ -62,7 +62,7 @@ export class FollowedService implements Following {
           this.take(item)
           pauses.reset()
         }
-        // The node or client was closed: what is known stays in use.
+        // The node or client was closed. Keep using the last list.
         this.downMs ??= clock.monotonicMs()
         if (this.list === undefined) throw new NitroError('Closed', 'the node or client of this app was closed')
         return

@@ -1,4 +1,4 @@
-/** IP addresses as text and as bytes. */
+/** Converts IP addresses between text and bytes, for DNS records. */
 import { isIPv4, isIPv6 } from 'node:net'
 import { NitroError } from '../../../../base/index.ts'
 

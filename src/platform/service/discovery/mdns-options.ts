@@ -1,4 +1,4 @@
-/** The options of `mdns`: with a wrong one, apps would look for each other where nobody is, in silence. */
+/** Validates the options of `mdns` discovery. With a wrong value, apps would silently fail to find each other. */
 import { isIPv4 } from 'node:net'
 import { OptionRules, checkObject } from '../../../../base/index.ts'
 import { wrongOption } from '../wrong-option.ts'
@@ -39,7 +39,7 @@ function isAddress(value: unknown): value is string {
   return typeof value === 'string' && isIPv4(value)
 }
 
-/** Which addresses are for broadcast, only the subnet's mask tells; those of multicast groups and single machines are not. */
+/** An exact check would need the subnet mask. This one rules out multicast addresses and this machine's own. */
 function isBroadcast(value: unknown): boolean {
   if (!isAddress(value)) return false
   const first = Number.parseInt(value, 10)

@@ -1,9 +1,9 @@
 /**
- * Instances in the same subnet, by multicast DNS (RFC 6762) or the same packets as broadcasts: for networks without a cluster, and for
- * development.
+ * Service discovery within a subnet, through multicast DNS (RFC 6762) or the same packets sent as broadcasts. It is
+ * meant for development and for networks without a cluster.
  *
- * Whoever follows a service asks now and then; whoever offers one answers, and says hello and goodbye. Everybody in the subnet is believed,
- * so what is read is bounded: the size of packets, the number of entries, and how often one is answered.
+ * Callers query periodically. Servers respond, and announce themselves when they start and stop. Packets are not
+ * authenticated, so packet size, number of entries and response rate are all limited.
  */
 import { below, messageOf } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
@@ -36,13 +36,13 @@ const answersMs = 500
 /** Answers are spread, so that many apps do not all answer at once. */
 const answerMsMin = 20
 const answerMsMax = 120
-/** Nobody makes an app answer more often than this. */
+/** The minimum interval between responses. */
 const answerPauseMs = 1_000
 const everyType = 255
 
 /**
- * Finds services in the same subnet, and makes them known there. Whoever can send packets in the subnet can pose as a service. Throws
- * `InvalidArgument`.
+ * Discovers and announces services in the local subnet. Any host that can send packets in the subnet can impersonate a
+ * service. Throws `InvalidArgument`.
  */
 export function mdns(options: MdnsOptions = {}): Discovery {
   checkMdnsOptions(options)
@@ -68,7 +68,7 @@ class MdnsSource implements Source {
   private readonly followed = new Set<SubnetFollowing>()
   private readonly offers = new Set<Offer>()
   private readonly timers = new Set<Timer>()
-  /** Resolves when everybody has had time to answer the first question. */
+  /** Resolves when instances have had time to respond to the first query. */
   private heard: Promise<void> | undefined
   private isAnswering = false
   private labels = 0
@@ -98,7 +98,7 @@ class MdnsSource implements Source {
     return summaryOf([...this.entries.values()].map(({ instance }) => instance))
   }
 
-  /** Begins to ask. Rejects if there is no socket. */
+  /** Starts querying. Rejects if the socket can't be opened. */
   private listen(): Promise<void> {
     this.heard ??= this.begin().catch((error: unknown) => {
       this.heard = undefined
@@ -186,7 +186,7 @@ class MdnsSource implements Source {
     if (services.size > 0) for (const one of this.followed) if (services.has(one.service)) one.update()
   }
 
-  /** Answers soon, for all who ask until then, and not again for a while. */
+  /** Schedules one response that covers all queries until it is sent, and then ignores queries for a while. */
   private answer(): void {
     if (this.isAnswering || this.offers.size === 0) return
     this.isAnswering = true
@@ -208,7 +208,7 @@ class MdnsSource implements Source {
   }
 
   async register(instances: readonly Instance[]): Promise<Registration> {
-    // Nobody else can connect to a socket in the file system.
+    // Other machines can't connect to a Unix socket.
     const reachable = instances.filter(({ address }) => !address.startsWith('unix:'))
     const offers = reachable.map((instance) => ({ instance, label: `${instance.id}-${this.labels++}` }))
     await this.announce(offers)
@@ -217,7 +217,7 @@ class MdnsSource implements Source {
     return { close: () => this.leave(offers) }
   }
 
-  /** Says goodbye. */
+  /** Sends goodbye packets. */
   private async leave(offers: readonly Offer[]): Promise<void> {
     const present = offers.filter((offer) => this.offers.delete(offer))
     await this.announce(present, 0)
@@ -249,7 +249,7 @@ interface SubnetPorts {
   readonly ended: () => void
 }
 
-/** The instances of one service that were heard of. */
+/** A watch on the announced instances of one service. */
 class SubnetFollowing implements Following {
   readonly service: string
   readonly first: Promise<void>
@@ -271,7 +271,7 @@ class SubnetFollowing implements Following {
     return this.isKnown ? { instances: this.ports.list(), revision: 0, state: 'live', ageMs: 0 } : undefined
   }
 
-  /** Something has changed, or everybody has had time to answer. */
+  /** Called when the list has changed, or the wait for the first responses has ended. */
   update(): void {
     const isFirst = !this.isKnown
     this.isKnown = true

@@ -7,23 +7,23 @@ import { isLoopback } from '../../../../net/index.ts'
 
 const group = '224.0.0.251'
 const usualPort = 5353
-/** What RFC 6762 asks for: packets that were routed have less, but Node does not show it. */
+/** The IP TTL that RFC 6762 asks for. Routed packets arrive with less, but Node does not expose the received value. */
 const hops = 255
 
-/** Packets to and from everybody in the subnet. */
+/** A socket that reaches all hosts in the subnet. */
 export interface MulticastSocket {
-  /** Sends a packet, or loses it. */
+  /** Sends a packet, best effort. */
   send(packet: Uint8Array): void
   /** Packets that were sent before still go out. */
   close(): void
 }
 
-/** Takes a packet. `isOwn` tells whether it came from this machine. */
+/** Receives a packet. `isOwn` returns whether it came from this machine. */
 export type TakePacket = (packet: Uint8Array, isOwn: () => boolean) => void
 
 export type OpenMulticast = (take: TakePacket) => Promise<MulticastSocket>
 
-/** Where the packets of a subnet go. */
+/** The network options of mDNS discovery. */
 export interface SubnetOptions {
   /** The address of the network interface to use for multicast. Default: the one that the system chooses. */
   readonly interface?: string | undefined
@@ -44,7 +44,7 @@ export function systemMulticast(options: SubnetOptions): OpenMulticast {
       const socket = createSocket({ type: 'udp4', reuseAddr: true })
       socket.once('error', (error) => reject(asNitroError(error)))
       socket.on('message', (packet, from) => {
-        // Others answer from this port, too; whoever asks from another one wants an answer of its own, which nobody here needs.
+        // Peers send from this port too. A query from another port expects a unicast response, which is not supported.
         if (from.port === port) take(packet, () => isLoopback(from.address) || isInterface(from.address))
       })
       // Workers of node:cluster would otherwise share one socket, and each packet would reach only one of them.
@@ -56,7 +56,7 @@ export function systemMulticast(options: SubnetOptions): OpenMulticast {
           socket.close()
           return reject(asNitroError(error))
         }
-        // A network that goes away is no reason to end: what is known stays, and the next packet may get through.
+        // Ignore network errors. Known instances stay listed, and the next packet may get through.
         socket.on('error', () => undefined)
         resolve(new SystemSocket(socket, port, broadcast ?? group))
       })
@@ -96,8 +96,8 @@ class SystemSocket implements MulticastSocket {
 }
 
 /**
- * Linux gives a socket at the broadcast address only what is sent there, so nothing comes from other networks. Other systems would also
- * send from that address, and need a socket at all addresses.
+ * On Linux, binding to the broadcast address filters out packets from other networks. Other systems would also send
+ * from that address, so they bind to all addresses.
  */
 function listenedOn(broadcast: string | undefined): string | undefined {
   return platform() === 'linux' ? broadcast : undefined

@@ -1,4 +1,4 @@
-/** Pauses between attempts that fail. */
+/** The retry delays of an app's background loops, such as registry watches. */
 import { Backoff } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
@@ -7,7 +7,7 @@ import type { SourcePorts } from './discovery.ts'
 const pauseMsMin = 100
 const pauseMsMax = 5_000
 
-/** Pauses that double, and differ between processes, so that they do not all come back at once. */
+/** Exponential backoff with jitter, so that processes don't all retry at once. */
 export class Pauses {
   private readonly scheduler: Scheduler
   private readonly backoff: Backoff
@@ -22,7 +22,7 @@ export class Pauses {
     return pause(this.scheduler, this.backoff.nextMs(), signal)
   }
 
-  /** It worked: the next pause is short again. */
+  /** Resets the delay after a success. */
   reset(): void {
     this.backoff.reset()
   }

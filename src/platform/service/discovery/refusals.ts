@@ -1,9 +1,12 @@
-/** Refusals of the cluster, in words for people who run apps. */
+/** Rewrites the cluster's errors for service registry requests into messages that tell an operator what to do. */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 
 const refusals: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty'])
 
-/** Says what a refused request was for, and what allows it. Other errors stay as they are. */
+/**
+ * Adds the denied action and the command that permits it to a permission error, and explains a missing flag. Returns
+ * other errors unchanged.
+ */
 export function explained(error: unknown, what: string, remedy: string): unknown {
   if (isNitroError(error, 'InvalidArgument') && error.details['reason'] === 'reserved') {
     const message = 'the cluster keeps no services yet: flag 2 comes into force when all members offer it'

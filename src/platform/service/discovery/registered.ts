@@ -1,4 +1,7 @@
-/** The entries of an app. They live on one session: if that is lost, they are written anew on another one. */
+/**
+ * Keeps an app's instances registered in the cluster. The entries share one session, and are rewritten on a new one if
+ * it is lost.
+ */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { OpenSession, Session, Store } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
@@ -9,7 +12,7 @@ import { explained } from './refusals.ts'
 
 /** How long entries outlive their process. */
 const ttlMs = 10_000
-/** How long taking the entries away may take; then they go with the session's time. */
+/** The timeout for deregistering. After it, the entries are left to expire with the session. */
 const closeMs = 2_000
 
 interface RegisteredPorts extends SourcePorts {
@@ -22,9 +25,12 @@ export class Registered implements Registration {
   private readonly instances: readonly Instance[]
   private readonly stop = new AbortController()
   private session: Session | undefined
-  /** A cluster that had no majority still knows this one. Its entries stay until they are written anew, so that callers miss none. */
+  /**
+   * The previous session, which may still exist if the cluster had lost its majority. It is revoked only after the
+   * entries are rewritten, so that callers see no gap.
+   */
   private lost: Session | undefined
-  /** The cluster is out of reach, and the log knows it. */
+  /** Registration is failing, and that has been logged. */
   private isOut = false
   private running: Promise<void> = Promise.resolve()
 
@@ -33,14 +39,17 @@ export class Registered implements Registration {
     this.instances = instances
   }
 
-  /** Resolves when others can find the instances. Rejects if the cluster refuses; while it is out of reach, it is asked again. */
+  /**
+   * Resolves when the instances are registered. Retries while the cluster is unreachable, and rejects if it denies the
+   * request.
+   */
   begin(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.running = this.keep(resolve).catch(reject)
     })
   }
 
-  /** Keeps the entries until the registration is closed. Throws if the cluster refuses them at first. */
+  /** Keeps the entries registered until `close`. Throws if the first registration fails with a non-retryable error. */
   private async keep(known: () => void): Promise<void> {
     const { signal } = this.stop
     const pauses = new Pauses(this.ports)
@@ -109,12 +118,12 @@ export class Registered implements Registration {
   async close(): Promise<void> {
     this.stop.abort(new NitroError('Closed', 'the app leaves the registry'))
     await Promise.all([this.leave(), this.endLost()])
-    // Entries that are being written at this moment are taken away when they are there.
+    // Wait for writes in flight, so that their entries are removed too.
     await atMost(this.ports.scheduler, closeMs, this.running)
   }
 }
 
-/** Resolves when the session is over, or the signal aborts. */
+/** Resolves when the session ends or the signal aborts. */
 function ended(session: Session, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     for (const one of [session.signal, signal]) {

@@ -1,4 +1,4 @@
-/** What lists of services show of each. */
+/** Summarizes discovered instances per service, for `app.services()`. */
 import type { Instance, ServiceSummary } from './discovery.ts'
 
 /** Counts the instances and versions of each service, in the order of their names. */

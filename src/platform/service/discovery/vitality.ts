@@ -1,6 +1,7 @@
 /**
- * Whether the cluster answers. Watches survive the loss of all nodes in silence, so while services are followed, a small read asks every
- * few seconds. It goes through the leader: a node that is cut off from the others would go on to tell what it knows.
+ * Probes whether the cluster is reachable, so that instance lists can be marked stale. A watch reports no error when
+ * all nodes are down, so a small read is sent every few seconds while services are watched. The read is linearizable,
+ * because a partitioned node would keep serving local reads.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
@@ -11,7 +12,7 @@ import { servicesPrefix } from './entry.ts'
 const askMs = 3_000
 const answerMs = 2_000
 
-/** The parts of a node or client that are asked. */
+/** The parts of a node or client that the probe uses. */
 interface Asked {
   readonly store: Store
   readonly endpoint?: string
@@ -42,7 +43,7 @@ export class Vitality {
     this.timer ??= this.ports.scheduler.after(askMs, () => void this.ask())
   }
 
-  /** Something came from the cluster. */
+  /** Records a response from the cluster. */
   answered(): void {
     this.answeredMs = this.ports.clock.monotonicMs()
     this.isSilent = false
@@ -54,7 +55,7 @@ export class Vitality {
       await this.state.store.get(servicesPrefix(this.ports.namespace), { timeoutMs: answerMs })
       this.answered()
     } catch (error) {
-      // A refusal is an answer, too.
+      // A rejection also proves that the cluster is reachable.
       if (isNitroError(error) && !error.retryable && error.code !== 'Closed') this.answered()
       else this.isSilent = true
     }

@@ -1,4 +1,4 @@
-/** Calls by HTTP in anybody's own server, for gateways. */
+/** `answerHttp`, a request handler that turns a user's own HTTP server into a gateway to services. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { OptionRules, asNitroError, systemClock, systemScheduler } from '../../../../base/index.ts'
 import type { App, ServiceLimits } from '../api.ts'
@@ -24,17 +24,17 @@ export interface AnswerHttpOptions {
   readonly allowOrigin?: readonly string[] | undefined
   /** Names of this server besides `localhost` and its addresses, without ports. */
   readonly hosts?: readonly string[] | undefined
-  /** The user for whom calls without a login are made, if the app is a gateway (the user `nitro/gateway`). Default `public`. */
+  /** The user that anonymous calls run as, if the app is a gateway (the user `nitro/gateway`). Default `public`. */
   readonly onBehalfOf?: string | undefined
   readonly limits?: Partial<ServiceLimits> | undefined
 }
 
-/** How long services and their descriptions are remembered. */
+/** How long the list of services and their descriptions are cached. */
 const keptMs = 5_000
 
 /**
- * Makes a request handler that passes calls on to the services that an app knows:
- * `createServer(answerHttp(app)).listen(3000, '127.0.0.1')`. Throws `InvalidArgument` for an origin that is none.
+ * Creates a request handler that forwards calls to the services that an app can discover:
+ * `createServer(answerHttp(app)).listen(3000, '127.0.0.1')`. Throws `InvalidArgument` for an invalid origin.
  */
 export function answerHttp(
   app: Pick<App, 'forward' | 'services' | 'describe'>,

@@ -1,4 +1,7 @@
-/** The forms in which a call's answers reach a caller over HTTP. */
+/**
+ * Writes the results of service calls as HTTP responses: a plain body, JSON lines, server-sent events or a Connect
+ * stream.
+ */
 import type { NitroError, Scheduler, Timer } from '../../../../base/index.ts'
 import type { Headers } from '../wire/arrival.ts'
 import { envelope, endFlag } from './envelopes.ts'
@@ -7,10 +10,10 @@ import { sendable } from './exchange.ts'
 import type { Exchange, Fields } from './exchange.ts'
 import type { CodecTypes } from './input.ts'
 
-/** Takes what a handler answers. Nothing follows on `reply`, `end` and `fail`. */
+/** Writes a handler's output in one format. `reply`, `end` and `fail` each finish the response. */
 export interface Answer {
   reply(message: Uint8Array, headers: Headers): void
-  /** One of many. */
+  /** Writes one message of a stream. */
   send(message: Uint8Array): void
   end(headers: Headers): void
   fail(error: NitroError, headers: Headers): void
@@ -18,7 +21,7 @@ export interface Answer {
 
 export const noHeaders: Headers = new Map()
 
-/** Sends an error as a whole answer. */
+/** Sends an error as a complete response. */
 export function sendError(
   exchange: Exchange,
   base: Fields,
@@ -50,7 +53,7 @@ export interface PlainAnswerOptions {
   readonly isConnect: boolean
 }
 
-/** One answer as the body; many one after the other, in JSON one a line. */
+/** Writes a unary response as the body. Streamed messages are concatenated, one per line for JSON. */
 export class PlainAnswer implements Answer {
   protected readonly exchange: Exchange
   protected readonly options: PlainAnswerOptions
@@ -75,7 +78,10 @@ export class PlainAnswer implements Answer {
     this.exchange.end()
   }
 
-  /** Many answers end with the error as the last line, and then the connection breaks: a caller must not take them for all. */
+  /**
+   * If a stream has started, writes the error as its last JSON line and aborts the response, so that the caller can't
+   * mistake it for complete.
+   */
   fail(error: NitroError, headers: Headers): void {
     const { base, codec, isConnect } = this.options
     if (!this.isBegun) return sendError(this.exchange, base, error, headers, isConnect)
@@ -114,7 +120,7 @@ function typeOf({ types }: CodecTypes): string {
   return type.startsWith('text/') ? `${type}; charset=utf-8` : type
 }
 
-/** How often a caller that waits for events gets a comment, so that nothing in between takes the connection for dead. */
+/** The interval of keep-alive comments, which stop proxies from closing an idle event stream. */
 const commentMs = 15_000
 
 export interface EventAnswerOptions {
@@ -124,8 +130,8 @@ export interface EventAnswerOptions {
 }
 
 /**
- * Server-sent events (https://html.spec.whatwg.org/#server-sent-events), one for each answer. Browsers come back when a connection ends, so
- * the last event has the id `end`: who comes back with that is told that there is no more.
+ * Writes one server-sent event per message (https://html.spec.whatwg.org/#server-sent-events). Browsers reconnect when
+ * a stream ends, so the last event has the id `end`. A client that reconnects with that id is told to stop.
  */
 export class EventAnswer implements Answer {
   private readonly exchange: Exchange
@@ -154,7 +160,7 @@ export class EventAnswer implements Answer {
     this.exchange.end()
   }
 
-  /** A page hears of this as the event `failed`, because `error` is what browsers call a broken connection. */
+  /** The event is named `failed`, because browsers use `error` for a broken connection. */
   fail(error: NitroError, headers: Headers): void {
     this.timer?.cancel()
     if (!this.isBegun) return sendError(this.exchange, this.options.base, error, headers)
@@ -191,7 +197,7 @@ function dataLines(text: string): string {
   return `${lines.join('')}\n`
 }
 
-/** A stream of the Connect protocol: each answer with its length, and at the end an object with the error and the headers. */
+/** Writes a Connect stream: length-prefixed messages, and then a final object with the error and the headers. */
 export class ConnectAnswer implements Answer {
   private readonly exchange: Exchange
   private readonly fields: Fields

@@ -1,4 +1,7 @@
-/** Reads whole bodies. No caller may hold memory for long: bodies have a largest size, a time to arrive, and a room for all of them. */
+/**
+ * Buffers the HTTP request bodies of service calls. To bound memory, it limits each body's size and arrival time, and
+ * the total size of all incomplete bodies.
+ */
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
 import { ByteWriter, emptyBytes, NitroError } from '../../../../base/index.ts'
 import { HttpError, tooLarge } from './errors.ts'
@@ -12,16 +15,16 @@ export interface BodiesOptions {
   readonly patienceMs?: number | undefined
 }
 
-/** All bodies that are arriving have room for this many of the largest size. */
+/** The total buffer budget, as a multiple of the maximum body size. */
 const roomForLargest = 64
 
-/** Gets one of these, once; `gone` also after `take`. */
+/** Exactly one method is called, except that `gone` may follow `take`. */
 export interface BodyTaker {
   /** `sinceMs`: when the body began to arrive, by the monotonic clock. */
   take(body: Uint8Array, sinceMs: number): void
-  /** The body is too large or too slow, which is told as soon as it is clear. */
+  /** Called as soon as the body is known to be too large or too slow. */
   fail(error: NitroError): void
-  /** The caller has left before it was answered. */
+  /** The client disconnected before the response was sent. */
   gone(): void
 }
 
@@ -36,7 +39,9 @@ export class Bodies {
   private readonly patienceMs: number
   private readonly arriving = new Set<Arriving>()
   private heldBytes = 0
-  /** One timer for all bodies, and only while one is late: most are there at the end of the turn. */
+  /**
+   * One timer for all bodies. It runs only while a body is incomplete, and most are complete by the end of the turn.
+   */
   private timer: Timer | undefined
   private isLooking = false
 
@@ -49,7 +54,7 @@ export class Bodies {
     const { bytesMax } = this.options
     if (Number(exchange.header('content-length') ?? 0) > bytesMax) return taker.fail(tooLarge(bytesMax))
     let first: Buffer | undefined
-    /** Many small pieces are copied, because each costs more than its bytes. */
+    /** Further chunks are copied into one buffer, because many small chunks have a large overhead. */
     let more: ByteWriter | undefined
     let length = 0
     const done = (): void => {

@@ -1,4 +1,7 @@
-/** Calls by GET in the Connect protocol (https://connectrpc.com/docs/protocol#unary-get-request). */
+/**
+ * Reads the input of a service call from the query string of a Connect GET request
+ * (https://connectrpc.com/docs/protocol#unary-get-request).
+ */
 import { invalid } from './errors.ts'
 import { codecNamed } from './input.ts'
 import type { CodecTypes, Input } from './input.ts'

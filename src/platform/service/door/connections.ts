@@ -1,4 +1,4 @@
-/** Connections of HTTP/1, so that idle ones can be ended when no more calls are wanted. */
+/** Tracks an app's HTTP/1 connections, so that idle ones can be closed when it drains. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 

@@ -1,6 +1,7 @@
 /**
- * Details of errors as Protobuf messages, the form in which clients of Connect and gRPC take them. They are written by hand, so that an
- * error loads no library: `google.rpc.ErrorInfo` has the reason, `google.protobuf.Struct` the details.
+ * Encodes error details as the Protobuf messages that Connect and gRPC clients expect: `google.rpc.ErrorInfo` for the
+ * reason, and `google.protobuf.Struct` for the details. The encoding is written out here, so that reporting an error
+ * loads no library.
  */
 import { ByteWriter, utf8 } from '../../../../base/index.ts'
 import type { ErrorDetails, Value } from '../../../../base/index.ts'

@@ -1,4 +1,7 @@
-/** The door for everybody who does not speak the frames of apps: HTTP/1, HTTP/2, Connect and gRPC at one port. */
+/**
+ * Assembles the HTTP listener of an app or gateway, which accepts service calls over HTTP/1, HTTP/2, WebSocket, Connect
+ * and gRPC on one port.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError, readOrigin } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
@@ -33,16 +36,16 @@ export interface HttpDoorOptions {
   readonly allowOrigin?: readonly string[] | undefined
   /** Names of this server besides `localhost` and its addresses, without ports. */
   readonly hosts?: readonly string[] | undefined
-  /** What `GET /` tells beside the services. */
+  /** Extra fields for the response to `GET /`, besides the services. */
   readonly home: () => Readonly<Record<string, unknown>>
   readonly isDraining: () => boolean
 }
 
-/** The handlers that `wsTransport` wants, and the end of their connections. */
+/** The handlers to pass to `wsTransport`, and methods to close their connections. */
 export interface HttpDoor {
   readonly http: HttpHandler
   readonly http2: Http2Handler
-  /** Browsers are let in by the option `allowOrigins` of the transport: give it {@link allowOrigins}. */
+  /** The transport checks the origins of browsers, so pass {@link allowOrigins} to it as well. */
   readonly webSocket: TextSocketHandler
   readonly allowOrigins: ReadonlySet<string>
   /** Ends idle connections, and the others after their last answer. To be called when `isDraining` becomes true. */
@@ -51,7 +54,7 @@ export interface HttpDoor {
   close(): void
 }
 
-/** Makes the door. Throws `InvalidArgument` for an origin that is none. */
+/** Creates the listener of an app. Throws `InvalidArgument` for an invalid origin. */
 export function httpDoor(options: HttpDoorOptions): HttpDoor {
   const pages: PageRules = {
     allowOrigin: new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, 'allowOrigin'))),
@@ -82,7 +85,10 @@ export interface BareDoorOptions extends Omit<HttpDoorOptions, 'directory' | 'al
   readonly targets: Finder
 }
 
-/** A door for whoever answers other requests at the same port. It leaves idle connections of HTTP/1 to its owner. */
+/**
+ * Creates a listener for a server that also handles other requests on the same port. That server must close idle HTTP/1
+ * connections itself.
+ */
 export function bareDoor(options: BareDoorOptions): HttpDoor {
   const { clock, scheduler, limits, isDraining, pages, paths } = options
   const calls = new HttpCalls(options)
@@ -116,7 +122,10 @@ export function bareDoor(options: BareDoorOptions): HttpDoor {
   }
 }
 
-/** An app describes its services whole. A gateway has too many for that, and names them. */
+/**
+ * Builds the response to `GET /`. An app returns full descriptions. A gateway has too many services and returns only
+ * their names.
+ */
 async function homeOf({
   home,
   directory,

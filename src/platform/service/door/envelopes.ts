@@ -1,4 +1,7 @@
-/** The framing of streams in the Connect protocol: a byte of flags, four bytes of length, the message. */
+/**
+ * Message framing for streamed HTTP bodies: JSON lines, and Connect envelopes (one byte of flags, four bytes of length,
+ * then the message).
+ */
 import { TextDecoder } from 'node:util'
 import { ByteWriter } from '../../../../base/index.ts'
 import { HttpError, invalid, tooLarge } from './errors.ts'
@@ -17,15 +20,15 @@ export function envelope(flags: number, message: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** Cuts a body into messages. */
+/** Splits a body into messages. */
 export interface Cutter {
-  /** Takes bytes and passes on each message that is whole. Throws for what can't be one. */
+  /** Consumes bytes and emits each complete message. Throws on invalid framing. */
   push(bytes: Buffer, take: (message: Uint8Array) => void): void
-  /** The body is over. The last message may need no end mark. Throws if the body may not end here. */
+  /** Ends the body. Emits a last message that needs no terminator, or throws if the body is truncated. */
   end(take: (message: Uint8Array) => void): void
 }
 
-/** Holds the bytes of one message that is not whole. */
+/** Buffers an incomplete message. */
 class Held {
   private first: Buffer | undefined
   private more: ByteWriter | undefined
@@ -57,7 +60,7 @@ class Held {
   }
 }
 
-/** Messages with their length. */
+/** Splits length-prefixed Connect envelopes. */
 export class EnvelopeCutter implements Cutter {
   private readonly bytesMax: number
   private readonly held = new Held()
@@ -108,9 +111,12 @@ export class EnvelopeCutter implements Cutter {
 
 const nothing = Buffer.alloc(0)
 
-/** Makes UTF-8 without a mark of the texts that editors and shells save. The first bytes tell what they are. */
+/**
+ * Converts text saved by editors and shells to UTF-8 without a byte order mark. The encoding is detected from the first
+ * bytes.
+ */
 class PlainText {
-  /** Bytes that are too few to tell. Undefined once that is known. */
+  /** The first bytes, buffered until there are enough to detect the encoding. Undefined afterwards. */
   private first: Buffer | undefined = nothing
   private decoder: TextDecoder | undefined
 
@@ -139,7 +145,7 @@ class PlainText {
   }
 }
 
-/** Messages one a line, as in JSON lines. */
+/** Splits newline-delimited messages, as in JSON lines. */
 export class LineCutter implements Cutter {
   private readonly bytesMax: number
   private readonly held = new Held()

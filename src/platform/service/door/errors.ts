@@ -1,4 +1,4 @@
-/** Errors as bodies of answers. */
+/** The HTTP-specific errors of service calls, and the JSON body of error responses. */
 import { NitroError } from '../../../../base/index.ts'
 import type { ErrorCode, ErrorDetails } from '../../../../base/index.ts'
 import { sendableDetails } from '../codecs/error-details.ts'
@@ -25,7 +25,7 @@ export function invalid(message: string, details: ErrorDetails = {}): NitroError
   return new NitroError('InvalidArgument', message, { details })
 }
 
-/** The request is in a form that the door does not take. */
+/** The error for an unsupported request format (415). */
 export function unsupported(message: string, headers: Readonly<Record<string, string>> = {}): HttpError {
   return new HttpError('InvalidArgument', { code: 'unimplemented', status: 415 }, message, headers)
 }
@@ -39,7 +39,7 @@ export function statusOf(error: NitroError): Told {
   return error instanceof HttpError ? error.told : toldOf(error)
 }
 
-/** What a handler called its error; for other errors their code. */
+/** Returns the `reason` of a `ServiceError`, or the code of any other error. */
 export function reasonOf(error: NitroError): string {
   return (error as ServiceErrorFacts).reason ?? error.code
 }

@@ -1,25 +1,28 @@
-/** One HTTP request and its answer, whichever version of HTTP they travel by. */
+/**
+ * `Exchange`, the abstraction of one HTTP request and response that lets service calls be handled alike over HTTP/1 and
+ * HTTP/2. Also filters the headers that pass between HTTP and handlers.
+ */
 import type { Headers } from '../wire/arrival.ts'
 
-/** Hears the body of a request. */
+/** Receives the body of a request. */
 export interface Hearer {
   /** A part of the body, which is not changed afterwards. */
   data(bytes: Buffer): void
   end(): void
-  /** The caller has left before the answer was finished. Nothing follows. */
+  /** The client disconnected before the response was finished. No further calls follow. */
   gone(): void
 }
 
-/** Headers to send, names in small letters. */
+/** Response headers, with lowercase names. */
 export type Fields = Readonly<Record<string, string>>
 
-/** What a caller can take at this moment. */
+/** The backpressure state of a response. */
 export interface Outlet {
-  /** Whether so much waits for the caller that no more should be written until {@link whenRoom}. */
+  /** Whether the send buffer is full. If so, wait for {@link whenRoom} before writing more. */
   readonly isFull: boolean
-  /** Calls `run` once, when there is room again or the exchange is over. */
+  /** Calls `run` once, when the buffer has drained or the exchange has ended. */
   whenRoom(run: () => void): void
-  /** Whether the answer is finished, or the caller has left. */
+  /** Whether the response is finished or the client has disconnected. */
   readonly isOver: boolean
 }
 
@@ -28,32 +31,32 @@ export interface Exchange extends Outlet {
   readonly method: string
   /** Path and query, as the caller sent them. */
   readonly target: string
-  /** The connection, by which `securityOf` knows the caller's certificate. */
+  /** The socket, from which `securityOf` gets the client's certificate. */
   readonly connection: object
   readonly isEncrypted: boolean
   /** The other end's address. */
   readonly remote: string
-  /** By a name in small letters. For `host` also HTTP/2's `:authority`. */
+  /** Returns a header by its lowercase name. `host` also matches HTTP/2's `:authority`. */
   header(name: string): string | undefined
-  /** What the caller says beside its message: all headers but those of the connection, the body and the login. */
+  /** Returns the headers for the handler: all except those about the connection, the body and authentication. */
   metadata(): Headers
   /** To be called once, in the turn of the request or after {@link pause}. Without it the body is thrown away. */
   listen(hearer: Hearer): void
-  /** Makes the caller wait with more of its body. */
+  /** Stops reading the body, which applies backpressure to the client. */
   pause(): void
   resume(): void
-  /** Begins an answer whose length is not known. */
+  /** Starts a response of unknown length. */
   begin(status: number, fields: Fields): void
   write(bytes: Uint8Array): void
-  /** Ends an answer that was begun. */
+  /** Ends a started response. */
   end(): void
-  /** Ends an answer that was begun, so that the caller sees that it is not whole. */
+  /** Aborts a started response, so that the client sees that it is incomplete. */
   break(): void
-  /** The whole answer. For HEAD only its headers are sent. */
+  /** Sends a complete response. For HEAD, only the headers are sent. */
   answer(status: number, fields: Fields, body: Uint8Array): void
 }
 
-/** Headers that are no metadata of a call. */
+/** Protocol headers, which are not passed to handlers. */
 const ownHeaders = new Set(
   (
     'authorization proxy-authorization connection keep-alive host transfer-encoding te trailer upgrade expect ' +
@@ -74,11 +77,11 @@ const reservedNames = new Set(
   ).split(' '),
 )
 const reservedPrefix = /^(?:access-control-|grpc-|connect-|:)/
-/** All that HTTP refuses in a header: one of them would cost the caller its answer. */
+/** Characters that HTTP forbids in header values. One of them would make the whole response fail. */
 const controls = /[\0-\x08\n-\x1f\x7f]/g
 const namePattern = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
 
-/** A handler's headers as they may be sent: others would break the answer, or let input in a header end it. */
+/** Sanitizes a handler's response headers, to prevent broken responses and header injection. */
 export function* sendable(headers: Headers): Generator<[name: string, value: string]> {
   for (const [typed, text] of headers) {
     const name = typed.toLowerCase()

@@ -1,7 +1,7 @@
 /**
- * Forms and queries as values: `a=1&a=2&address[city]=Bern` is `{ a: ['1', '2'], address: { city: 'Bern' } }`. Where the endpoint's JSON
- * Schema wants a number, a boolean or a list, texts become one. A text that can't stays as it is, so that the schema refuses it by its
- * path.
+ * Converts HTML forms and query strings to the input of a service call: `a=1&a=2&address[city]=Bern` becomes `{ a:
+ * ['1', '2'], address: { city: 'Bern' } }`. Strings are coerced where the endpoint's JSON Schema expects a number,
+ * boolean or array. A string that can't be coerced is kept, so that validation reports it with its path.
  */
 import { isNitroError, parseExactJson } from '../../../../base/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
@@ -15,7 +15,7 @@ const fieldsMax = 1_000
 const depthMax = 8
 const nameMax = 1_000
 
-/** What is below one name: texts, or further names. */
+/** A node in the tree of fields, with either values or children. */
 interface Branch {
   readonly texts: string[]
   readonly below: Map<string, Branch>
@@ -109,7 +109,7 @@ function valueOf({ texts, below, isList }: Branch, schema: JsonSchema, place: Pl
   return wantsList ? [typed(only, shapeOf(items, place.root).types)] : one
 }
 
-/** A text as one of the types, or as it is. */
+/** Coerces a string to one of the types, or returns it unchanged. */
 function typed(text: string, types: ReadonlySet<string>): unknown {
   if (types.size === 0 || types.has('string')) return text
   const isNumber = types.has('number') || types.has('integer')
@@ -143,7 +143,7 @@ interface Shape {
   items: JsonSchema
 }
 
-/** What a schema says of a value's outer form, with references and alternatives put together. */
+/** Summarizes the top level of a schema, resolving references and merging alternatives. */
 function shapeOf(schema: JsonSchema, root: JsonSchema): Shape {
   const shape: Shape = { types: new Set(), properties: {}, additional: {}, items: {} }
   let left = 100

@@ -1,10 +1,10 @@
-/** Passes calls that have arrived at a door on to their services. */
+/** Forwards calls received over HTTP to the instances of their service. Used by the gateway and by `answerHttp`. */
 import type { App } from '../api.ts'
 import type { ForwardedCall } from '../call/forward.ts'
 import type { Arrival } from '../wire/arrival.ts'
 import type { CodecTypes } from './input.ts'
 
-/** Messages are passed on as they are, so it is enough to know what they are called. */
+/** Forwarded messages are not decoded, so only the names and media types of the codecs are needed. */
 export const forwardedCodecs: readonly CodecTypes[] = [
   { name: 'json', types: ['application/json'] },
   { name: 'msgpack', types: ['application/msgpack', 'application/x-msgpack', 'application/vnd.msgpack'] },
@@ -16,7 +16,7 @@ export const forwardedCodecs: readonly CodecTypes[] = [
 const typesByName = new Map(forwardedCodecs.map(({ name, types }) => [name, types[0]]))
 const sparesMax = 256
 
-/** What whoever passes a call on adds to it. `timeoutMs` is for callers that name none. */
+/** Options that the forwarder adds to a call. `timeoutMs` applies if the caller sets none. */
 export interface Terms extends Pick<ForwardedCall, 'onBehalfOf' | 'idempotent' | 'timeoutMs'> {
   /** The value of `x-forwarded-for`. */
   readonly from?: string | undefined
@@ -24,14 +24,17 @@ export interface Terms extends Pick<ForwardedCall, 'onBehalfOf' | 'idempotent' |
 
 export class Forwarder {
   private readonly app: Pick<App, 'forward'>
-  /** Those of calls that have ended by themselves. A new one costs a fifth of a call, and stays in memory until a full collection. */
+  /**
+   * Reusable controllers from calls that were not aborted. Creating one costs a fifth of a call, and it stays in memory
+   * until a full garbage collection.
+   */
   private readonly spares: AbortController[] = []
 
   constructor(app: Pick<App, 'forward'>) {
     this.app = app
   }
 
-  /** Forwards a call and gives it its answers. Rejects with the call's error, which is not told to the caller yet. */
+  /** Forwards a call and relays its responses. On failure it rejects without sending the error to the client. */
   async passOn(arrival: Arrival, terms: Terms): Promise<void> {
     const abort = this.spares.pop() ?? new AbortController()
     const { signal } = abort
@@ -62,7 +65,7 @@ function callOf(arrival: Arrival, terms: Terms, signal: AbortSignal): ForwardedC
     headers: terms.from === undefined ? head.headers : new Map(head.headers).set('x-forwarded-for', terms.from),
     body: input ?? arrival.messages(),
     token: shown.token,
-    // Without a login the call must not have the rights of the app that passes it on.
+    // An anonymous call must not run with the permissions of the forwarding app.
     onBehalfOf: shown.token === undefined ? terms.onBehalfOf : undefined,
     idempotent: terms.idempotent,
     idempotencyKey: head.idempotencyKey,

@@ -1,4 +1,4 @@
-/** Makes arrivals of gRPC calls. */
+/** Adapts gRPC calls to the `InboundCall` interface, through which they reach service handlers. */
 import type { Duplex } from 'node:stream'
 import { asNitroError } from '../../../../base/index.ts'
 import type { NitroError } from '../../../../base/index.ts'
@@ -34,7 +34,7 @@ export interface GrpcCallsOptions {
   readonly codecs: readonly CodecTypes[]
   readonly limits: ServiceLimits
   readonly targets: Finder
-  /** Throws for requests of foreign pages. */
+  /** Throws for a request from a web origin that is not allowed. */
   readonly judge: (headers: HeaderList) => void
 }
 
@@ -104,7 +104,7 @@ export class GrpcCalls {
   }
 }
 
-/** Waits until the one message of a call is whole, and no other follows. */
+/** Collects the single message of a unary request, and verifies that no other follows. */
 class OneMessage implements WireHandlers {
   private readonly wire: GrpcWire
   private readonly take: (message: Uint8Array) => void
@@ -137,7 +137,7 @@ class GrpcArrival implements Arrival {
   readonly input: Uint8Array | undefined
   private readonly wire: GrpcWire
   private readonly inbox: Inbox | undefined
-  /** Told when the caller breaks the protocol; the wire itself tells when it leaves. */
+  /** Listeners for protocol violations by the client. Disconnects are reported by `wire`. */
   private whenBroken: ((error: NitroError) => void)[] | undefined
 
   constructor(wire: GrpcWire, head: CallHead, shown: Shown, input: Uint8Array | Inbox) {
@@ -186,7 +186,7 @@ class GrpcArrival implements Arrival {
     }
   }
 
-  /** The caller has sent what is no message. */
+  /** Fails the call because the client sent malformed data. */
   break(thrown: unknown): void {
     const error = thrown instanceof RpcError ? invalid(thrown.message) : asNitroError(thrown)
     this.inbox?.close(error)

@@ -1,17 +1,17 @@
-/** What the headers of a request say of a call. */
+/** Reads the credentials, timeout and idempotency key of a service call from its HTTP request. */
 import { timerMsMax } from '../../../../base/index.ts'
 import { formatAddress, securityOf } from '../../../../net/index.ts'
 import type { Shown } from '../wire/arrival.ts'
 import { HttpError, invalid } from './errors.ts'
 
-/** What the caller has shown of itself. Throws if it sent a login of a kind that does not exist here. */
+/** Returns the caller's credentials. Throws for an unsupported authorization scheme. */
 export function shownOf(connection: object, remote: string, authorization: string | undefined): Shown {
   const security = securityOf(connection)
   const certificate = security?.isIssued === true ? security.certificates[0] : undefined
   return { certificate, token: tokenOf(authorization), remote }
 }
 
-/** The login in the header `Authorization`. Throws if it is of another kind. */
+/** Returns the bearer token of an `Authorization` header. Throws for any other scheme. */
 export function tokenOf(authorization: string | undefined): string | undefined {
   if (authorization === undefined) return undefined
   const [, token] = /^Bearer +([^\s]+)$/i.exec(authorization.trim()) ?? []
@@ -27,7 +27,7 @@ export function timeoutOf(header: string | undefined): number | undefined {
   throw invalid('Connect-Timeout-Ms is a whole number of milliseconds, of at most ten digits')
 }
 
-/** Idempotency keys are texts; the draft standard writes them in quotes. */
+/** Strips the quotes that the draft standard puts around an idempotency key. */
 export function idempotencyKeyOf(header: string | undefined): string | undefined {
   return header === undefined ? undefined : header.replace(/^"(.*)"$/, '$1')
 }

@@ -1,4 +1,4 @@
-/** A call that came over HTTP or a WebSocket. */
+/** The `InboundCall` implementation for service calls received over HTTP or a WebSocket. */
 import { NitroError } from '../../../../base/index.ts'
 import type { Arrival, CallHead, Headers, Shown } from '../wire/arrival.ts'
 import { noHeaders } from './answers.ts'
@@ -66,14 +66,14 @@ export class HttpArrival implements Arrival {
     else this.whenLeft.push(run)
   }
 
-  /** What the caller sends can't be read: tells it so, and gives the call up. Only the door calls this and the next method. */
+  /** Fails and cancels the call because its input is malformed. Only the HTTP listener calls this method and `gone`. */
   break(error: NitroError): void {
     this.inbox?.close(error)
     this.fail(error, noHeaders)
     this.gone()
   }
 
-  /** The caller has left. */
+  /** Cancels the call because the client has disconnected. */
   gone(): void {
     this.hasLeft = true
     const error = left()

@@ -1,4 +1,7 @@
-/** Makes arrivals of HTTP requests: with one message as body or query, with lines of JSON, and in the Connect protocol. */
+/**
+ * Converts HTTP requests to inbound service calls. The input may be a body, a query string, JSON lines or a Connect
+ * stream.
+ */
 import { asNitroError, NitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { ServiceLimits } from '../api.ts'
@@ -40,7 +43,7 @@ export interface CallRequest {
   readonly base: Fields
 }
 
-/** How the rest of a call travels, once its kind is known. */
+/** How to read the input and write the response for one request format. */
 interface Kind {
   /** The message in a whole body. */
   readonly inputOf: (target: Target, body: Uint8Array) => Soon<Input>
@@ -54,7 +57,7 @@ interface StreamKind extends Kind {
   readonly cutter: Cutter
 }
 
-/** What an arrival is made of beside its request. */
+/** The parts of an inbound call that depend on the request format. */
 interface Made {
   readonly codec: CodecTypes
   readonly input: Uint8Array | Inbox

@@ -1,4 +1,4 @@
-/** An {@link Exchange} over HTTP/1, by Node's server. */
+/** Implements {@link Exchange} for service calls over HTTP/1, on Node's HTTP server. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { emptyBytes } from '../../../../base/index.ts'
 import { securityOf } from '../../../../net/index.ts'
@@ -8,7 +8,7 @@ import { isMetadata } from './exchange.ts'
 import type { Exchange, Fields, Hearer } from './exchange.ts'
 
 export interface Http1Options {
-  /** Bytes of answers that may wait for the caller. */
+  /** How many response bytes may be buffered before backpressure applies. */
   readonly creditBytes: number
   /** Whether the connection is to end after the answer. */
   readonly isLast: () => boolean
@@ -34,7 +34,7 @@ export class Http1Exchange implements Exchange {
     // Without this, a caller that resets the connection would be an uncaught error.
     request.on('error', () => undefined)
     response.once('close', this.closed)
-    // An answer that waits for earlier ones has no socket yet, and hears nothing of it.
+    // A pipelined response has no socket until earlier ones finish, so it would miss the close event.
     if (response.socket === null) request.socket.setMaxListeners(0).once('close', this.closed)
   }
 
@@ -97,7 +97,7 @@ export class Http1Exchange implements Exchange {
     if (this.isOver) return
     this.finish()
     const { response } = this
-    // The connection ends when all that was written has left, so only the end mark of the body is missing.
+    // Close only after the written data is flushed, so that just the body's terminator is missing.
     response.write(emptyBytes, () => response.socket?.destroy())
   }
 
@@ -154,7 +154,7 @@ export class Http1Exchange implements Exchange {
   }
 }
 
-/** The value of a header, given by its name in small letters. */
+/** Returns a header by its lowercase name. */
 export function headerOf({ headers }: IncomingMessage, name: string): string | undefined {
   const value = headers[name]
   return typeof value === 'object' ? value.join(', ') : value
@@ -164,7 +164,7 @@ export function isEncrypted({ socket }: IncomingMessage): boolean {
   return securityOf(socket) !== undefined || (socket as { encrypted?: boolean }).encrypted === true
 }
 
-/** What a caller says beside its message, as {@link Exchange.metadata}. */
+/** Returns the headers for the handler. See {@link Exchange.metadata}. */
 export function metadataOfRequest({ headers }: IncomingMessage): Headers {
   const metadata = new Map<string, string>()
   for (const [name, value] of Object.entries(headers)) {

@@ -1,4 +1,4 @@
-/** An {@link Exchange} over a stream of HTTP/2. */
+/** Implements {@link Exchange} for service calls over an HTTP/2 stream. */
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
 import { headerBlock } from '../../../../net/http2/index.ts'
@@ -11,14 +11,14 @@ import type { Exchange, Fields, Hearer } from './exchange.ts'
 
 /** INTERNAL_ERROR (RFC 9113, section 7). */
 const internalError: ErrorCode = 2
-/** How long a request that is refused already may go on. */
+/** How long the client may keep sending a request that has already been rejected. */
 const restMs = 1_000
 
 export class Http2Exchange implements Exchange {
   readonly method: string
   readonly target: string
   readonly connection: Duplex
-  /** Hears the stream. */
+  /** Receives the stream's events. */
   readonly listener: StreamListener
   private readonly stream: Http2Stream
   private hearer: Hearer | undefined
@@ -106,7 +106,7 @@ export class Http2Exchange implements Exchange {
     this.isFinished = true
     this.room()
     const reset = (): void => this.stream.reset(internalError)
-    // A reset overtakes what still waits, which tells the caller why.
+    // Flush first: a reset would overtake the buffered data, which contains the error.
     if (this.stream.unsentBytes === 0) return reset()
     this.waiting.push(reset)
     this.stream.whenRoom()
@@ -117,7 +117,7 @@ export class Http2Exchange implements Exchange {
     this.begin(status, status === 204 ? fields : { ...fields, 'content-length': String(body.length) })
     if (body.length > 0) this.write(body)
     if (this.isWhole || status < 400) return this.end()
-    // The end would reset the stream, and curl, while it is still sending, then forgets why it was refused.
+    // Ending now would reset the stream, and curl discards the error response if it is still sending.
     this.isFinished = true
     this.room()
     this.rest = this.scheduler.after(restMs, () => this.close())
@@ -150,7 +150,7 @@ export class Http2Exchange implements Exchange {
   }
 }
 
-/** What a caller says beside its message, as {@link Exchange.metadata}. */
+/** Returns the headers for the handler. See {@link Exchange.metadata}. */
 export function metadataOf(list: HeaderList): Headers {
   const headers = new Map<string, string>()
   for (const { name, value } of list.fields) {

@@ -1,7 +1,10 @@
-/** The messages that a caller sends, between the connection and the handler that iterates them. */
+/**
+ * Buffers the streamed inputs of an HTTP, WebSocket or gRPC call until the handler reads them, and pauses the
+ * connection when the buffer is full.
+ */
 import type { NitroError } from '../../../../base/index.ts'
 
-/** Makes the caller wait, and go on. */
+/** An input that supports backpressure. */
 export interface Tap {
   pause(): void
   resume(): void
@@ -11,7 +14,7 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
   private readonly tap: Tap
   private readonly creditBytes: number
   private messages: Uint8Array[] = []
-  /** The first message that waits. */
+  /** The index of the next unread message. */
   private at = 0
   private heldBytes = 0
   private isPaused = false
@@ -50,7 +53,7 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
     const value = this.messages[this.at]
     if (value !== undefined) {
       this.at++
-      // What was taken is let go of in large steps, because each step moves the rest.
+      // Remove consumed messages in batches, because each splice moves the remaining ones.
       if (this.at * 2 >= this.messages.length) {
         this.messages.splice(0, this.at)
         this.at = 0

@@ -1,4 +1,7 @@
-/** From the body of a request, or its query, to one message and the codec that it and its answer have. */
+/**
+ * Converts an HTTP body or query string to the input message of a service call, and selects the codec for request and
+ * response.
+ */
 import { isUtf8 } from 'node:buffer'
 import { TextDecoder } from 'node:util'
 import { emptyBytes } from '../../../../base/index.ts'
@@ -8,7 +11,7 @@ import { fieldsOf, valueOfFields, wantsNested } from './fields.ts'
 import { partsOf } from './multipart.ts'
 import type { Target } from './targets.ts'
 
-/** What the door knows of a codec: it looks into no message. */
+/** The part of a codec that the HTTP listener needs, since it does not decode messages. */
 export type CodecTypes = Pick<Codec, 'name' | 'types'>
 
 /** A message and the codec of the call. */
@@ -17,7 +20,7 @@ export interface Input {
   readonly bytes: Uint8Array
 }
 
-/** A media type, in small letters, with its parameters. */
+/** A lowercase media type with its parameters. */
 export interface MediaType {
   readonly name: string
   readonly charset: string | undefined
@@ -62,8 +65,9 @@ export function inputOf(
   const { name, charset, boundary } = type
   if (name === 'application/x-www-form-urlencoded') {
     const text = withoutLineEnd(textOf(body, charset))
-    // `curl -d '{"name":"alice"}'` calls this a form. In real forms braces and brackets are encoded, so no form begins like this. Shells of
-    // Windows leave the single quote, or take the others away: then the codec says what is wrong.
+    // `curl -d '{"name":"alice"}'` labels JSON as a form. Real forms percent-encode braces and brackets, so they never
+    // start like this. Windows shells may keep the single quotes or strip the double ones, and then the codec reports
+    // the syntax error.
     if (/^\s*'?[{[]/.test(text)) return { codec: json(), bytes: Buffer.from(text) }
     return { codec: json(), bytes: encoded(valueOfFields(fieldsOf(text), schema)) }
   }
@@ -82,7 +86,7 @@ export function inputOf(
   if (codec.name === 'msgpack' && body.length === 0) return { codec, bytes: Uint8Array.of(0x80) }
   if (codec.name !== 'text') return { codec, bytes: body }
   const text = textOf(body, charset)
-  // `fetch` calls each text `text/plain`, JSON as well.
+  // `fetch` labels every string body as `text/plain`, including JSON.
   const isJson = /^\s*[[{]/.test(text) && wantsNested(schema)
   return { codec: isJson ? json() : codec, bytes: Buffer.from(text) }
 }
@@ -94,7 +98,7 @@ export function queryInput(query: string, target: Target, codecs: readonly Codec
 
 const emptyObject = Buffer.from('{}')
 
-/** A JSON text as UTF-8 without a mark at its beginning. Nothing is `{}`, and so is a file of empty lines. */
+/** Converts a JSON body to UTF-8 without a byte order mark. An empty or blank body becomes `{}`. */
 function jsonBytes(body: Uint8Array, charset: string | undefined): Uint8Array {
   const [first = 0, second] = body
   // JSON begins with ASCII, so a zero among the first two bytes, or a byte above 0xee, tells that this is not plain UTF-8.
@@ -104,14 +108,14 @@ function jsonBytes(body: Uint8Array, charset: string | undefined): Uint8Array {
   return text.trim() === '' ? emptyObject : Buffer.from(text)
 }
 
-/** A form as it was before an editor saved it: line ends within forms are encoded. */
+/** Strips the trailing newlines that editors add. Newlines that belong to a form are percent-encoded. */
 function withoutLineEnd(text: string): string {
   let end = text.length
   while (text[end - 1] === '\n' || text[end - 1] === '\r') end--
   return text.slice(0, end)
 }
 
-/** The text of bytes in the charset that is named, or that the first bytes tell. Throws `InvalidArgument`. */
+/** Decodes text with the charset detected from its first bytes, or else the declared one. Throws `InvalidArgument`. */
 function textOf(body: Uint8Array, charset: string | undefined): string {
   const guessed = marked(body)
   const label = guessed ?? charset ?? 'utf-8'
@@ -130,7 +134,10 @@ function textOf(body: Uint8Array, charset: string | undefined): string {
   }
 }
 
-/** The charset that the mark at the beginning names, or UTF-16 without one, where ASCII has a zero in each pair. */
+/**
+ * Detects the charset from a byte order mark. UTF-16 is also recognized without one, by the zero byte in each ASCII
+ * character.
+ */
 export function marked(body: Uint8Array): string | undefined {
   const [first, second, third] = body
   if (first === 0xef && second === 0xbb && third === 0xbf) return 'utf-8'

@@ -1,4 +1,4 @@
-/** Reads forms of the type `multipart/form-data` (RFC 7578) whose fields are texts. */
+/** Parses `multipart/form-data` bodies (RFC 7578) of service calls. Only text fields are supported. */
 import { invalid } from './errors.ts'
 import type { Field } from './fields.ts'
 

@@ -1,4 +1,7 @@
-/** Answers plain HTTP requests: refuses foreign pages, tells what there is, and passes calls on. */
+/**
+ * Routes the HTTP requests on a service port: enforces the origin rules, serves built-in paths such as `/health`, and
+ * treats the rest as service calls.
+ */
 import { isPreflight, judgePage, pageHeaders, preflightHeaders } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
 import { asNitroError } from '../../../../base/index.ts'
@@ -10,7 +13,7 @@ import type { Asker } from './targets.ts'
 import { settle } from './turns.ts'
 import type { Soon } from './turns.ts'
 
-/** Answers `GET` of a path that is no call, with a value for JSON. */
+/** Handles `GET` for a built-in path, and returns a status and a JSON value. */
 export type OwnPath = (asker: Asker) => Soon<readonly [status: number, value: unknown]>
 
 export interface RequestsOptions {
@@ -34,7 +37,7 @@ export class Requests {
     const { pages, calls, paths } = this.options
     const header = (name: string): string | undefined => exchange.header(name)
     const verdict = judgePage(pages, { header, isEncrypted: exchange.isEncrypted })
-    // A cache must not give one page the answer for another one.
+    // A cache must not serve one origin's response to another.
     const vary: Fields = pages.allowOrigin.size > 0 ? { vary: 'origin' } : {}
     const plain: Fields = { 'x-content-type-options': 'nosniff', ...vary }
     if (!verdict.passes) {
@@ -67,7 +70,7 @@ export class Requests {
   }
 }
 
-/** What a request asks for. The query is without its question mark. */
+/** Splits a request target. The query has no leading question mark. */
 export function pathAndQuery(target: string): { readonly path: string; readonly query: string } {
   // A request may name the whole address, as it does to a proxy (RFC 9112, section 3.2.2).
   const rest = target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?]*/i, '') || '/'

@@ -1,6 +1,6 @@
 /**
- * Calls over WebSockets, with which web pages can talk both ways: each text is a message in JSON. An empty text says that no more inputs
- * follow. An error is the last text, `{"error":...}`.
+ * Service calls over WebSockets, which give browsers bidirectional streaming. Each text message is one JSON value. An
+ * empty message ends the input. An error is sent as the last message, `{"error":...}`.
  */
 import type { IncomingMessage } from 'node:http'
 import { asNitroError, NitroError } from '../../../../base/index.ts'
@@ -28,7 +28,7 @@ export interface SocketCallsOptions {
 export function socketCalls(options: SocketCallsOptions): TextSocketHandler {
   return (request) => {
     const header = (name: string): string | undefined => headerOf(request, name)
-    // The transport has refused foreign origins when this is called back; the other rules are told as an error.
+    // The transport has already rejected foreign origins. Violations of the other rules are sent as an error message.
     return (socket) => {
       const call = new SocketCall(socket, options.limits)
       const verdict = judgePage(options.pages, { header, isEncrypted: isEncrypted(request) })
@@ -48,7 +48,10 @@ async function begin(call: SocketCall, request: IncomingMessage, { take, targets
   if (arrival !== undefined) take(arrival)
 }
 
-/** Browsers can't set headers here, so a login may come as a protocol: `new WebSocket(url, ['Bearer', token])`. */
+/**
+ * Browsers can't set headers on a WebSocket, so the token may be passed as a subprotocol: `new WebSocket(url,
+ * ['Bearer', token])`.
+ */
 function loginOf(request: IncomingMessage): string | undefined {
   const [, token] = /^Bearer *, *([^ ,]+)$/.exec(headerOf(request, 'sec-websocket-protocol') ?? '') ?? []
   return token === undefined ? headerOf(request, 'authorization') : `Bearer ${token}`
@@ -78,7 +81,9 @@ class SocketCall implements Answer, Outlet {
     })
   }
 
-  /** Makes the arrival as soon as there is enough of the input; undefined if the caller leaves before. */
+  /**
+   * Creates the inbound call as soon as enough input has arrived. Returns undefined if the client disconnects first.
+   */
   async arrival(
     { service, endpoint, about }: Target,
     headers: Headers,

@@ -1,4 +1,4 @@
-/** How errors are told outside: one table for Connect's codes, gRPC's codes and statuses of HTTP. */
+/** Maps the errors of service calls to Connect codes, gRPC codes and HTTP statuses. */
 import type { ErrorCode, NitroError } from '../../../../base/index.ts'
 import type { RpcCode } from '../../../../net/grpc/index.ts'
 
@@ -43,7 +43,7 @@ export const toldErrors: Readonly<Partial<Record<ErrorCode, Row>>> = {
   KeyTooLarge: ['invalidArgument'],
   ValueTooLarge: ['invalidArgument'],
   NotFound: ['notFound'],
-  // gRPC's clients know what is not there as `unimplemented`; HTTP's as 404.
+  // gRPC clients expect `unimplemented` for an unknown method, and HTTP clients expect 404.
   ServiceNotFound: ['unimplemented', 404],
   EndpointNotFound: ['unimplemented', 404],
   RequestTooLarge: ['resourceExhausted', 413],
@@ -70,7 +70,7 @@ export const toldErrors: Readonly<Partial<Record<ErrorCode, Row>>> = {
   HandlerFailed: ['internal'],
 }
 
-/** What the statuses mean that a handler may give its `ServiceError`. */
+/** Maps the HTTP status of a `ServiceError` to a gRPC code. */
 const codesByStatus: Readonly<Record<number, Exclude<RpcCode, 'ok'>>> = {
   400: 'invalidArgument',
   401: 'unauthenticated',
@@ -85,7 +85,7 @@ const codesByStatus: Readonly<Record<number, Exclude<RpcCode, 'ok'>>> = {
   504: 'deadlineExceeded',
 }
 
-/** The facts of a handler's own error. */
+/** The extra fields of a `ServiceError`. */
 export interface ServiceErrorFacts {
   readonly reason?: string
   readonly status?: number

@@ -1,4 +1,4 @@
-/** Which endpoint a request calls, by its path or by the header `Micro-Endpoint`. */
+/** Resolves the path or the `Micro-Endpoint` header of an HTTP request to a service endpoint. */
 import { NitroError, nearestName } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Description, EndpointDescription } from '../definition/describe.ts'
@@ -6,14 +6,14 @@ import { endpointName } from '../definition/names.ts'
 import { whenThere } from './turns.ts'
 import type { Soon } from './turns.ts'
 
-/** The services behind a door. */
+/** The services that an HTTP listener serves. */
 export interface Directory {
-  /** The service whose groups and methods can stand at the beginning of a path; undefined for gateways. */
+  /** The default service, whose name may be omitted from paths. Undefined for gateways. */
   readonly own?: string | undefined
   /** Canonical names. */
   readonly services: () => Soon<readonly string[]>
   readonly describe: (service: string) => Soon<Description | undefined>
-  /** How long an answer of this directory holds. Default: for ever. */
+  /** How long lookups may be cached. Default: indefinitely. */
   readonly keptMs?: number | undefined
 }
 
@@ -24,9 +24,9 @@ export interface Target {
   readonly about: EndpointDescription
 }
 
-/** Whoever sends a request. */
+/** Access to the headers of a request. */
 export interface Asker {
-  /** By a name in small letters. */
+  /** Returns a header by its lowercase name. */
   readonly header: (name: string) => string | undefined
 }
 
@@ -35,7 +35,7 @@ export interface Finder {
   find(path: string, named: string | undefined, asker: Asker): Soon<Target>
 }
 
-/** Callers can write each name in many ways, so there is a bound to what is remembered. */
+/** The cache is bounded, because each name has many valid spellings. */
 const rememberedMax = 1_000
 
 export class Targets implements Finder {
@@ -93,7 +93,7 @@ function wordsOf(path: string, named: string | undefined): readonly string[] {
   try {
     decoded = decodeURIComponent(path)
   } catch {
-    // What can't be decoded is no name, and is not found.
+    // An undecodable path is not a valid name, so the lookup will fail.
   }
   const words = decoded.replace(/^\/+|\/+$/g, '').split('/')
   const [first = ''] = words
@@ -101,14 +101,17 @@ function wordsOf(path: string, named: string | undefined): readonly string[] {
   return [first.slice(first.lastIndexOf('.') + 1), ...words.slice(1)]
 }
 
-/** The first of {@link wordsOf}, which names the service. A gateway asks for it twice in each request. */
+/**
+ * Returns the first of {@link wordsOf}, the service name. It has a fast path, because a gateway calls it twice per
+ * request.
+ */
 export function firstWordOf(path: string, named: string | undefined): string {
   const end = path.indexOf('/', 1)
   const word = path.slice(1, end < 0 ? undefined : end)
   return named === undefined && /^[\w-]+$/.test(word) ? word : (wordsOf(path, named)[0] ?? '')
 }
 
-/** Names in the form in which case, dashes and underscores do not count. */
+/** Normalizes a name for comparison, ignoring case, dashes and underscores. */
 export function plain(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
 }
@@ -121,7 +124,7 @@ function inService(service: string, description: Description | undefined, typed:
     const about = endpoints.find(({ name }) => endpointName(service, name) === endpoint)
     if (about !== undefined) return { service, endpoint, about }
   } catch {
-    // What is no name is not found.
+    // An invalid name is reported as not found.
   }
   const near = nearestName(
     endpoint,

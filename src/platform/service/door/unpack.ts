@@ -1,4 +1,4 @@
-/** Unpacks compressed bodies, up to the size of the largest message. */
+/** Decompresses the gzip request bodies of service calls, up to the maximum message size. */
 import { gunzip } from 'node:zlib'
 import { invalid, tooLarge, unsupported } from './errors.ts'
 import type { Soon } from './turns.ts'

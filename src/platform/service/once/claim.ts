@@ -1,6 +1,7 @@
 /**
- * The run of a call that has claimed its key. Nothing that it does for the call counts once another claim, or none, is in the log: each
- * write has the revision of the claim as a condition, so the state machine decides, and no clock.
+ * An instance's claim on an idempotency key, held while it runs the call. The handler's transaction is conditional on
+ * the claim's revision, so it fails once the claim has expired or been replaced. The state machine decides this, not a
+ * local clock.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Entry, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
@@ -15,15 +16,15 @@ export interface ClaimFacts {
   readonly store: Store
   readonly answers: AnswerLeases
   readonly key: Uint8Array
-  /** What the log has under the key. */
+  /** The claim record stored under the key. */
   readonly record: OnceRecord
   readonly revision: number
 }
 
 export class Claim {
-  /** The answer that a transaction of this run has noted. */
+  /** The response that this run's transaction has stored. */
   answer: Uint8Array | undefined
-  /** Whether the log has refused a transaction of this run, because somebody else runs the call, or nobody does. */
+  /** Whether a transaction of this run failed because the claim had expired or been replaced. */
   isLost = false
   private readonly facts: ClaimFacts
 
@@ -31,17 +32,20 @@ export class Claim {
     this.facts = facts
   }
 
-  /** Begins a transaction that notes the answer of the call. */
+  /** Begins a transaction that also stores the call's response. */
   readonly txn = (result: () => Uint8Array): StoreTxn =>
     handlerTxn((asked, options) => this.commit(asked, result, options))
 
-  /** Notes what the handler has answered. Resolves with the answer that counts: if others have answered meanwhile, theirs. */
+  /**
+   * Stores the handler's response. Resolves with the authoritative response, which is another instance's if that was
+   * stored first.
+   */
   async keep(answer: Uint8Array): Promise<Uint8Array> {
     const { store, key, revision } = this.facts
     const isOurs = testOf(key).mod.eq(revision)
     const found = await this.onLease(answer.length, async (lease) => {
       const note = this.noteOf(answer, lease)
-      // What is done is done: the answer also counts if the claim has ended and nobody else has one.
+      // The handler has run, so store its response even if the claim expired, as long as the key is still free.
       const anew = newTxn().if(testOf(key).missing()).then(note).else(get(key))
       const done = await store.txn().if(isOurs).then(note).else(anew).commit()
       return done.succeeded || done.results[0].succeeded ? undefined : done.results[0].results[0]
@@ -51,8 +55,8 @@ export class Claim {
   }
 
   /**
-   * Frees the key, so that the next call with it runs. If a transaction has noted the answer although nobody has heard of it, that answer
-   * is the result.
+   * Releases the key, so that the next call with it runs. If a transaction with an unknown outcome did store a
+   * response, returns that response instead.
    */
   async free(): Promise<Uint8Array | undefined> {
     const { store, key, revision } = this.facts
@@ -61,7 +65,7 @@ export class Claim {
     return done.succeeded ? undefined : this.noted(done.results[0])
   }
 
-  /** The answer of this very run, if that is what the log has. */
+  /** Returns the stored response if it belongs to this run. */
   private noted(found: Entry | undefined): Uint8Array | undefined {
     const { lease, claim } = this.facts.record
     const record = found && decodeRecord(found.value)

@@ -1,4 +1,7 @@
-/** Lets each call with an idempotency key run once in the whole cluster. */
+/**
+ * Implements idempotency keys for service calls. The first call claims the key in the cluster, runs, and stores its
+ * response. Duplicates wait for that response.
+ */
 import { NitroError, asNitroError, emptyBytes, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
 import type { ConditionalResult, Entry, Leases, OpenSession, Store } from '../../../api/index.ts'
@@ -10,18 +13,18 @@ import type { LeasePorts, Seat } from './leases.ts'
 import { answerOf, checkInput, decodeRecord, encodeRecord, hashOf, onceKey } from './record.ts'
 
 export interface OnceOptions extends Pick<LeasePorts, 'clock' | 'scheduler'> {
-  /** The app's node or client. Asked for with the first key. */
+  /** Returns the app's node or client. Not called before the first call with a key. */
   readonly state: () => Promise<{ readonly store: Store; readonly leases: Leases; readonly session: OpenSession }>
   readonly namespace: string
   readonly logger: Logger
 }
 
 export interface ClosableOnce extends Once {
-  /** Frees what still runs, for other instances. To be called when no call runs any more. */
+  /** Releases the remaining claims for other instances. Call it after all calls have ended. */
   close(): Promise<void>
 }
 
-/** Makes the keyed calls of one app. */
+/** Creates the idempotency layer of one app. */
 export function createOnce(options: OnceOptions): ClosableOnce {
   return new ClaimedCalls(options)
 }
@@ -60,7 +63,7 @@ class ClaimedCalls implements ClosableOnce {
     const key = onceKey(this.options.namespace, call)
     const input = hashOf(call.input)
     const name = `${call.service}/${call.endpoint}/${JSON.stringify([call.user, call.key])}`
-    // Calls of one instance wait in memory. One whose handler has failed has answered nothing, so the next one runs.
+    // Duplicates on the same instance wait in memory. A failed call stores no response, so the next one runs.
     for (let other = this.underWay.get(name); other !== undefined; other = this.underWay.get(name)) {
       checkInput(call.key, other.input, input)
       const answer = await unlessAborted(
@@ -84,12 +87,13 @@ class ClaimedCalls implements ClosableOnce {
       if (claimed instanceof Uint8Array) return claimed
       const answer = await this.handled(claimed, handle)
       if (answer !== undefined) return answer
-      // The claim was lost on the way, and with it what the handler wanted to write. It runs again unless another instance is at it.
+      // The claim was lost, and the handler's writes were rejected. Run it again, unless another instance has taken
+      // over.
       call.signal().throwIfAborted()
     }
   }
 
-  /** Claims the key; if somebody else has it, waits for the answer. */
+  /** Claims the key, or waits for the response if another instance holds the claim. */
   private async claim(call: KeyedCall, key: Uint8Array, input: Uint8Array): Promise<Claimed | Uint8Array> {
     for (;;) {
       const { store } = await this.options.state()
@@ -146,7 +150,7 @@ class ClaimedCalls implements ClosableOnce {
     }
   }
 
-  /** Throws what the caller gets if its call cannot begin. The reason may name machines, so it is for the log. */
+  /** Throws a generic error for the caller. The real reason may contain host names, so it is only logged. */
   private refuse(error: unknown): never {
     this.options.logger.warn({ reason: messageOf(error) }, 'cannot claim an idempotency key')
     const { retryable } = asNitroError(error)

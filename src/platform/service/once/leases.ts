@@ -1,6 +1,6 @@
 /**
- * The leases of idempotency keys. A claim lives as long as a session of the instance. An answer lives for an hour, on a lease that it
- * shares with others of its time: each lease takes answers for ten minutes.
+ * Manages the leases of idempotency keys. A claim is attached to a session of its instance. A response is retained for
+ * an hour, on a lease shared with other responses from the same ten minutes.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
@@ -8,10 +8,10 @@ import type { Leases, OpenSession, Session } from '../../../api/index.ts'
 
 const keptMs = 3_600_000
 const takesMs = 600_000
-/** While permissions are in force, each key that joins a lease costs a look at those that are there. */
+/** With authentication enabled, attaching a key to a lease checks all keys already on it, so leases are kept small. */
 const answersOfLease = 200
 const bytesOfLease = 1024 * 1024
-/** An instance that answers more in an hour forgets the oldest early: 100,000 answers, or half a gigabyte. */
+/** Beyond this limit (100,000 responses or half a gigabyte per hour), an instance evicts its oldest responses early. */
 const leasesMax = 500
 /** How long an unused session is kept, because its renewals cost entries of the log. */
 const idleMs = 30_000
@@ -53,7 +53,7 @@ export class AnswerLeases {
     }
   }
 
-  /** Takes no more answers on a lease that is over. */
+  /** Stops using a lease that has ended. */
   drop(id: number): void {
     const at = this.granted.findIndex((one) => one.id === id)
     if (at >= 0) this.granted.splice(at, 1)
@@ -84,18 +84,18 @@ interface Epoch {
   claims: number
 }
 
-/** The right to claim keys, to be given back. */
+/** A reference to a session, held for the duration of one claim. */
 export interface Seat {
   readonly lease: number
   readonly claim: number
   /**
-   * Gives the seat back. `isUnclear`: the claim may be in the log, now or later, although nobody runs the call. Then no more claims are
-   * made on this session, and it ends with those that it has.
+   * Releases the reference. `isUnclear` means that the claim may be committed, now or later, although no handler runs.
+   * The session then accepts no new claims and is closed when its current ones finish.
    */
   leave(isUnclear: boolean): void
 }
 
-/** The sessions of an instance's claims: one, and for a while those that have unclear claims. */
+/** The sessions for an instance's claims: the current one, and retired ones that still have running claims. */
 export class ClaimSessions {
   private readonly ports: LeasePorts
   private readonly open = new Set<Epoch>()
@@ -157,7 +157,7 @@ export class ClaimSessions {
   }
 }
 
-/** Whether a write failed because its lease is over. */
+/** Whether a write failed because its lease has ended. */
 export function isWithoutLease(error: unknown): boolean {
   return isNitroError(error, 'LeaseNotFound')
 }

@@ -1,7 +1,6 @@
 /**
- * What the log keeps under an idempotency key: first who runs the call, then its answer.
- *
- * Names contain the user, so the keys of different users never meet.
+ * The storage format of an idempotency key: first the claim of the instance that runs the call, then the response.
+ * Store keys include the user, so the keys of different users never collide.
  */
 import {
   ByteReader,
@@ -15,7 +14,7 @@ import {
 } from '../../../../base/index.ts'
 import type { KeyedCall } from '../serve/once.ts'
 
-/** As long as others allow them. */
+/** The limit that other APIs use for idempotency keys. */
 const keyBytesMax = 255
 const hashBytesCount = 16
 
@@ -24,15 +23,15 @@ const states = ['claimed', 'answered', 'tooLong'] as const
 
 export interface OnceRecord {
   readonly state: (typeof states)[number]
-  /** Who runs it: the lease of the claim, and a number that is different for each claim under this lease. */
+  /** Identifies the run: the claim's lease, and a number that is unique within that lease. */
   readonly lease: number
   readonly claim: number
-  /** Stands for the input. Who makes equal ones of different inputs deceives only itself. */
+  /** A hash of the input. A deliberate collision affects only the user who caused it. */
   readonly input: Uint8Array
   readonly answer: Uint8Array
 }
 
-/** The largest answer that is kept: a value of the store, less what stands before the answer. */
+/** The largest response that is stored: the store's value limit minus the record header. */
 const answerBytesMax: number = 1024 * 1024 - 64
 
 /** The name under which the store keeps a call. Throws `InvalidArgument`. */

@@ -1,14 +1,14 @@
-/** Records as users see them. */
+/** The public types of `app.records()`: tables of versioned records with secondary indexes and expiry. */
 import type { Schema } from '../definition/contract.ts'
 
 /** The name of a field of records. */
 export type FieldOf<T> = keyof T & string
 
-/** Options of `app.records`. `In` is what is put, `T` what the schema makes of it. */
+/** Options of `app.records`. `In` is the type passed to `put`, and `T` is the schema's output, which is stored. */
 export interface RecordsOptions<T, In = T> {
-  /** Checks what is put. What it makes of a value is stored, and not checked again when it is read. */
+  /** Validates values on `put`. The schema's output is stored, and is not validated again on reads. */
   readonly schema?: Schema<In, T> | undefined
-  /** The fields by which records can be found and ordered. A table has at most 16, and keeps each for ever. */
+  /** The fields that queries can filter and sort by. A table has at most 16 indexes, and they can't be removed. */
   readonly indexes?: readonly FieldOf<NoInfer<T>>[] | undefined
 }
 
@@ -16,21 +16,24 @@ export interface RecordsOptions<T, In = T> {
 export interface Stored<T> {
   readonly id: string
   readonly value: T
-  /** Another one after each put. It can be compared for equality, and tells nothing else. */
+  /** An opaque value that changes with each `put`. Compare it only for equality. */
   readonly version: string
   /** Undefined for a record without a time to live. */
   readonly expiresAt: Date | undefined
 }
 
-/** A record as it was found. */
+/** A record returned by `find`. */
 export interface Found<T> extends Stored<T> {
-  /** For `after`: where the record stands in the order of the query, also when it is gone. Without `order` it is the id. */
+  /**
+   * The record's position in the query's order, to pass as `after`. It stays valid if the record is deleted. Without
+   * `order` it is the id.
+   */
   readonly cursor: string
 }
 
 /** Options of {@link Records.put}. */
 export interface PutRecordOptions {
-  /** Milliseconds after which the record is gone. Default: it stays, also if it had a time to live. */
+  /** Milliseconds after which the record expires. By default it never expires, even if it had a time to live before. */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
@@ -38,32 +41,44 @@ export interface PutRecordOptions {
   readonly ifVersion?: string | null | undefined
 }
 
-/** Which records are wanted, and in which order. */
+/** The filter and sort order of {@link Records.find}. */
 export interface RecordQuery<T> {
   /** Fields with an index, and the values that they must have. `undefined` finds records that lack the field. */
   readonly where?: { readonly [Field in keyof T]?: T[Field] | undefined } | undefined
-  /** A field with an index. Records that are equal in it, and all without `order`, come in the order of their ids. */
+  /** The indexed field to sort by. Ties, and all records if this is omitted, are sorted by id. */
   readonly order?: FieldOf<T> | undefined
   readonly reverse?: boolean | undefined
-  /** What the ids begin with. */
+  /** Returns only records whose id starts with this prefix. */
   readonly prefix?: string | undefined
-  /** Goes on behind the record that had this `cursor`. */
+  /** Continues after the record with this `cursor`. */
   readonly after?: string | undefined
-  /** At most so many. Default: all. */
+  /** The maximum number of records. Default: no limit. */
   readonly limit?: number | undefined
 }
 
-/** A table of records. All calls throw `InvalidArgument`, and what the store throws, for example `PermissionDenied` or `Unavailable`. */
+/**
+ * A table of records. Every method can throw `InvalidArgument` and the errors of the underlying store, such as
+ * `PermissionDenied` or `Unavailable`.
+ */
 export interface Records<T, In = T> {
-  /** Undefined if there is no such record, or its time is over. An id has 1 to 512 bytes; beyond: `KeyTooLarge`. */
+  /**
+   * Returns a record, or undefined if it does not exist or has expired. An id is 1 to 512 bytes long, and a longer one
+   * throws `KeyTooLarge`.
+   */
   get(id: string): Promise<Stored<T> | undefined>
   /**
-   * Writes a record and its entries in all indexes, in one step. Writes of one app to one id keep the order of their calls. Throws
-   * `Conflict` if `ifVersion` does not hold, `ValueTooLarge` beyond 512 KiB.
+   * Atomically writes a record and updates all indexes. Writes from one app to one id are applied in call order. Throws
+   * `Conflict` if `ifVersion` does not match, and `ValueTooLarge` above 512 KiB.
    */
   put(id: string, value: In, options?: PutRecordOptions): Promise<{ readonly version: string }>
-  /** Tells whether there was a record. Throws `Conflict` if `ifVersion` is not its version, or there is none. */
+  /**
+   * Deletes a record and returns whether it existed. With `ifVersion`, throws `Conflict` if the record is missing or
+   * has another version.
+   */
   delete(id: string, options?: { readonly ifVersion?: string | undefined }): Promise<boolean>
-  /** Reads page by page. A record whose field of `order` changes meanwhile may come twice, or not at all. */
+  /**
+   * Yields the matching records, reading them page by page. A record whose `order` field changes during the iteration
+   * may appear twice or not at all.
+   */
   find(query?: RecordQuery<T>): AsyncIterable<Found<T>>
 }

@@ -1,6 +1,7 @@
 /**
- * Records in the cluster. Behind `\0n` NAMESPACE `/records/` TABLE are `/r` ID with a row, and `/i` KEY with the id that the entry points
- * to. The stamp of a row is the revision of its last write.
+ * The record backend that stores tables in the cluster's key-value store. Under `\0n` NAMESPACE `/records/` TABLE, the
+ * key `/r` ID holds a row, and `/i` KEY is an index entry that holds the record's id. A row's stamp is its
+ * `modRevision`.
  */
 import { NitroError, fromLatin1, isNitroError, keyTags, latin1 } from '../../../../base/index.ts'
 import type { Entry, RangeResult, Store } from '../../../api/index.ts'

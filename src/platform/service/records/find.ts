@@ -1,6 +1,10 @@
 /**
- * Answers a query by one index, or by the rows themselves, and checks the rest on each record. A record's position is its id, and under an
- * order its sortable value before that; all ways give records by their positions.
+ * Plans and runs queries on record tables. A query scans either one index or the rows, and checks its remaining
+ * conditions on each record. Results are sorted by position: the id, preceded by the sortable value of the `order`
+ * field if there is one.
+ *
+ * For example, `{ where: { city: 'Bern' }, order: 'age' }` scans the `city` index and sorts the matches in memory. If
+ * there are too many, it scans the `age` index instead and filters by city.
  */
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import { behindAll } from './pages.ts'
@@ -11,7 +15,7 @@ import { sortable } from './sortable.ts'
 import type { Row } from './store.ts'
 import type { Table } from './table.ts'
 
-/** A record that the query wants. */
+/** A record that matches the query. */
 export interface Match {
   readonly id: string
   readonly content: Content
@@ -19,13 +23,15 @@ export interface Match {
   readonly position: string
 }
 
-/** Keys that are `base` and a position, for the positions that begin with `within`. Without a base they are the ids of rows. */
+/**
+ * A scan of the keys `base` + position, for positions that start with `within`. An empty `base` scans the rows by id.
+ */
 interface Way {
   readonly base: string
   readonly within: string
 }
 
-/** The records of a query, in its order. Its `limit` only says how many are read at first. */
+/** Yields the matching records in order. The query's `limit` only sets the size of the first page here. */
 export async function* matchesOf(table: Table, declared: readonly string[], query: Query): AsyncGenerator<Match, void> {
   const { where, order, prefix } = query
   const needed = [...where.keys(), ...(order === undefined ? [] : [order])]
@@ -44,7 +50,10 @@ function byEquality(layout: Layout, { where, order, prefix }: Query): Way {
   return { base: indexOf(layout, field) + sortable(value), within: prefix }
 }
 
-/** The matches, put in order here; undefined if they are too many to hold. Then the index of the order meets them often enough. */
+/**
+ * Sorts the matches in memory. Returns undefined if there are too many, in which case scanning the `order` index finds
+ * them quickly enough.
+ */
 async function sorted(table: Table, layout: Layout, query: Query): Promise<readonly Match[] | undefined> {
   const { sortedRows, sortedBytes } = table.ports.capacities
   const { order = '', after, reverse } = query
@@ -72,14 +81,14 @@ async function* walk(table: Table, { base, within }: Way, query: Query): AsyncGe
   for await (const items of table.pages(base === '' ? 'rows' : 'entries', span)) {
     for (const { key, row } of items) {
       const match = row && living(row, query.order, table.ports.clock.wallMs())
-      // A record that has moved since its entry was read does not belong here.
+      // Skip a record whose indexed value has changed since its entry was read.
       if (match === undefined || base + match.position !== key || !match.id.startsWith(query.prefix)) continue
       if (wanted.every(([field, form]) => sortable(fieldOf(match.value, field), Infinity) === form)) yield match
     }
   }
 }
 
-/** The record of a row; undefined if its time is over. */
+/** Decodes a row. Returns undefined if the record has expired. */
 export function living({ id, bytes }: Row, order: string | undefined, nowMs: number): Match | undefined {
   const content = decodeContent(bytes)
   if (isExpired(content, nowMs)) return undefined

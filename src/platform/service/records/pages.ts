@@ -1,7 +1,7 @@
-/** Reads a span of rows or entries page by page. */
+/** Reads a range of a record table's rows or index entries, in pages of growing size. */
 import type { Page, Span } from './store.ts'
 
-/** Behind all that begin with some bytes: neither an id in UTF-8 nor a sortable value begins with this one. */
+/** Appended to a prefix to form its upper bound. No UTF-8 id or sortable value starts with this byte. */
 export const behindAll = '\xff'
 
 /** The pages of a span. Each has twice as many items as the one before, from the span's `limit` up to `pageRows`. */

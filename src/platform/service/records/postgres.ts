@@ -1,32 +1,36 @@
-/** Records in PostgreSQL: the same bytes as in the cluster, in one table of rows and one of entries. */
+/**
+ * The PostgreSQL backend for records. It stores the same bytes as the cluster backend, in one SQL table for rows and
+ * one for index entries.
+ */
 import { NitroError, latin1, messageOf, plainBytes } from '../../../../base/index.ts'
 import { changeRow, createTables, readEntries, readRow, readRows } from './statements.ts'
 import type { Change, Page, RecordStore, Row, Span, TableStore } from './store.ts'
 
-/** What is needed of a `Pool` of the package `pg`. */
+/** The part of a `pg` `Pool` that the backend uses. */
 export interface PostgresPool {
   query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly unknown[] }>
 }
 
 /** SQLSTATE codes (appendix A of PostgreSQL's manual). */
 const undefinedTable = '42P01'
-/** Others were quicker: a failure to serialize, a deadlock. */
+/** Conflicts with concurrent transactions: serialization failure and deadlock. */
 const lostRaces: ReadonlySet<string> = new Set(['40001', '40P01'])
 
 /**
- * Keeps the records of an app in PostgreSQL 13 or later: `createApp({ records: postgresRecords(new pg.Pool()) })`. The tables
- * `nitrostate_records` and `nitrostate_entries` are made if they are missing. The pool stays yours to end, after the app.
+ * Stores an app's records in PostgreSQL 13 or later: `createApp({ records: postgresRecords(new pg.Pool()) })`. Creates
+ * the tables `nitrostate_records` and `nitrostate_entries` if they are missing. The app does not end the pool, so end
+ * it after closing the app.
  */
 export function postgresRecords(pool: PostgresPool): RecordStore {
   if (typeof (Object(pool) as Partial<PostgresPool>).query !== 'function') {
-    // What was given is not shown: a connection string has the password in it.
+    // Don't show the argument: it may be a connection string with a password.
     const message = 'postgresRecords takes a Pool of the package pg, such as new pg.Pool({ connectionString })'
     throw new NitroError('InvalidArgument', message)
   }
   return { table: (namespace, name) => new PostgresTable(pool, `${namespace}/${name}`) }
 }
 
-/** What the statements that read give; only those for spans have the key. */
+/** A result row of the read statements. Only range reads return `key`. */
 interface Selected {
   readonly key: Uint8Array
   readonly id: Uint8Array
@@ -81,7 +85,10 @@ class PostgresTable implements TableStore {
     }
   }
 
-  /** Tables are made only when they are missed, so a user needs no right to make them once they are there. */
+  /**
+   * Creates the tables only after a statement finds them missing, so the database user needs no CREATE privilege once
+   * they exist.
+   */
   private async run(statement: string, values: readonly unknown[]): Promise<readonly unknown[]> {
     try {
       return (await this.pool.query(statement, [this.name, ...values])).rows
@@ -106,7 +113,7 @@ function stateOf(error: unknown): string {
   return String((Object(error) as { readonly code?: unknown }).code)
 }
 
-/** `executed` is what holds if nobody knows why the statement has failed. */
+/** Converts a driver error. `executed` is used if the error does not show whether the statement ran. */
 function explained(error: unknown, executed: 'no' | 'maybe'): NitroError {
   const state = stateOf(error)
   // A name with several addresses fails with an error that has a code and no text.

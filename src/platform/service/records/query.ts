@@ -1,4 +1,7 @@
-/** What users say about records, checked: ids, options, queries. Ids and positions become bytes, one in each character. */
+/**
+ * Validates the ids, queries and cursors of record tables. Ids and positions are converted to binary strings, with one
+ * byte per character.
+ */
 import {
   NitroError,
   OptionRules,
@@ -40,7 +43,7 @@ export function idOf(typed: unknown): string {
 }
 
 function bytesOf(typed: unknown, name: string): string {
-  // UTF-8 has the same bytes for all halves of a character.
+  // UTF-8 encodes all lone surrogates as the same bytes, so different ids would collide.
   if (typeof typed !== 'string' || /\p{Surrogate}/u.test(typed))
     throw wrongOption(name, typed, 'a text of whole characters')
   const bytes = utf8(typed)
@@ -48,7 +51,7 @@ function bytesOf(typed: unknown, name: string): string {
   throw new NitroError('KeyTooLarge', `${name} has ${bytes.length} bytes; at most ${idBytesMax} are allowed`)
 }
 
-/** An id as users know it. */
+/** Converts a binary id back to the user's string. */
 export function typedId(id: string): string {
   return text(fromLatin1(id))
 }
@@ -85,12 +88,14 @@ function checkIndexed(option: string, field: string, indexes: readonly string[])
   throw new NitroError('InvalidArgument', `${option}: ${field} has no index; the option indexes names ${known}`)
 }
 
-/** A position as users get it. It names its order, because it means nothing in another one. */
+/**
+ * Encodes a position as a cursor. It includes the `order` field, because a position is meaningless in another order.
+ */
 export function cursorOf(position: string, order: string | undefined): string {
   return order === undefined ? typedId(position) : `${order}~${hex(fromLatin1(position))}`
 }
 
-/** More than a position of the longest id and value has. */
+/** An upper bound on the length of a position. */
 const positionBytesMax = 2_048
 
 function positionAt(cursor: unknown, order: string | undefined): string {

@@ -1,4 +1,7 @@
-/** The tables of an app, and each of them as one part of a program has declared it. */
+/**
+ * Implements `app.records()`. Each call returns a view with its own schema and declared indexes, over one shared
+ * `Table` per name.
+ */
 import { NitroError, OptionRules, checkObject, durationOf, hex } from '../../../../base/index.ts'
 import type { Random } from '../../../../base/index.ts'
 import { newDate } from '../codecs/dates.ts'
@@ -31,14 +34,14 @@ const deleteRecordRules = new OptionRules<Pick<PutRecordOptions, 'ifVersion'>>({
 
 const valueBytesMax = 512 * 1024
 const fieldMax = 256
-/** That of leases. */
+/** The same limit as for leases. */
 const ttlMsMax = 9_000_000_000_000
 const versionBytes = 8
 const usualCapacities: Capacities = { pageRows: 100, sortedRows: 1_000, sortedBytes: 4 << 20 }
 
 export interface TablesPorts extends Omit<TablePorts, 'capacities'> {
   readonly random: Random
-  /** Where the app's records lie. Throws `Closed` once it has ended. */
+  /** Returns the app's record backend and namespace. Throws `Closed` after the app has closed. */
   readonly place: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
   readonly capacities?: Capacities | undefined
 }
@@ -75,7 +78,7 @@ export class Tables {
     return table
   }
 
-  /** Waits for what is being written. */
+  /** Waits for pending writes. */
   async close(): Promise<void> {
     await Promise.all([...this.tables.values()].map((table) => table.close()))
   }
@@ -126,7 +129,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
       throw wrongOption('ttlMs', ttlMs, `a number of milliseconds from 1 to ${ttlMsMax}`)
     }
     const encoding = this.encode(value)
-    // It may fail before its turn has come, and is told then.
+    // Encoding may fail while the write is still queued. The error is thrown when the write runs.
     encoding.catch(() => undefined)
     const version = hex(this.random.bytes(versionBytes))
     await this.table.write(id, this.indexes, async (): Promise<Decide> => {
@@ -139,7 +142,9 @@ class DeclaredTable<T, In> implements Records<T, In> {
     return { version }
   }
 
-  /** At once, unless the schema needs time: the caller may change its object after the call. */
+  /**
+   * Encodes synchronously unless the schema is asynchronous, because the caller may mutate its object after the call.
+   */
   private async encode(given: In): Promise<Uint8Array> {
     const checked = this.schema === undefined ? given : check(this.schema, given, inputRefused)
     const value = isPromise(checked) ? await checked : checked
@@ -167,7 +172,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
     return wasThere
   }
 
-  /** Tells whether there is a record. Throws `Conflict` if it has not the version that is wanted. */
+  /** Returns whether the record exists. Throws `Conflict` if its version is not `wanted`. */
   private require(id: string, stored: Content | undefined, wanted: string | null | undefined): boolean {
     const version = stored === undefined || isExpired(stored, this.nowMs) ? null : stored.version
     if (wanted === undefined || wanted === version) return version !== null

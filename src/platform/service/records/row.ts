@@ -1,10 +1,10 @@
 /**
- * What is stored of a table, in MessagePack. Each row is a list that begins with its format, 1:
+ * The storage format of record tables. Each row is a MessagePack array that starts with the format version, 1:
  *
- *   a record      version, when it expires (0 for never), how many indexes have it, the encoded value
- *   the layout    the fields with an index, how many of these indexes have all records
+ *   a record      version, expiry time (0 for never), number of indexes that contain it, encoded value
+ *   the layout    the indexed fields, number of those indexes that are complete
  *
- * The key of an entry is the number of its index, the sortable value, and the id. Index 0 has the times at which records expire.
+ * The key of an index entry is the index number, the sortable value and the id. Index 0 holds the expiry times.
  */
 import { NitroError } from '../../../../base/index.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
@@ -13,22 +13,22 @@ import { sortable } from './sortable.ts'
 
 const format = 1
 
-/** The beginning of the entries of records that expire. */
+/** The key prefix of the expiry index. */
 export const expiryIndex = '\0'
 
 export interface Content {
   readonly version: string
   /** Wall time in milliseconds; 0 for never. */
   readonly expiresAtMs: number
-  /** The record has entries for the first so many fields of the layout. */
+  /** The record has index entries for the first `indexed` fields of the layout. */
   readonly indexed: number
   readonly encoded: Uint8Array
 }
 
-/** Fields are only added, so the place of each is the number of its index for ever. */
+/** A table's indexes. Fields are only appended, so a field's position permanently determines its index number. */
 export interface Layout {
   readonly fields: readonly string[]
-  /** The indexes of the first so many fields have all records. */
+  /** The first `whole` indexes are complete. Later ones still need a backfill. */
   readonly whole: number
 }
 
@@ -76,7 +76,7 @@ export function isExpired({ expiresAtMs }: Content, nowMs: number): boolean {
   return expiresAtMs !== 0 && expiresAtMs <= nowMs
 }
 
-/** The beginning of the entries of a field. */
+/** The key prefix of a field's index. */
 export function indexOf({ fields }: Layout, field: string): string {
   return String.fromCharCode(fields.indexOf(field) + 1)
 }
@@ -87,7 +87,10 @@ export function fieldOf(value: unknown, field: string): unknown {
   return isThere ? (value as Readonly<Record<string, unknown>>)[field] : undefined
 }
 
-/** The keys of the entries of a record. They follow from what is stored, so whoever replaces it finds the same ones. */
+/**
+ * Returns the index keys of a record. They depend only on stored data, so any writer that replaces the record computes
+ * the same keys.
+ */
 export function entriesOf(id: string, content: Content | undefined, layout: Layout): readonly string[] {
   if (content === undefined) return []
   const { indexed, encoded, expiresAtMs } = content

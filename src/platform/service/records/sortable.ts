@@ -1,11 +1,11 @@
 /**
- * Values of fields as bytes that sort as the values do, one byte in each character. No form is the beginning of another one, so an id can
- * follow. The first byte tells the kind.
+ * The order-preserving encoding of field values for record indexes, as binary strings with one byte per character. The
+ * first byte is the type. No encoding is a prefix of another, so an id can be appended.
  */
 import { latin1, utf8 } from '../../../../base/index.ts'
 import { isDate } from '../codecs/dates.ts'
 
-/** In their order. These bytes are stored. */
+/** The type tags, in sort order. They are part of the storage format. */
 const kinds = {
   missing: '\x01',
   null: '\x02',
@@ -20,13 +20,16 @@ const kinds = {
   other: '\x0b',
 } as const
 
-/** Of longer values, an index keeps this many bytes. */
+/** Indexes truncate values to this many bytes. */
 export const indexedBytesMax = 256
 
 const scratch = new DataView(new ArrayBuffer(8))
 const scratchBytes = new Uint8Array(scratch.buffer)
 
-/** The form of a value. Values that are longer than `bytesMax` and begin alike have the same one, and so have all objects and lists. */
+/**
+ * Encodes a value. Long values that agree in their first `bytesMax` bytes get the same encoding, and so do all objects
+ * and arrays.
+ */
 export function sortable(value: unknown, bytesMax: number = indexedBytesMax): string {
   if (value === undefined) return kinds.missing
   if (value === null) return kinds.null
@@ -43,7 +46,10 @@ export function isComparable(value: unknown): boolean {
   return sortable(value, 0) !== kinds.other
 }
 
-/** IEEE 754 sorts as bytes once the sign is turned, and all bits of negative numbers. -0 is 0, and NaN comes last. */
+/**
+ * IEEE 754 doubles sort bytewise after flipping the sign bit, or all bits for negative numbers. -0 equals 0, and NaN
+ * sorts last.
+ */
 function double(value: number): string {
   if (Number.isNaN(value)) return '\xff'.repeat(8)
   scratch.setFloat64(0, Math.abs(value))
@@ -58,7 +64,10 @@ function integer(value: bigint, bytesMax: number): string {
   return value < 0n ? kinds.negative + inverted(magnitude) : kinds.bigint + magnitude
 }
 
-/** A zero begins the end, 00 01, or 00 02 of what was cut. A zero within is 00 ff, which sorts behind both. */
+/**
+ * Appends the terminator 00 01, or 00 02 if the value was truncated. A zero in the value is escaped as 00 ff, which
+ * sorts after both.
+ */
 function closed(bytes: Uint8Array, bytesMax: number): string {
   const kept = latin1(bytes, 0, Math.min(bytes.length, bytesMax))
   return kept.replaceAll('\0', '\0\xff') + (bytes.length > bytesMax ? '\0\x02' : '\0\x01')

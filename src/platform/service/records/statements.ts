@@ -1,9 +1,12 @@
-/** All that is said to PostgreSQL. Whatever users give travels as parameters; `$1` is always the table. */
+/**
+ * The SQL statements of the PostgreSQL record backend. All user data is passed as parameters, and `$1` is always the
+ * record table's name.
+ */
 
 /** The number of an advisory lock: "nitrorec" in ASCII. */
 const lock = '7956018251571553635'
 
-/** Without the lock, of two that come at once one would fail in spite of IF NOT EXISTS. */
+/** Without the lock, one of two concurrent runs would fail despite IF NOT EXISTS. */
 export const createTables = `
   SELECT pg_advisory_xact_lock(${lock});
   CREATE TABLE IF NOT EXISTS nitrostate_records (
@@ -30,8 +33,8 @@ export function readEntries(reverse: boolean): string {
 }
 
 /**
- * FOR SHARE keeps the layout as it is until the change is committed, and sees a layout that is younger than the statement. The advisory
- * lock adds a queue: shared locks of rows that overlap would keep a change of the layout waiting for ever.
+ * FOR SHARE blocks layout changes until this change commits, and also sees a layout newer than the statement's
+ * snapshot. The advisory lock adds fair queueing: overlapping shared row locks would starve a layout change.
  */
 const guards = {
   record: `

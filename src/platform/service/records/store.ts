@@ -1,6 +1,7 @@
 /**
- * What records need of the place where they lie: rows by their ids, and entries that point to rows, both in the order of their bytes.
- * Everything else is done above, once, so all places give the same answers. Ids and keys are bytes here, one in each character.
+ * The interface of record backends: rows by id, and index entries that point to rows, both in byte order. All other
+ * logic is shared, so every backend gives the same results. Ids and keys are binary strings, with one byte per
+ * character.
  */
 
 /** The id of the row that says which indexes a table has. No record has it. */
@@ -9,7 +10,7 @@ export const layoutId = ''
 export interface Row {
   readonly id: string
   readonly bytes: Uint8Array
-  /** Another one after each write, and never one that the id had before. */
+  /** Changes with each write, and never repeats for the same id. */
   readonly stamp: string
 }
 
@@ -22,7 +23,7 @@ export interface Span {
 }
 
 export interface Page {
-  /** The row of an entry may be younger than the entry, or gone. */
+  /** The row may have been changed or deleted since its index entry was read. */
   readonly items: readonly { readonly key: string; readonly row: Row | undefined }[]
   /** Whether more may follow. */
   readonly more: boolean
@@ -47,11 +48,14 @@ export interface TableStore {
   read(id: string): Promise<Row | undefined>
   rows(span: Span): Promise<Page>
   entries(span: Span): Promise<Page>
-  /** False if nothing was changed because others were quicker. When a layout is changed, no change under the one before can follow. */
+  /**
+   * Applies a change, or returns false after a conflict with another writer. Once the layout has changed, no change
+   * based on the previous layout can commit.
+   */
   change(change: Change): Promise<boolean>
 }
 
-/** Where the records of an app lie, if not in its cluster: made by `postgresRecords`. */
+/** A backend that stores an app's records outside the cluster. Created by `postgresRecords`. */
 export interface RecordStore {
   table(namespace: string, name: string): TableStore
 }

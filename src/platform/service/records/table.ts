@@ -1,6 +1,9 @@
 /**
- * One table, and all that changes it. A change is made only if neither its row nor the layout has changed since they were read. So every
- * writer keeps all indexes of the table, also those that it has not declared, and a new index lacks only records that are older than it.
+ * The write path of a record table: changes records, adds and backfills indexes, and deletes expired records.
+ *
+ * A change commits only if neither its row nor the layout (the list of indexes) has changed since they were read. Every
+ * writer therefore maintains all indexes, including those it has not declared, and a new index lacks only records that
+ * predate it.
  */
 import { NitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger } from '../../../../base/index.ts'
@@ -13,14 +16,14 @@ import type { Page, Row, Span, TableStore } from './store.ts'
 
 export const indexesMax = 16
 const attemptsMax = 100
-/** How often writes look for records whose time is over. */
+/** The minimum interval between sweeps for expired records, which writes trigger. */
 const sweepMs = 1_000
 
-/** How much is held at once. */
+/** Memory limits for reads. */
 export interface Capacities {
   /** Rows of one read. */
   readonly pageRows: number
-  /** Rows that a query puts in order by itself, and their bytes. */
+  /** The maximum number of rows, and of bytes, that a query sorts in memory. */
   readonly sortedRows: number
   readonly sortedBytes: number
 }
@@ -31,7 +34,10 @@ export interface TablePorts {
   readonly capacities: Capacities
 }
 
-/** What is to become of a record, given what is stored: the same leaves it, and undefined deletes it. It may be asked several times. */
+/**
+ * Computes a record's new content. Returning `stored` changes nothing, and undefined deletes the record. May be called
+ * several times.
+ */
 export type Decide = (stored: Content | undefined) => Omit<Content, 'indexed'> | undefined
 
 interface KnownLayout extends Layout {
@@ -43,7 +49,7 @@ export class Table {
   readonly ports: TablePorts
   /** Throws `Closed` once the app has ended. */
   readonly store: () => Promise<TableStore>
-  /** The last write of each id that has one under way. */
+  /** The most recent pending write for each id. */
   private readonly writing = new Map<string, Promise<unknown>>()
   private known: KnownLayout | undefined
   private declaring: Promise<KnownLayout> | undefined
@@ -58,7 +64,10 @@ export class Table {
     this.ports = ports
   }
 
-  /** Changes a record after all earlier writes of this app to it, since they would only make each other begin again. */
+  /**
+   * Queues a change behind this app's earlier writes to the same record, since concurrent ones would only conflict and
+   * retry.
+   */
   write(id: string, fields: readonly string[], deciding: () => Promise<Decide> | Decide): Promise<void> {
     const run = async (): Promise<void> => {
       await this.change(id, fields, await deciding())
@@ -102,7 +111,7 @@ export class Table {
       const { known, declaring } = this
       if (known !== undefined && fields.every((field) => known.fields.includes(field))) return known
       if (declaring === undefined) break
-      // Its failure may be one of other fields.
+      // The pending declaration may exceed the limit because of fields that this caller does not need.
       const layout = await declaring.catch((error: unknown) => {
         if (!(error instanceof NitroError) || error.code !== 'LimitExceeded') throw error
       })
@@ -119,7 +128,10 @@ export class Table {
     return this.declaring
   }
 
-  /** Changes the layout until `next` finds nothing to change. It always does if there is none. */
+  /**
+   * Applies `next` until it returns undefined, and returns the resulting layout. Throws `NotFound` if there is none
+   * then.
+   */
   private async changeLayout(next: (layout: Layout | undefined) => Layout | undefined): Promise<KnownLayout> {
     const store = await this.store()
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
@@ -147,7 +159,10 @@ export class Table {
     }
   }
 
-  /** Gives all records the entries that they lack. Several apps may do so at once, and any of them goes on where one has died. */
+  /**
+   * Backfills missing index entries. Several apps can do this concurrently, and any app can finish an interrupted
+   * backfill.
+   */
   private async fill(fields: readonly string[]): Promise<void> {
     const count = fields.length
     const decide: Decide = (stored) => (stored !== undefined && stored.indexed < count ? { ...stored } : stored)
@@ -165,7 +180,7 @@ export class Table {
     await Promise.all(items.flatMap(({ row }) => (row === undefined ? [] : [this.change(row.id, fields, decide, row)])))
   }
 
-  /** Whoever writes also clears up, so records whose time is over can't pile up, and an app that only reads needs no right to write. */
+  /** Writers delete expired records. That way they can't pile up, and a read-only app needs no write permission. */
   private sweepSoon(): void {
     const { clock, logger } = this.ports
     if (this.sweeping !== undefined || this.isEnding || clock.monotonicMs() - this.sweptAtMs < sweepMs) return
@@ -186,7 +201,7 @@ export class Table {
     }
   }
 
-  /** Waits for writes under way, and for one page of a sweep: so programs that write once and end clear up, too. */
+  /** Waits for pending writes and for one page of a sweep, so that even programs that write once and exit clean up. */
   async close(): Promise<void> {
     await Promise.all(this.writing.values())
     this.isEnding = true

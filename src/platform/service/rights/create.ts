@@ -1,4 +1,7 @@
-/** Who may call the services of an app, by the permissions of its cluster. */
+/**
+ * Authorizes incoming service calls against the cluster's permissions, and caches the decision for each caller and
+ * endpoint.
+ */
 import { NitroError, isNitroError, latin1, messageOf, utf8 } from '../../../../base/index.ts'
 import type { Clock, Logger } from '../../../../base/index.ts'
 import type { Shown } from '../wire/arrival.ts'
@@ -9,43 +12,44 @@ import { askTimeoutMs, verdictOn } from './verdict.ts'
 import type { AskCluster, Verdict } from './verdict.ts'
 
 export interface RightsOptions {
-  /** That of the app's node or client. */
+  /** The `auth` API of the app's node or client. */
   readonly auth: AskCluster
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly namespace: string
   /** The user of the app's identity; undefined if it has none. */
   readonly user: string | undefined
-  /** Hears why the cluster does not say who may call. */
+  /** Receives a warning when permissions can't be checked. */
   readonly logger: Logger
-  /** The key whose readers are admitted. Default: that of the right to call. */
+  /** Returns the key that a caller must be allowed to read. Default: the endpoint's call permission key. */
   readonly keyOf?: typeof callKey | undefined
-  /** The most answers that are kept. Default 20,000. */
+  /** The maximum number of cached decisions. Default 20,000. */
   readonly answersMax?: number | undefined
 }
 
 export interface ClusterRights extends Rights {
   /**
-   * To be called before the app listens. Throws `PermissionDenied`, with the remedy, if the app's user may not ask about others. If no node
-   * answers, or permissions come into force later, calls are refused with `Unavailable` instead.
+   * Call this before the app listens. Throws `PermissionDenied`, with instructions, if the app's user may not look up
+   * other users' permissions. If no node responds, or authentication is enabled later, calls fail with `Unavailable`
+   * instead.
    */
   check(): Promise<void>
 }
 
-/** The last question about a certificate: most callers call one endpoint again and again. */
+/** The last decision used for a certificate. This is a fast path, since most callers keep calling one endpoint. */
 interface Recent {
-  /** Stands for the certificate in names of questions. */
+  /** A short id for the certificate in cache keys. */
   readonly number: number
   service: string
   endpoint: string
   question: Question
 }
 
-/** Makes the rights of one app. */
+/** Creates the authorizer of one app. */
 export function createRights(options: RightsOptions): ClusterRights {
   return new AskedRights(options)
 }
 
-/** Callers without a certificate, which may only call while permissions are not in force. */
+/** The placeholder for callers without a certificate, which are accepted only while authentication is disabled. */
 const nobody = new Uint8Array()
 
 class AskedRights implements ClusterRights {
@@ -90,13 +94,13 @@ class AskedRights implements ClusterRights {
     return question.answer()
   }
 
-  /** A name for what the caller shows, different for different callers. */
+  /** Returns the cache key for a caller's credentials. */
   private nameOf({ certificate, token, onBehalfOf, isOwn }: Shown): string {
     const by = isOwn === true ? 'own' : certificate === undefined ? '' : this.numberOf(certificate)
     return JSON.stringify([by, token, onBehalfOf])
   }
 
-  /** Links of one caller have the same certificate, in different places of memory. */
+  /** Interns a certificate by content, because each connection of a caller has its own copy. */
   private numberOf(certificate: Uint8Array): number {
     const known = this.recent.get(certificate)
     if (known !== undefined) return known.number
@@ -122,13 +126,13 @@ class AskedRights implements ClusterRights {
         key: keyOf(namespace, service, endpoint),
         name: `${namespace}/${service}/${endpoint}`,
       }
-      // Whoever invents logins must not fill the memory with them.
+      // Invalid tokens are not cached, so that made-up ones can't fill the memory.
       let isKept = false
       const ask = async (): Promise<Verdict> => {
         try {
           const verdict = await verdictOn(matter, auth)
           isKept = verdict.refusal?.code !== 'InvalidAuthToken'
-          // That is what an app gets that may not ask.
+          // `Unavailable` means that this app may not look up permissions.
           this.tell(verdict.refusal?.code === 'Unavailable' ? verdict.refusal : undefined)
           return verdict
         } catch (error) {
@@ -145,7 +149,7 @@ class AskedRights implements ClusterRights {
     return question
   }
 
-  /** Tells once that no answers come, until one does. */
+  /** Logs a failed lookup once, until a lookup succeeds again. */
   private tell(error: unknown): void {
     if (error !== undefined && !this.isSilent) {
       this.options.logger.warn(

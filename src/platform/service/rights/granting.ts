@@ -1,4 +1,4 @@
-/** Gives roles the right to call, and with it the right to see where a service is. */
+/** Grants and revokes a role's permission to call a service, together with the permission to discover its instances. */
 import { equalBytes } from '../../../../base/index.ts'
 import type { Auth, AuthRole, Permission, RequestOptions } from '../../../api/index.ts'
 import { callPermission, calledBy, findPermission } from './permission.ts'
@@ -31,7 +31,7 @@ export async function forbidCalls(auth: Auth, role: string, what: string, option
   }
 }
 
-/** The permissions of a role without those that only go with a right to call. */
+/** Returns a role's permissions without the discovery permissions that its call permissions imply. */
 export function withoutFinding({ permissions }: AuthRole): readonly Permission[] {
   const implied = permissions.flatMap((one) => findingOf(one) ?? [])
   return permissions.filter((one) => one.access !== 'read' || !implied.some((find) => isSame(one, find)))
@@ -41,7 +41,7 @@ function isNeeded(permissions: readonly Permission[], find: CallPermission): boo
   return permissions.some((one) => isSame(findingOf(one), find))
 }
 
-/** What goes with a right to call; undefined for other permissions. */
+/** Returns the discovery permission implied by a call permission, or undefined for other permissions. */
 function findingOf({ key, rangeEnd }: Permission): CallPermission | undefined {
   const what = calledBy(key, rangeEnd)
   return what === undefined ? undefined : findPermission(what)

@@ -1,9 +1,9 @@
 /**
- * How apps encrypt their links: with their identities, by the authority of their cluster.
+ * The TLS policy for connections between apps, based on identities issued by the cluster's certificate authority.
  *
- * Whoever listens beyond this machine takes TLS only, from everybody: callers without a certificate can log in. Whoever dials an instance
- * accepts nobody but the user of its entry, so who takes over an address gets no calls. Unix sockets need none of it: only processes of one
- * system user can connect to them.
+ * A port that other machines can reach accepts only TLS. Client certificates are optional, since callers may use tokens
+ * instead. A caller accepts only the certificate of the user in the instance's registry entry, so hijacking an address
+ * yields no calls. Unix sockets need no TLS, because only processes of the same system user can connect.
  */
 import { NitroError } from '../../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../../net/index.ts'
@@ -11,18 +11,22 @@ import type { Encryption, ListenerCredentials } from '../../../../net/index.ts'
 import type { ClientIdentity } from '../../../client/index.ts'
 
 export interface LinksOptions {
-  /** Undefined for an app without one, which stays on this machine. */
+  /** Undefined for an app without an identity, which is restricted to this machine. */
   readonly identity: ClientIdentity | undefined
   readonly namespace: string
 }
 
 /** The encryption of one app's links. */
 export interface Links {
-  /** For the port at `host:port` or `unix:path`; undefined for plain text. Throws `InsecureAddress`. */
+  /**
+   * Returns the encryption for listening at `host:port` or `unix:path`, or undefined for none. Throws
+   * `InsecureAddress`.
+   */
   listening(address: string): Encryption | undefined
   /**
-   * For an instance: always the same object for one user, so that its sessions go on. Where an address is all that is known, any service of
-   * the namespace is accepted there; on this machine it is called in plain text, which is undefined here. Throws `InsecureAddress`.
+   * Returns the encryption for dialing an instance. The object is reused per user, so that TLS sessions can resume. If
+   * the user is unknown, a remote instance may be any service of the namespace, and a local one is called unencrypted
+   * (undefined). Throws `InsecureAddress`.
    */
   dialing(instance: { readonly address: string; readonly user: string | undefined }): Encryption | undefined
 }
@@ -65,7 +69,7 @@ class CertifiedLinks implements Links {
   private readonly identity: ClientIdentity
   private readonly namespace: string
   private readonly dialed = new Map<string, Encryption>()
-  /** The same object until the certificate is renewed: sessions go on as long as it is the same. */
+  /** Reused until the certificate is renewed, because TLS sessions resume only with the same object. */
   private shown: ListenerCredentials | undefined
 
   constructor(identity: ClientIdentity, namespace: string) {

@@ -1,6 +1,7 @@
 /**
- * The right to call, as a key. To call an endpoint is to be allowed to read `\0n` NAMESPACE `/calls/SERVICE/ENDPOINT`, where nothing is
- * stored. People write `NAMESPACE/SERVICE/ENDPOINT`, or less of it for all that lies below.
+ * Maps permissions to call services onto key permissions. Calling an endpoint requires read access to the key `\0n`
+ * NAMESPACE `/calls/SERVICE/ENDPOINT`, under which nothing is stored. Users write `NAMESPACE/SERVICE/ENDPOINT`, or
+ * leave off the end to cover a whole service or namespace.
  */
 import { NitroError, fromLatin1, keyTags, latin1, prefixEnd, text } from '../../../../base/index.ts'
 import type { Access } from '../../../api/index.ts'
@@ -10,7 +11,7 @@ const tag = `\0${keyTags.product}`
 const calls = '/calls/'
 const entries = '/services/'
 
-/** The right to call, in the form that `auth` takes. */
+/** A call permission in the form that `auth` accepts. */
 export interface CallPermission {
   readonly access: Access & 'read'
   readonly key: Uint8Array
@@ -42,7 +43,7 @@ export function callPermission(what: string): CallPermission {
   return { access: 'read', key: fromLatin1(key), rangeEnd: fromLatin1(prefixEnd(key) as string) }
 }
 
-/** The permission to see where the services are that a permission to call names: the entries of `what` in the registry. */
+/** Returns the permission to read the registry entries of the services in `what`. */
 export function findPermission(what: string): Required<CallPermission> {
   const [namespace = '', service] = what.split('/')
   const all = `${tag}${serviceName(namespace)}${entries}`

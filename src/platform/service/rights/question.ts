@@ -1,18 +1,19 @@
 /**
- * A question about one caller and one endpoint, and how long its answer counts: 5 s from the moment of asking.
+ * The cached authorization decision for one caller and one service endpoint. It is valid for 5 s from the start of its
+ * lookup.
  *
- * Shortly before that the question is asked again while calls go on, so only a call after a pause waits. While no node answers, the last
- * answer counts for an hour.
+ * Shortly before it expires, a call refreshes it in the background, so only a call after an idle period has to wait.
+ * While the cluster is unreachable, the last decision is used for up to an hour.
  */
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Verdict } from './verdict.ts'
 
 const freshMs = 5_000
-/** What is left of the 5 s then is enough to notice that no node answers. */
+/** Leaves enough of the 5 s for the refresh to time out. */
 const renewMs = 3_500
 const staleMs = 3_600_000
-/** Who was refused tries again as soon as somebody has granted the permission. */
+/** Denials expire sooner, because a denied caller retries right after the permission is granted. */
 const refusedMs = 1_000
 
 export class Question {
@@ -30,7 +31,10 @@ export class Question {
     this.clock = clock
   }
 
-  /** The user, at once if the answer is known. Throws, or rejects with, the refusal, or `Unavailable` if there is no answer. */
+  /**
+   * Returns the user, synchronously if the decision is cached. Throws or rejects with the denial, or with `Unavailable`
+   * if no decision can be obtained.
+   */
   answer(): string | undefined | Promise<string | undefined> {
     const nowMs = this.clock.monotonicMs()
     if (nowMs < this.renewFromMs) return this.known()
@@ -57,7 +61,7 @@ export class Question {
       }
     }
     this.asking = undefined
-    // Without an answer, the next call asks again.
+    // Without a decision, the next call repeats the lookup.
     if (this.verdict === undefined) return
     const isRefused = this.verdict.refusal !== undefined
     this.renewFromMs = nowMs + (isRefused ? refusedMs : renewMs)

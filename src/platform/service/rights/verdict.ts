@@ -1,48 +1,48 @@
 /**
- * What the cluster says about one caller and one endpoint.
+ * Queries the cluster to identify the caller of a service and to check its permission for an endpoint.
  *
- * The caller is whom a login names, since it proves itself whoever hands it on; without one, whom the certificate names. The user
- * `nitro/gateway` alone may name somebody else, who gets no more from it than people have: neither root's rights nor those of the product's
- * own services.
+ * A token determines the user, no matter which peer relayed it. Without a token, the client certificate does. Only
+ * `nitro/gateway` may act on behalf of another user, and it can't gain the permissions of root or of the built-in
+ * `nitro/` services that way.
  */
 import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
 import type { ErrorCode } from '../../../../base/index.ts'
 import type { Auth } from '../../../api/index.ts'
 import type { Shown } from '../wire/arrival.ts'
 
-/** Questions to the cluster, which only services and root may ask. */
+/** The cluster lookups that the check needs. Only services and root may use them. */
 export type AskCluster = Pick<Auth, 'who' | 'allows'>
 
-/** Who wants to call what. */
+/** The caller and the endpoint to check. */
 export interface Matter {
   readonly shown: Pick<Shown, 'certificate' | 'token' | 'onBehalfOf' | 'isOwn'>
   /** The user of this app; undefined if it has none. */
   readonly own: string | undefined
   /** The key whose readers may call. */
   readonly key: string
-  /** As people write it: `shop/billing/refund`. */
+  /** The endpoint's name for messages: `shop/billing/refund`. */
   readonly name: string
 }
 
-/** The user that the call is for, undefined for nobody, or why it is refused. */
+/** The user that the call runs as (undefined if anonymous), or the reason for denying it. */
 export type Verdict =
   | { readonly user: string | undefined; readonly refusal?: undefined }
   | { readonly refusal: NitroError }
 
-/** How long a node may take to answer one question. */
+/** The timeout of one lookup. */
 export const askTimeoutMs = 1_000
 
 const gateway = 'nitro/gateway'
 const ownServices = 'nitro/'
-/** A key that nobody is allowed to write, so who may has the role root. */
+/** No role is granted this key, so write access to it implies the role root. */
 const rootsKey = '\0nnitro/root'
 
-/** What `who` says of the caller. Other errors say only that there is no answer. */
+/** The errors of `who` that reject the caller. Other errors mean that the lookup itself failed. */
 const ofCaller: ReadonlySet<ErrorCode> = new Set([
   ...(['InvalidAuthToken', 'CertificateInvalid', 'CertificateRevoked', 'UserEmpty', 'UserNotFound'] as const),
 ])
 
-/** Asks. Rejects if no node answers. */
+/** Checks a caller's access. Rejects if no node responds. */
 export async function verdictOn(matter: Matter, auth: AskCluster): Promise<Verdict> {
   try {
     return await judge(matter, auth)
@@ -73,18 +73,18 @@ async function judge({ shown, own, key, name }: Matter, auth: AskCluster): Promi
       if (token === undefined && isMore) return { refusal: denied(`the gateway cannot call for ${user}`) }
     }
   }
-  // While permissions are not in force, everybody may, nobody included.
+  // While authentication is disabled, this also allows anonymous callers.
   if (await allows(user, 'read', key)) return { user: user === '' ? undefined : user }
   if (user !== '') return { refusal: missing(user, name) }
   const message = `who calls ${name} must log in, or have an identity: permissions are in force`
   return { refusal: new NitroError('UserEmpty', message) }
 }
 
-/** Names the permission that is missing, as a command. */
+/** Builds a `PermissionDenied` error with the command that grants the missing permission. */
 function missing(user: string, name: string): NitroError {
   const word = /^[\w@%+=:,./-]+$/.test(user) ? user : `'${user.replaceAll("'", String.raw`'\''`)}'`
   const grant = `nitrostate role grant-permission ROLE read ${name} --service && nitrostate user grant-role ${word} ROLE`
-  // Callers without a login act as this user. Nobody may have made it yet, or a role for it.
+  // Anonymous callers act as `public`. That user and a role for it may not exist yet.
   const first = user === 'public' ? 'nitrostate role add ROLE; nitrostate user add public --no-password; ' : ''
   const message = `${user} may not call ${name}; root can allow it: ${first}${grant}`
   return new NitroError('PermissionDenied', message, { details: { user, service: name } })

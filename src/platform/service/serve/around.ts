@@ -1,4 +1,4 @@
-/** Lets plugins go around a handler. */
+/** Runs an app's handlers inside the interceptors of its plugins. */
 import type { Around, PassingCall } from '../api.ts'
 
 /** Runs the plugins of a call, the first one outermost, and within them the handler. */

@@ -1,4 +1,4 @@
-/** What handlers are told of their call. Each part is made when it is asked for. */
+/** The `Context` object that service handlers receive. Its properties are computed lazily. */
 import { NitroError } from '../../../../base/index.ts'
 import type { StoreTxn } from '../../../api/index.ts'
 import type { Context } from '../api.ts'
@@ -8,7 +8,7 @@ import type { BeginTxn } from './late-store.ts'
 import { outputRefused } from './outcome.ts'
 
 export class HandlerContext implements Context {
-  // Private to the engine, too: a handler that logs its context must not log certificates and tokens.
+  // Private at run time too, so that a handler that logs its context does not leak certificates and tokens.
   readonly #call: HandledCall
   readonly #beginTxn: BeginTxn
 
@@ -50,7 +50,7 @@ export class HandlerContext implements Context {
     return this.#call.replyHeaders
   }
 
-  /** Not a method, so that handlers can take it out of their context. */
+  /** A getter instead of a method, so that handlers can destructure it. */
   get txn(): (result?: unknown) => StoreTxn {
     return (result) => {
       const { keyedTxn } = this.#call
@@ -64,7 +64,7 @@ export function messageBytesOf(context: Context): number {
   return context instanceof HandlerContext ? context.messageBytes : 0
 }
 
-/** The answer that a transaction notes. */
+/** Encodes the response that a transaction stores. */
 function encoded({ route, codec }: HandledCall, result: unknown): Uint8Array {
   const { schema, place } = route.output
   const value = schema === undefined ? result : check(schema, result, outputRefused)

@@ -1,4 +1,7 @@
-/** The handlers of an app: which calls are taken, how many run at once, and how they end when the app does. */
+/**
+ * Implements the dispatcher of an app's incoming service calls: routes them to handlers, limits their concurrency, and
+ * drains them at shutdown.
+ */
 import { NitroError, SharedTurns } from '../../../../base/index.ts'
 import type { Handlers } from '../api.ts'
 import { codecTable } from '../codecs/table.ts'
@@ -17,7 +20,7 @@ import { UnderWay } from './under-way.ts'
 
 const noHeaders: Headers = new Map()
 
-/** Makes the answering side of an app, without any handlers yet. */
+/** Creates a dispatcher without any handlers. */
 export function createServing(options: ServingOptions): Serving {
   return new HandlerHost(options)
 }
@@ -122,7 +125,7 @@ class HandlerHost implements Serving, Host {
     if (head.timeoutMs !== undefined && head.timeoutMs <= 0) {
       throw new NitroError('Timeout', 'the deadline passed on the way', { executed: 'no' })
     }
-    // A stream may be as long as both sides want.
+    // Streaming calls have no default timeout.
     const isStream = route.input.isMany || route.output.isMany
     const patienceMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
     return new HandledCall(arrival, route, codec, clock, patienceMs)

@@ -1,4 +1,4 @@
-/** Endpoints that have handlers, by their names. */
+/** An app's routing table, which maps service and endpoint names to handlers and builds the service descriptions. */
 import { NitroError, nearestName } from '../../../../base/index.ts'
 import type { Context, Handler, Handlers } from '../api.ts'
 import { topicsService } from '../broadcast/topic.ts'
@@ -10,7 +10,7 @@ import { jsonSchemaOf } from '../definition/json-schema.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
 import { isMany } from '../definition/service.ts'
 
-/** One side of an endpoint. */
+/** The input or output of an endpoint. */
 export interface Side {
   /** Undefined: anything. */
   readonly schema: Schema | undefined
@@ -28,13 +28,13 @@ export interface Route {
   readonly handler: (input: unknown, context: Context) => unknown
   /** Whether this is {@link describeEndpoint}, which users have not written. */
   readonly isDescribing: boolean
-  /** Whether the handler only puts its input into a queue. Plugins go around what takes it out. */
+  /** Whether the handler only enqueues its input. Interceptors then wrap the queue's consumer instead. */
   readonly isQueued: boolean
 }
 
 export class EndpointTable {
   private readonly services = new Map<string, Map<string, Route>>()
-  /** Made when they are asked for: libraries take their time for a JSON Schema. */
+  /** Built lazily, because generating JSON Schemas is slow. */
   private readonly descriptions = new Map<string, Description>()
   private readonly version: string
 
@@ -69,7 +69,7 @@ export class EndpointTable {
     this.descriptions.delete(service)
   }
 
-  /** The endpoint that the caller means. Throws `ServiceNotFound`, `EndpointNotFound`, and `InvalidArgument` for what can be no name. */
+  /** Looks up an endpoint. Throws `ServiceNotFound`, `EndpointNotFound`, and `InvalidArgument` for an invalid name. */
   find(service: string, endpoint: string): Route {
     // Apps write canonical names, so most calls need no other form.
     return this.services.get(service)?.get(endpoint) ?? this.findTyped(service, endpoint)

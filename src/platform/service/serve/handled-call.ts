@@ -1,4 +1,7 @@
-/** A call from its arrival to its answer. What most handlers never ask for, such as a signal, is made when it is asked for. */
+/**
+ * The server-side state of one service call, from arrival to response. Parts that few handlers use, such as the abort
+ * signal, are created lazily.
+ */
 import type { Clock, NitroError } from '../../../../base/index.ts'
 import type { Ambient } from '../ambient.ts'
 import type { Codec } from '../codecs/codec.ts'
@@ -8,7 +11,7 @@ import type { KeyedTxn } from './once.ts'
 
 const noHeaders: Headers = new Map()
 
-/** One call that is handled. It is also what calls made by its handler take over. */
+/** One call being handled. It is also the parent of the calls that its handler makes. */
 export class HandledCall implements Ambient {
   readonly arrival: Arrival
   readonly route: Route
@@ -18,20 +21,20 @@ export class HandledCall implements Ambient {
   /** Infinity for never. */
   deadlineMs: number
   user: string | undefined = undefined
-  /** The one input as it came. */
+  /** The encoded input of a unary request. */
   message: Uint8Array | undefined = undefined
   /** Whether the handler was called: from then on it may have had effects. */
   hasBegun = false
   hasEnded = false
   /** Whether the caller got an error. */
   hasFailed = false
-  /** Why nobody waits for an answer any more; undefined while somebody does. */
+  /** Why the call was cancelled. Undefined while the caller is still waiting. */
   givenUp: NitroError | undefined = undefined
-  /** Makes transactions that note the answer, if the call has an idempotency key. */
+  /** Creates transactions that also store the response. Set only for calls with an idempotency key. */
   keyedTxn: KeyedTxn | undefined = undefined
   private replying: Map<string, string> | undefined = undefined
   private controller: AbortController | undefined = undefined
-  /** Undefined until somebody listens; from then on the arrival tells when the caller leaves. */
+  /** Undefined until the first listener is added, which also subscribes to the caller's disconnect. */
   private listeners: ((why: NitroError) => void)[] | undefined = undefined
 
   constructor(arrival: Arrival, route: Route, codec: Codec, clock: Clock, patienceMs: number) {
@@ -60,12 +63,12 @@ export class HandledCall implements Ambient {
     return (this.replying ??= new Map())
   }
 
-  /** The headers of the answer, without making any. */
+  /** The response headers, without allocating a map if there are none. */
   get answerHeaders(): Headers {
     return this.replying ?? noHeaders
   }
 
-  /** Calls `run` when nobody waits for an answer any more, at once if that is so already. */
+  /** Calls `run` when the call is cancelled, or immediately if it already is. */
   whenGivenUp(run: (why: NitroError) => void): void {
     if (this.givenUp !== undefined) return run(this.givenUp)
     if (this.listeners !== undefined) {

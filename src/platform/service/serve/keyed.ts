@@ -1,4 +1,4 @@
-/** Runs calls with an idempotency key. */
+/** Runs the handler of a service call that has an idempotency key, through the layer that deduplicates such calls. */
 import { concatBytes, NitroError, utf8 } from '../../../../base/index.ts'
 import type { HandledCall } from './handled-call.ts'
 import { outputOf } from './messages.ts'
@@ -6,7 +6,7 @@ import { errorFor } from './outcome.ts'
 import type { ServingOptions } from './serving.ts'
 import { answersOf } from './streams.ts'
 
-/** The answer of a keyed call, from its handler or from an earlier run. Rejects with what the caller gets. */
+/** Returns the response, from the handler or from an earlier run. Rejects with the error to send to the caller. */
 export async function runOnce(options: ServingOptions, call: HandledCall, run: () => unknown): Promise<Uint8Array> {
   const { once, limits, logger } = options
   const { route, arrival, codec, user } = call
@@ -18,13 +18,14 @@ export async function runOnce(options: ServingOptions, call: HandledCall, run: (
     service,
     endpoint,
     key: arrival.head.idempotencyKey as string,
-    // The same bytes can mean something else in another encoding, and the kept answer could not be read there.
+    // Include the codec: the same bytes may mean something else in another encoding, which also could not decode the
+    // stored response.
     input: concatBytes([utf8(`${codec.name}\0`), call.message ?? new Uint8Array()]),
     user,
     signal: () => call.signal,
   }
   return once.run(keyed, async (txn) => {
-    // While the key was waited for, the caller may have been told that its call did not run.
+    // While this call waited for the key, its caller may have received an error with `executed: 'no'`.
     if (call.givenUp !== undefined) throw call.givenUp
     call.keyedTxn = txn
     try {

@@ -1,4 +1,7 @@
-/** Transactions for handlers. Most handlers need none, so the cluster is asked for when the first one is committed. */
+/**
+ * Provides `context.txn()` to handlers. Most handlers never use it, so the app's engine is obtained only when a
+ * transaction commits.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { Engine, StoreTxn } from '../../../api/index.ts'

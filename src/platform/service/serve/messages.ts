@@ -1,4 +1,7 @@
-/** Messages of a call: decoded and checked on their way in, checked and encoded on their way out. A promise only if a schema needs one. */
+/**
+ * Decodes and validates the inputs of service handlers, and validates and encodes their outputs. Returns a promise only
+ * for asynchronous schemas.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import { check, inputRefused, isPromise } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'

@@ -1,11 +1,11 @@
-/** Which errors reach a caller, and which ones stay in the log. */
+/** Decides which errors of a service handler are sent to the caller, and which are only logged. */
 import { asNitroError, isNitroError, messageOf, NitroError, stackOf } from '../../../../base/index.ts'
 import type { ErrorCode, Logger } from '../../../../base/index.ts'
 import type { SchemaIssue } from '../definition/contract.ts'
 import { textsOf } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'
 
-/** What a handler may say to its caller by throwing. Messages of other errors may tell strangers how the app is made. */
+/** The errors that are passed on to callers. The messages of other errors could reveal internals. */
 const forCallers: ReadonlySet<ErrorCode> = new Set([
   'ServiceError',
   'InvalidArgument',
@@ -21,7 +21,7 @@ export function outputRefused(issues: readonly SchemaIssue[]): Error {
   return new Error(`the answer does not follow its schema: ${textsOf(issues).join('; ')}`)
 }
 
-/** The error that the caller gets. What a handler threw has run, so `executed` never stays `no`. */
+/** Returns the error to send to the caller. Once the handler has started, `executed` is never `no`. */
 export function errorFor(call: HandledCall, thrown: unknown, logger: Logger): NitroError {
   const { service, endpoint } = call.route
   if (!call.hasBegun) {
@@ -34,12 +34,13 @@ export function errorFor(call: HandledCall, thrown: unknown, logger: Logger): Ni
     return new NitroError('Internal', 'the call failed before its handler ran', { executed: 'no' })
   }
   if (isNitroError(thrown) && forCallers.has(thrown.code)) {
-    // A ServiceError is told by its class, too.
+    // Return the same object, because a ServiceError is also recognized by its class.
     if (thrown.executed === 'yes') return thrown
     const { code, message, retryable, details } = thrown
     return new NitroError(code, message, { retryable, details, executed: 'yes', cause: thrown })
   }
-  // After the caller has left, most errors are the handler's way to stop. If nobody has asked before, the call hears of it by this.
+  // After a cancellation, most errors are just the handler stopping. Subscribing here detects a disconnect even if
+  // nothing has listened for it yet.
   call.whenGivenUp(() => undefined)
   const level = call.givenUp === undefined ? 'error' : 'debug'
   logger[level]({ service, endpoint, reason: messageOf(thrown), stack: stackOf(thrown) }, 'a handler failed')

@@ -1,4 +1,7 @@
-/** Answers calls: from an arrival to a handler, and back. */
+/**
+ * The interface of the dispatcher, which passes an app's incoming service calls to their handlers and sends back the
+ * results.
+ */
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
 import type { Around, Handlers, ServiceLimits } from '../api.ts'
@@ -16,13 +19,16 @@ export interface ServingOptions {
   /** For calls without a deadline, to endpoints without one. */
   readonly timeoutMs: number
   readonly version: string
-  /** In addition to those that every app has. */
+  /** Codecs in addition to the built-in ones. */
   readonly codecs: readonly Codec[]
   readonly rights: Rights
   readonly around: readonly Around[]
   readonly logger: Logger
   readonly metrics: Metrics | undefined
-  /** Where `context.txn()` is committed, as nodes and clients have one. Asked for at each commit; without it `txn` throws `Unavailable`. */
+  /**
+   * Returns the engine that commits `context.txn()`, and is called for each commit. Without it, `txn` throws
+   * `Unavailable`.
+   */
   readonly engine?: (() => Promise<Engine>) | undefined
   /** Without it, calls with an idempotency key are refused. */
   readonly once?: Once | undefined
@@ -37,12 +43,12 @@ export interface Serving {
   add(service: string | Definition, handlers: Handlers, isQueued?: boolean): void
   /** Names of all services that have handlers. */
   readonly services: readonly string[]
-  /** Takes one call. Never throws. */
+  /** Dispatches one call. Never throws. */
   take(arrival: Arrival): void
   describe(service: string): Description | undefined
   /** Calls that run at this moment. */
   readonly running: number
-  /** Answers new calls `Unavailable`, waits for those that run, and aborts them after `patienceMs`. */
+  /** Rejects new calls with `Unavailable`, waits for running ones, and aborts them after `graceMs`. */
   drain(patienceMs: number): Promise<void>
   /** Called after each call that a handler has seen. */
   onDone: (() => void) | undefined

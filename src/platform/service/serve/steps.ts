@@ -1,13 +1,13 @@
 /**
- * The way of a call from its arrival to its answer. Each step ends by calling the next one:
+ * The pipeline that an incoming service call passes through. Each step ends by calling the next one:
  *
- *   admit     may the caller call?
- *   read      the input is decoded and checked
- *   begin     plugins and the handler run
- *   handled   one answer is checked and sent; many go to `sendAll`
+ *   admit     authorizes the caller
+ *   read      decodes and validates the input
+ *   begin     runs the interceptors and the handler
+ *   handled   validates and sends the response, or passes a stream to `sendAll`
  *
- * A step goes on at once if its value is there, and waits only for a promise. So a call whose parts are all synchronous ends in the turn
- * in which it arrives, without a promise or timer.
+ * A step waits only if it gets a promise. So a fully synchronous call finishes in the turn in which it arrives, without
+ * a promise or timer.
  */
 import { asNitroError } from '../../../../base/index.ts'
 import type { SharedTurns } from '../../../../base/index.ts'
@@ -28,10 +28,10 @@ import type { UnderWay } from './under-way.ts'
 export interface Host {
   readonly options: ServingOptions
   readonly underWay: UnderWay
-  /** The time that streams of answers share. */
+  /** The event loop time budget that response streams share. */
   readonly turns: SharedTurns
   readonly beginTxn: BeginTxn
-  /** The handler has ended and the caller was told. Only the first time counts. */
+  /** Called when the handler has finished and the caller has its result. Idempotent. */
   end(call: HandledCall): void
 }
 
@@ -65,7 +65,7 @@ function read(host: Host, call: HandledCall, message: Uint8Array | undefined): v
 }
 
 function begin(host: Host, call: HandledCall, input: unknown): void {
-  // The deadline may have passed while the caller's rights or the input were waited for.
+  // The deadline may have passed while waiting for authorization or for the input.
   if (call.givenUp !== undefined) return host.end(call)
   if (call.arrival.head.idempotencyKey !== undefined) {
     const answer = runOnce(host.options, call, () => run(host, call, input))
@@ -93,7 +93,7 @@ function handled(host: Host, call: HandledCall, result: unknown): void {
   const { messageBytesMax } = host.options.limits
   const answers = answersOf(call.route.output, result)
   if (answers !== undefined) {
-    // A generator runs where its next answer is asked for.
+    // A generator runs in the async context of the code that calls `next()`.
     const sending = within(call, () => sendAll(call, answers, messageBytesMax, host.turns))
     return wait(host, call, sending, sent)
   }

@@ -1,4 +1,7 @@
-/** Calls with many inputs or many answers. */
+/**
+ * The server side of streaming service calls: feeds streamed inputs to a handler, and sends its streamed responses with
+ * backpressure.
+ */
 import { NitroError, plainBytes } from '../../../../base/index.ts'
 import type { SharedTurns } from '../../../../base/index.ts'
 import { isPromise } from '../definition/check.ts'
@@ -7,10 +10,10 @@ import type { Side } from './endpoints.ts'
 import type { HandledCall } from './handled-call.ts'
 import { inputOf, outputOf } from './messages.ts'
 
-/** Answers of a handler. Lists and generators are as good as what is asynchronous. */
+/** A handler's response stream, which may be synchronous or asynchronous. */
 export type Answers = AsyncIterable<unknown> | Iterable<unknown>
 
-/** The inputs of a call, as its handler reads them. A message that is wrong is thrown where the handler reads it. */
+/** Yields the decoded inputs of a call. An invalid message throws in the handler's loop. */
 export async function* inputsOf(call: HandledCall, bytesMax: number): AsyncGenerator {
   const { arrival } = call
   for await (const message of arrival.input === undefined ? arrival.messages() : [arrival.input]) {
@@ -19,7 +22,7 @@ export async function* inputsOf(call: HandledCall, bytesMax: number): AsyncGener
   }
 }
 
-/** The input of an endpoint that takes one, from a caller that might have sent more; undefined if there was none. */
+/** Reads the single input of a unary endpoint from a caller that streams. Returns undefined if it sent none. */
 export async function onlyInput(arrival: Arrival): Promise<Uint8Array | undefined> {
   let only: Uint8Array | undefined
   for await (const message of arrival.messages()) {
@@ -30,7 +33,10 @@ export async function onlyInput(arrival: Arrival): Promise<Uint8Array | undefine
   return only
 }
 
-/** The answers, if a result is many. Without a contract a generator is, and a list is one answer. */
+/**
+ * Returns the result as a response stream, or undefined if it is a single response. Without a schema, a generator is a
+ * stream and an array is not.
+ */
 export function answersOf(side: Side, result: unknown): Answers | undefined {
   if (!side.isMany && side.schema !== undefined) return undefined
   if (typeof result === 'object' && result !== null) {
@@ -43,8 +49,9 @@ export function answersOf(side: Side, result: unknown): Answers | undefined {
 }
 
 /**
- * Sends answers as fast as the caller takes them, but not their end. When the caller has left, the handler's generator is ended, so its
- * `finally` runs. A generator that never waits and a fast caller would leave no time for other calls, so streams go on in turns.
+ * Sends responses as fast as the caller reads them, but does not end the call. On cancellation it closes the handler's
+ * generator, so that its `finally` runs. It yields to the event loop regularly, because a synchronous generator with a
+ * fast reader would starve other calls.
  */
 export async function sendAll(
   call: HandledCall,
@@ -79,7 +86,7 @@ export async function sendAll(
   }
 }
 
-/** Ends a generator. What it throws then is for nobody. */
+/** Closes a generator and ignores any error from that. */
 async function leave(iterator: Iterator<unknown> | AsyncIterator<unknown>): Promise<void> {
   try {
     await iterator.return?.()

@@ -1,11 +1,11 @@
-/** The calls that did not end in the turn they came in, and their deadlines. */
+/** Tracks the incoming service calls that did not finish synchronously, and enforces their deadlines. */
 import { NitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
 import type { HandledCall } from './handled-call.ts'
 
 /**
- * One timer is set, for the earliest deadline. Most calls end long before theirs, so a timer for each would be made in vain. When it
- * fires, all calls are looked at: there are at most as many as may run at once.
+ * Uses a single timer for the earliest deadline, since most calls finish long before theirs. When it fires, all calls
+ * are scanned. The concurrency limit bounds their number.
  */
 export class UnderWay {
   private readonly calls = new Set<HandledCall>()
@@ -29,7 +29,7 @@ export class UnderWay {
     this.calls.delete(call)
   }
 
-  /** Tells all callers the same error, and aborts the handlers. */
+  /** Fails all calls and aborts their handlers. */
   abort(why: (call: HandledCall) => NitroError): void {
     for (const call of this.calls) fail(call, why(call))
   }
@@ -61,7 +61,7 @@ export class UnderWay {
   }
 }
 
-/** Tells the caller, then the handler. */
+/** Sends the error to the caller, then aborts the handler. */
 function fail(call: HandledCall, error: NitroError): void {
   if (call.givenUp !== undefined) return
   call.arrival.fail(error, call.answerHeaders)

@@ -1,38 +1,42 @@
-/** Settings as users see them. */
+/** The public types of `app.settings()`: versioned settings and secrets stored in the cluster. */
 import type { RequestOptions } from '../../../api/index.ts'
 import type { ConfigSource } from '../config/source.ts'
 
 /** A version of the settings, as it is listed. */
 export interface SettingsVersion {
   readonly version: number
-  /** Wall time of whoever made the change, in milliseconds since 1970. */
+  /** When the change was made, by the writer's clock, in milliseconds since 1970. */
   readonly atMs: number
-  /** What differs from the version before, as in `db.url`. */
+  /** The paths that changed in this version, such as `db.url`. */
   readonly paths: readonly string[]
 }
 
-/** The version that a change has made, or the present one if nothing has changed. */
+/** The new version after a change, or the current version if nothing changed. */
 export interface SettingsChange {
   readonly version: number
 }
 
 /**
- * Settings of an app that lie in the cluster. They are a source for `app.config`, which follows them. Values are those of JSON, and bytes.
- * All calls throw what the store throws, for example `PermissionDenied`.
+ * An app's settings, stored in the cluster. They can also be used as a source for `app.config`. Values are JSON values
+ * or bytes. Every method can throw the errors of the store, such as `PermissionDenied`.
  */
 export interface Settings extends ConfigSource {
-  /** The value at a path such as `db.url`, or all settings; undefined if there is none. */
+  /**
+   * Returns the value at a path such as `db.url`, or all settings without a path. Returns undefined if there is no
+   * value.
+   */
   get<T = unknown>(path?: string, options?: RequestOptions): Promise<T | undefined>
   /**
-   * Writes a value. With `secret`, it is encrypted before it leaves this process, and only who may read the settings of the namespace can
-   * read it. Throws `EncryptionRequired` for a secret on a cluster without an authority, `LimitExceeded` beyond 512 KiB in all.
+   * Writes a value. With `secret`, the value is encrypted before it leaves this process, and only users with read
+   * access to the namespace can decrypt it. Throws `EncryptionRequired` for a secret if the cluster has no certificate
+   * authority, and `LimitExceeded` if all settings together exceed 512 KiB.
    */
   set(path: string, value: unknown, options?: SetOptions): Promise<SettingsChange>
   /** Deletes the value at a path, with all below it. */
   delete(path: string, options?: RequestOptions): Promise<SettingsChange>
   /** The last 100 versions, newest first. */
   versions(options?: RequestOptions): Promise<readonly SettingsVersion[]>
-  /** Writes the settings as they were at a version, as a new version. Throws `NotFound` if it is not kept any more. */
+  /** Restores an earlier version as a new version. Throws `NotFound` if that version is no longer retained. */
   rollback(version: number, options?: RequestOptions): Promise<SettingsChange>
 }
 

@@ -1,4 +1,4 @@
-/** Authenticated encryption, by the platform: AES-256-GCM (NIST SP 800-38D). Nothing else here knows node:crypto. */
+/** Wraps `node:crypto` to encrypt secret settings with AES-256-GCM (NIST SP 800-38D). */
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto'
 import { concatBytes, utf8 } from '../../../../base/index.ts'
 
@@ -8,18 +8,18 @@ const tagBytes = 16
 /** A nonce must be used for one message only. */
 export const nonceBytes = 12
 
-/** 32 bytes that follow from a key and a purpose. */
+/** Derives a 32-byte key for one purpose. */
 export function deriveKey(key: Uint8Array, purpose: string): Uint8Array {
   return createHmac('sha256', key).update(utf8(purpose)).digest()
 }
 
-/** The encrypted message and its tag, which also covers `place`. */
+/** Returns the ciphertext followed by its tag, which also authenticates `associatedData`. */
 export function encrypt(key: Uint8Array, nonce: Uint8Array, message: Uint8Array, place: Uint8Array): Uint8Array {
   const to = createCipheriv(cipher, key, nonce).setAAD(place)
   return concatBytes([to.update(message), to.final(), to.getAuthTag()])
 }
 
-/** Undefined if the key, the place or a byte is another one. */
+/** Returns undefined if the key, the associated data or the ciphertext does not match. */
 export function decrypt(
   key: Uint8Array,
   nonce: Uint8Array,

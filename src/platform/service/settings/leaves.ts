@@ -1,4 +1,7 @@
-/** Settings as a set of leaves: values by their paths. No leaf stands below another one. */
+/**
+ * Represents an app's settings as a flat map of leaves (a path and a value), and computes the undo record of a change.
+ * No leaf's path is a prefix of another's.
+ */
 import { NitroError, RefusedValue, encodeValue, equalBytes, equalValues } from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
 import { depthMax } from '../codecs/refusals.ts'
@@ -8,19 +11,19 @@ export type Path = readonly string[]
 
 export interface Leaf {
   readonly path: Path
-  /** What was set, or what was made of a secret. */
+  /** The plain value, or the ciphertext of a secret. */
   readonly content: { readonly value: Value } | { readonly sealed: Uint8Array }
 }
 
-/** By {@link nameOf} their paths. */
+/** Keyed by {@link nameOf} of each path. */
 export type Leaves = ReadonlyMap<string, Leaf>
 
-/** What a path is called in a map. */
+/** Returns the map key of a path. */
 export function nameOf(path: Path): string {
   return JSON.stringify(path)
 }
 
-/** The path that people write as `db.url`. Throws `InvalidArgument`. */
+/** Parses a path such as `db.url`. Throws `InvalidArgument`. */
 export function pathOf(typed: string): Path {
   const path = typeof typed === 'string' ? typed.split('.') : []
   if (path.length > 0 && path.length <= depthMax && path.every((name) => name !== '' && name !== '__proto__'))
@@ -48,12 +51,12 @@ export function checkedValue(path: Path, value: unknown): Value {
   }
 }
 
-/** The leaves with other ones in place of everything at a path. Throws `InvalidArgument` within a secret. */
+/** Returns the leaves with the subtree at `path` replaced. Throws `InvalidArgument` for a write inside a secret. */
 export function replaced(leaves: Leaves, path: Path, by: readonly Leaf[]): Leaves {
   const next = new Map<string, Leaf>()
   for (const [name, leaf] of leaves) {
     if (isBelow(leaf.path, path)) continue
-    // A value that is no object makes room for one.
+    // A leaf above the path is replaced by the new object.
     if (by.length > 0 && isBelow(path, leaf.path)) {
       if ('value' in leaf.content) continue
       const whole = leaf.path.join('.')
@@ -65,16 +68,16 @@ export function replaced(leaves: Leaves, path: Path, by: readonly Leaf[]): Leave
   return next
 }
 
-/** Whether a path is another one, or goes on behind it. */
+/** Whether `path` equals `above` or is below it. */
 export function isBelow(path: Path, above: Path): boolean {
   return above.every((name, at) => path[at] === name)
 }
 
-/** What leads from one state back to another one. */
+/** The data needed to revert one change. */
 export interface Undo {
-  /** Leaves that were not there. */
+  /** The paths of the leaves that the change wrote. */
   readonly added: readonly Path[]
-  /** Leaves that were there, as they were. */
+  /** The leaves that the change deleted or overwrote, with their old content. */
   readonly removed: readonly Leaf[]
 }
 

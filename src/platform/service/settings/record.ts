@@ -1,8 +1,8 @@
 /**
- * What the cluster keeps of settings, behind `\0n` NAMESPACE `/settings/` NAME:
+ * The storage format of an app's settings, under `\0n` NAMESPACE `/settings/` NAME:
  *
- *   /now                 their present state
- *   /changes/VERSION     what leads from a version back to the one before; VERSION has 12 digits
+ *   /now                 the current state
+ *   /changes/VERSION     the undo record from this version to the previous one; VERSION has 12 digits
  *
  * Each value is a format number, 1, and a canonical map.
  */
@@ -13,7 +13,7 @@ import type { Leaf, Leaves, Path, Undo } from './leaves.ts'
 
 const format = 1
 const versionDigits = 12
-/** A change is as long as what it has replaced, and must fit into a value of the store beside its paths. */
+/** An undo record can contain the whole previous state plus the new paths, and must fit into one store value. */
 const bytesMax: number = 512 * 1024
 
 export interface State {
@@ -30,7 +30,7 @@ export interface Change extends Undo {
 
 export const noSettings: State = { version: 0, leaves: new Map() }
 
-/** The beginning of all keys of some settings. */
+/** The key prefix of one set of settings. */
 export function settingsPrefix(namespace: string, name: string): string {
   return `\0${keyTags.product}${namespace}/settings/${name}/`
 }
@@ -39,7 +39,7 @@ export function changeKey(prefix: string, version: number): string {
   return `${prefix}changes/${String(version).padStart(versionDigits, '0')}`
 }
 
-/** Throws `LimitExceeded`, and `NotCanonical` for values that are none. */
+/** Throws `LimitExceeded`, and `NotCanonical` for values that can't be encoded. */
 export function encodeState({ version, leaves }: State): Uint8Array {
   const bytes = encode({ version, leaves: [...leaves.values()].map(valueOfLeaf) })
   if (bytes.length <= bytesMax) return bytes

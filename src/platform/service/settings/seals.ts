@@ -1,7 +1,8 @@
 /**
- * Secrets in settings. Each is encrypted for its place, so that nobody can put it elsewhere and have it read there:
+ * Encrypts and decrypts secret settings. Each ciphertext is bound to its location, so it can't be decrypted after being
+ * copied elsewhere.
  *
- *   u8 format 1, 4 bytes: which key, 12 bytes nonce, the encrypted canonical value with its tag
+ *   u8 format 1, 4 bytes key id, 12 bytes nonce, the encrypted canonical value with its tag
  */
 import {
   ByteReader,
@@ -26,7 +27,7 @@ export interface SealPorts {
 
 interface Key {
   readonly bytes: Uint8Array
-  /** Tells keys apart, and nothing about them. */
+  /** Identifies the key without revealing anything about it. */
   readonly id: Uint8Array
 }
 
@@ -39,16 +40,17 @@ export class Seals {
     this.ports = ports
   }
 
-  /** Encrypts a value for a place. Throws `EncryptionRequired`, `PermissionDenied`. */
+  /** Encrypts a value for a location. Throws `EncryptionRequired`, `PermissionDenied`. */
   async seal(place: string, value: Value): Promise<Uint8Array> {
     const message = encodeValue(value)
-    // Nobody could read what is sealed with the key of an authority that was replaced meanwhile.
+    // Always fetch the key. If the authority has been replaced, a secret encrypted with the cached key would be
+    // unreadable.
     const { bytes, id } = await this.fetch()
     const nonce = this.ports.random.bytes(nonceBytes)
     return concatBytes([Uint8Array.of(format), id, nonce, encrypt(bytes, nonce, message, utf8(place))])
   }
 
-  /** Throws `DataCorrupt` for bytes that were changed, are of another place, or were sealed under another authority. */
+  /** Decrypts a secret. Throws `DataCorrupt` if it was modified, moved, or encrypted under another authority. */
   async open(place: string, sealed: Uint8Array): Promise<Value> {
     const reader = new ByteReader(sealed)
     const version = reader.u8()

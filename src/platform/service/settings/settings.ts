@@ -1,4 +1,7 @@
-/** Settings in the cluster. Each change is one transaction on their present state, which holds only if nobody was quicker. */
+/**
+ * Implements `app.settings()` on the cluster's store. Each change is one compare-and-swap transaction on the current
+ * state, retried on conflict.
+ */
 import { NitroError, OptionRules, checkObject, isNitroError } from '../../../../base/index.ts'
 import type { Clock, Random } from '../../../../base/index.ts'
 import { requestRules } from '../../../api/codec.ts'
@@ -64,7 +67,7 @@ export class StoredSettings implements Settings {
   async get<T = unknown>(typed?: string, options?: RequestOptions): Promise<T | undefined> {
     const path = typed === undefined ? [] : pathOf(typed)
     const { prefix, leaves } = await this.read(options)
-    // Nothing else is opened: a reader of one value needs no right to others.
+    // Decrypt only the requested leaves, so that reading one value needs no access to other secrets.
     const asked = [...leaves.values()].filter((leaf) => isBelow(leaf.path, path) || isBelow(path, leaf.path))
     if (asked.length === 0) return undefined
     return path.reduce<unknown>(childOf, treeOf(await this.opened(prefix, asked))) as T | undefined
@@ -98,7 +101,7 @@ export class StoredSettings implements Settings {
   rollback(version: number, options?: RequestOptions): Promise<SettingsChange> {
     return this.change(async (leaves, found) => {
       const since = await this.changes(found.store, found.prefix, version, options)
-      // If others have changed more meanwhile, the transaction fails, and all of this begins again.
+      // If there are newer changes, the transaction fails and the rollback is retried.
       const changes = since.filter((change) => change.version <= found.version)
       if (changes.at(-1)?.version !== version || changes.length !== found.version - version + 1) {
         throw new NitroError('NotFound', `version ${version} of the settings is not kept`)
@@ -187,7 +190,7 @@ export class StoredSettings implements Settings {
   }
 }
 
-/** What a secret is sealed for. */
+/** The associated data that binds a secret to its location. */
 function placeOf(prefix: string, path: Path): string {
   return prefix + nameOf(path)
 }
@@ -196,7 +199,7 @@ function stateOf(entry: Entry | undefined): State {
   return entry === undefined ? noSettings : decodeState(entry.value)
 }
 
-/** Says what is missing. */
+/** Rewrites an error to name the missing permission or flag. */
 function explained(error: unknown): unknown {
   if (isNitroError(error, 'PermissionDenied')) {
     const message = 'this user may not change settings: services only read them; people with the role root change them'

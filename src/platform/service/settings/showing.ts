@@ -1,18 +1,21 @@
-/** Settings as they may be shown on a screen. */
+/** Reads an app's settings for display, with secrets redacted. */
 import type { RequestOptions, Store } from '../../../api/index.ts'
 import { childOf, treeOf } from '../config/merge.ts'
 import { serviceName } from '../definition/names.ts'
 import { isBelow, pathOf } from './leaves.ts'
 import { decodeState, settingsPrefix } from './record.ts'
 
-/** Whose settings are meant, and which of them; all without a path. */
+/** The settings to read. Without a path, all of them. */
 interface Place {
   readonly namespace: string
   readonly service: string
   readonly path: string | undefined
 }
 
-/** What is at a path, with `(secret)` in place of each secret. `isSecret`: the path is that of a secret, or leads into one. */
+/**
+ * Returns the value at a path, with `(secret)` in place of each secret. `isSecret` is true if the path is at or inside
+ * a secret.
+ */
 export async function withoutSecrets(
   store: Store,
   { namespace, service, path: typed }: Place,

@@ -1,47 +1,61 @@
-/** Streams as apps see them: events with a type, and groups whose members share them. */
+/** The public types of `app.stream()`: typed, ordered event logs, and the consumer groups that process them. */
 import type { Op, RequestOptions, StreamBurial } from '../../../api/index.ts'
 import type { Context } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
 
 /** Options of `app.stream`. */
 export interface StreamOptions<In = unknown, Out = In> {
-  /** Checks events when they are appended, and again when they are read. Readers get what it makes of them. */
+  /** Validates events when they are appended and again when they are read. Readers receive the schema's output. */
   readonly schema?: Schema<In, Out> | undefined
-  /** How many consumers of a group can work at once: 1 to 256, 8 for a new stream by default. It never changes. */
+  /**
+   * The number of partitions, which limits how many consumers of a group can work in parallel. 1 to 256, default 8. It
+   * can't be changed later.
+   */
   readonly partitions?: number | undefined
-  /** Bytes that stay; 64 MiB for a new stream by default. */
+  /** The retention limit in bytes. Default for a new stream: 64 MiB. */
   readonly retainBytes?: number | undefined
-  /** How long events stay, in milliseconds; 7 days for a new stream by default. */
+  /** The retention period in milliseconds. Default for a new stream: 7 days. */
   readonly retainMs?: number | undefined
 }
 
 /** Options of {@link Stream.append}. */
 export interface AppendOptions extends RequestOptions {
-  /** Events of one key are handled in order. Events without a key have no order. */
+  /**
+   * The partition key. Events with the same key are handled in order. Events without a key may be handled in any order.
+   */
   readonly key?: string | undefined
-  /** While this id is among the last 10,000 of the stream, the same append does nothing, and gives the sequence that it had. */
+  /**
+   * A deduplication id. While it is among the stream's last 10,000 ids, repeating the append does nothing and returns
+   * the original sequence number.
+   */
   readonly id?: string | undefined
 }
 
 /** An event of a stream. */
 export interface Event<T> {
   readonly value: T
-  /** Rises by one over the stream, from 1. */
+  /** The position of the event in the stream. Starts at 1 and increases by one across all partitions. */
   readonly sequence: number
   readonly key: string | undefined
-  /** When the cluster took it. */
+  /** When the event was appended. */
   readonly at: Date
-  /** For a dead letter: which event it was, and why it was given up. */
+  /** For a dead letter, the original event's sequence number and why it could not be handled. */
   readonly burial: StreamBurial | undefined
 }
 
-/** The first event that is left, the next one to come, a sequence, or the first event since a time. */
+/**
+ * Where to start: the oldest retained event (`earliest`), the next new event (`latest`), a sequence number, or the
+ * first event at or after a time.
+ */
 export type From = 'earliest' | 'latest' | number | Date
 
 /** Options of {@link Stream.read}. */
 export interface ReadEventsOptions {
   readonly from: From
-  /** Waits for more at the end, until the app closes. Without it, the reading ends with what was there when it began. */
+  /**
+   * Keeps waiting for new events until the app closes. By default the iteration stops after the events that existed
+   * when it started.
+   */
   readonly follow?: boolean | undefined
   /** Aborting this signal ends the iteration, which throws `signal.reason`. */
   readonly signal?: AbortSignal | undefined
@@ -49,11 +63,14 @@ export interface ReadEventsOptions {
 
 /** Options of {@link Stream.consume}. */
 export interface ConsumeOptions {
-  /** Where the group begins if it is new. A group that is there goes on where it was. */
+  /** Where a new group starts. An existing group continues from its stored offsets. */
   readonly from: From
   /** How often an event is tried before it becomes a dead letter. Default 5. */
   readonly attempts?: number | undefined
-  /** How long others wait for this consumer when it is silent, in milliseconds; at least 1,000. Default 10,000. */
+  /**
+   * How long this consumer may be unresponsive before its partitions are reassigned, in milliseconds. At least 1,000.
+   * Default 10,000.
+   */
   readonly ttlMs?: number | undefined
   /** The same as `ttlMs`. */
   readonly ttl?: number | undefined
@@ -61,26 +78,35 @@ export interface ConsumeOptions {
 
 /** A member of a group. */
 export interface Consumer extends AsyncDisposable {
-  /** Events of the stream from the oldest one that this consumer has yet to handle, as it knew a second ago at most. */
+  /**
+   * The number of events in the stream from this consumer's oldest unhandled event on. It may be up to a second out of
+   * date.
+   */
   readonly lag: number
-  /** Resolves when the group is there. Rejects if the cluster refuses it; then the consumer has ended. */
+  /** Resolves when the group exists. Rejects if the cluster denies it, in which case the consumer has stopped. */
   ready(): Promise<void>
-  /** Lets the events under way end, for `drainMs` at most, and hands the partitions to others. Within its own handler it does not wait. */
+  /**
+   * Waits up to `drainMs` for running handlers, and hands the partitions to other consumers. Does not wait if called
+   * from the consumer's own handler.
+   */
   close(): Promise<void>
 }
 
-/** How far a group is. */
+/** The progress of a consumer group. */
 export interface GroupStatus {
   readonly name: string
-  /** The sequence of the oldest event that it has not handled; behind the last event if there is none. */
+  /** The sequence number of the group's oldest unhandled event, or one past the last event if all are handled. */
   readonly position: number
-  /** Events from there to the end. Some of them may be handled, since partitions go on by themselves. */
+  /**
+   * The number of events from `position` to the end. Some may already be handled, because partitions advance
+   * independently.
+   */
   readonly lag: number
 }
 
-/** A stream without its events. One that is not there has no partitions. */
+/** The result of {@link Stream.status}. A stream that does not exist has 0 partitions. */
 export interface StreamSummary {
-  /** The sequence of the first event that is left; above `last` if there is none. */
+  /** The sequence number of the oldest retained event. Greater than `last` if the stream is empty. */
   readonly first: number
   /** The sequence of the last event; 0 if there never was one. */
   readonly last: number
@@ -89,24 +115,33 @@ export interface StreamSummary {
   readonly groups: readonly GroupStatus[]
 }
 
-/** Ordered events on the disks of a majority. `In` is what is appended, `Out` what the schema makes of it. */
+/**
+ * An ordered log of events, stored durably on a majority of the cluster. `In` is the type that is appended, and `Out`
+ * is the schema's output, which readers receive.
+ */
 export interface Stream<In = unknown, Out = In> {
   /**
-   * Appends an event, or the events of a list in one step, and gives the sequence of the last one; 0 for an empty list. Appends of one app
-   * with one key keep the order of their calls, awaited or not. Throws `InvalidArgument` if the schema refuses an event or the stream has
-   * other partitions, `ValueTooLarge`, `RequestTooLarge`, `Overloaded` if too many appends wait, `Timeout`.
+   * Appends an event, or an array of events atomically. Returns the sequence number of the last one, or 0 for an empty
+   * array. Appends from one app with the same key keep their call order, even if they are not awaited.
+   *
+   * Throws `InvalidArgument` if the schema rejects an event or the stream has a different number of partitions,
+   * `Overloaded` if too many appends are pending, `ValueTooLarge`, `RequestTooLarge`, `Timeout`.
    */
   append(event: In | readonly In[], options?: AppendOptions): Promise<{ readonly sequence: number }>
-  /** An append as an operation of a transaction, also of `context.txn()`. A list is one event here. The schema must check at once. */
+  /**
+   * Like `append`, as an operation for a transaction, including `context.txn()`. An array counts as a single event
+   * here. The schema must be synchronous.
+   */
   appended(event: In, options?: Pick<AppendOptions, 'key' | 'id'>): Op<{ readonly sequence: number }>
   /**
-   * Events in the order of their sequences. Throws `InvalidArgument` at an event that the schema refuses, with its `sequence` in the
-   * details, and `NotFound` if the stream is removed meanwhile.
+   * Yields events in sequence order. Throws `InvalidArgument`, with `details.sequence`, at an event that the schema
+   * rejects, and `NotFound` if the stream is removed during the iteration.
    */
   read(options: ReadEventsOptions): AsyncIterable<Event<Out>>
   /**
-   * Joins a group, whose members share the partitions. The handler gets the events of a partition one after the other, each at least once;
-   * what it writes with `context.txn()` is written exactly once. Throws `InvalidArgument`.
+   * Joins a consumer group, whose members divide the partitions among themselves. The handler receives the events of
+   * each partition one at a time, at least once. Writes made with `context.txn()` commit together with the offset, so
+   * they take effect exactly once. Throws `InvalidArgument`.
    */
   consume(group: string, handler: (event: Event<Out>, context: Context) => unknown, options: ConsumeOptions): Consumer
   status(options?: RequestOptions): Promise<StreamSummary>

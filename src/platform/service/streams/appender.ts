@@ -1,8 +1,10 @@
 /**
- * The appends of one app to one stream. Two commands are under way; what comes meanwhile goes together in the next.
+ * Batches one app's appends to one stream. At most two commands are in flight, and appends that arrive meanwhile form
+ * the next batch.
  *
- * Commands under way may overtake each other when one is repeated. So a key is in one of them at most, and a command has no deadline: its
- * keys are free again only when it can't enter the log any more. Deadlines are those of single appends, which then stop waiting for it.
+ * A retry can reorder commands. To preserve the order per key, a key is therefore in at most one command in flight.
+ * Commands have no deadline, because a key may be reused only when its command can no longer enter the log. An append
+ * that times out just stops waiting for its command.
  */
 import { NitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../../../base/index.ts'
@@ -16,10 +18,10 @@ const commandsMax = 2
 const commandMs = 2 ** 30
 
 export interface AppenderLimits {
-  /** Appends that have no answer yet, and their bytes; more are `Overloaded`. */
+  /** The maximum number, and total size, of pending appends. Further ones fail with `Overloaded`. */
   readonly appendsMax: number
   readonly bytesMax: number
-  /** Appends join a command while it is no longer than this. */
+  /** The target size of a batch. */
   readonly commandBytes: number
 }
 
@@ -34,12 +36,12 @@ export interface AppenderPorts {
   readonly limits?: AppenderLimits | undefined
 }
 
-/** What is asked for. */
+/** The arguments of one append. */
 export interface AppendWish extends Encoded {
   readonly key: string | undefined
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
-  /** The append keeps its turn, but is not sent before this resolves, and fails if it rejects. */
+  /** The append keeps its position in the queue, but is not sent until this resolves. It fails if this rejects. */
   readonly after: Promise<unknown> | undefined
 }
 
@@ -57,10 +59,10 @@ export class Appender {
   private readonly limits: AppenderLimits
   private readonly aborts = new Aborts()
   private readonly ending = new AbortController()
-  /** Appends without an answer, and of these the ones in no command; both in the order of their calls. */
+  /** All pending appends, in call order. `waiting` is the subset that has not been sent. */
   private readonly open = new Set<Append>()
   private readonly waiting = new Set<Append>()
-  /** The keys of the commands under way. */
+  /** The keys of the commands in flight. */
   private readonly busy = new Set<string>()
   private bytes = 0
   private commands = 0
@@ -97,7 +99,7 @@ export class Appender {
     })
   }
 
-  /** Resolves when every append has its answer. For one caller. */
+  /** Resolves when no append is pending. Supports only one waiter. */
   drained(): Promise<void> {
     return this.open.size === 0 ? Promise.resolve() : new Promise((resolve) => (this.whenIdle = resolve))
   }
@@ -166,11 +168,11 @@ export class Appender {
   private fail(append: Append, reason: unknown): void {
     if (!this.settle(append)) return
     append.reject(reason)
-    // Others of its key may have waited behind it.
+    // Later appends with the same key may have been blocked by this one.
     if (this.waiting.delete(append)) this.plan()
   }
 
-  /** False if the append has its answer already. */
+  /** Removes an append from the pending set. Returns false if it has already settled. */
   private settle(append: Append): boolean {
     if (!this.open.delete(append)) return false
     const { bytes, signal } = append.wish

@@ -1,4 +1,7 @@
-/** One attempt at one event: what its handler is told, and the transaction that moves the group behind it. */
+/**
+ * The handler context for one attempt at a stream event. Its `txn()` commits the handler's writes together with the
+ * group's place (consumer offset).
+ */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Condition, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
@@ -17,7 +20,7 @@ export interface Tenure {
   readonly signal: AbortSignal
   /** By the monotonic clock; Infinity until the consumer leaves its group. */
   deadlineMs: number
-  /** The operation that moves the group behind an event. */
+  /** Returns the operation that moves the group's offset past an event. */
   readonly behind: (sequence: number) => Op
 }
 
@@ -38,18 +41,21 @@ export class Attempt implements Context, Ambient {
     this.#sequence = sequence
   }
 
-  /** Whether this is the context of a handler of that consumer that has not ended. */
+  /** Whether `context` belongs to a running handler of this consumer. */
   static isOf(context: unknown, owner: object): boolean {
     return context instanceof Attempt && context.#tenure.owner === owner && !context.#isOver
   }
 
-  /** Takes no more transactions. Gives the one that is under way, if there is one. */
+  /** Rejects further transactions, and returns the commit in flight, if any. */
   static end(attempt: Attempt): Promise<unknown> | undefined {
     attempt.#isOver = true
     return attempt.#committing?.catch(() => undefined)
   }
 
-  /** Where the log has the group. If that is unknown, nothing may be done under this grant any more: a commit may yet arrive. */
+  /**
+   * Whether the committed offset is `before` the event or past it (`behind`). If it is `unknown`, the grant must not be
+   * used further, because a commit may still arrive.
+   */
   static place(attempt: Attempt): 'before' | 'behind' | 'unknown' {
     return attempt.#place
   }
@@ -74,12 +80,12 @@ export class Attempt implements Context, Ambient {
     return (this.#headers ??= new Map())
   }
 
-  /** Nobody waits for an answer, so nobody sees them. */
+  /** Ignored, because event handlers send no response. */
   get replyHeaders(): Map<string, string> {
     return (this.#replyHeaders ??= new Map())
   }
 
-  /** Not a method, so that handlers can take it out of their context. */
+  /** A getter instead of a method, so that handlers can destructure it. */
   get txn(): () => StoreTxn {
     return () => handlerTxn((asked, options) => this.#begin(asked, options))
   }

@@ -1,8 +1,9 @@
 /**
- * A member of a group. It makes stream and group if they are not there, and works on the partitions that `sync.assign` gives it.
+ * A member of a stream's consumer group. It creates the stream and the group if needed, and processes the partitions
+ * that `sync.assign` gives it.
  *
- * Whenever it can't be sure of its places, it starts over: it gives all grants back, and reads the places under new ones. What it has sent
- * under the old grants is then either in those places, or refused.
+ * Whenever it is unsure of its places (consumer offsets), it rejoins: it releases all grants and reads the offsets
+ * again under new ones. Each write sent under the old grants is then either reflected in those offsets or rejected.
  */
 import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
@@ -20,7 +21,7 @@ import type { Described } from './reading.ts'
 import { Persistence, checkPartitions, fullName, isOutage, setStream } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
 
-/** Events that a consumer has read ahead, in all partitions of a stream together, in bytes. */
+/** The read-ahead budget in bytes, divided among all partitions of the stream. */
 const aheadBytes = 2 << 20
 const lagEveryMs = 1_000
 const startOverMs = 100
@@ -36,9 +37,9 @@ export interface ConsumerFacts
 }
 
 export class GroupConsumer implements Consumer {
-  /** Resolves when the first attempt to make the group is over, however it has ended. */
+  /** Resolves when the first attempt to create the group has succeeded or failed. */
   readonly tried: Promise<void>
-  /** Resolves when nothing of this consumer runs any more, or is waited for. */
+  /** Resolves when the consumer has stopped, or the time to wait for it has run out. */
   readonly ended: Promise<void>
   private readonly facts: ConsumerFacts
   private readonly persistence: Persistence
@@ -48,7 +49,10 @@ export class GroupConsumer implements Consumer {
   private tellTried!: () => void
   private tellBegun!: { readonly resolve: () => void; readonly reject: (error: unknown) => void }
   private hasBegun = false
-  /** The stream that `from` is meant for: the first that was seen, 0 if there was none. All events of a later one are news. */
+  /**
+   * The id of the stream that `from` applies to: the first one seen, or 0 if it did not exist. A recreated stream is
+   * read from its start.
+   */
   private firstNumber: number | undefined
 
   constructor(facts: ConsumerFacts) {
@@ -133,7 +137,7 @@ export class GroupConsumer implements Consumer {
     }
   }
 
-  /** Who may not make the stream waits for somebody who may. */
+  /** Creates the stream. Without permission to do so, waits for another app to create it. */
   private async makeStream(site: Site): Promise<void> {
     const { name, settings } = this.facts
     try {
@@ -154,7 +158,10 @@ export class GroupConsumer implements Consumer {
     return firstFrom(site.state.streams, name, { from, signal: this.closing.signal })
   }
 
-  /** Resolves when the consumer has left the group: it was closed, or must start over. Throws `Closed` if the cluster was. */
+  /**
+   * Participates in the group until the consumer is closed or must rejoin. Throws `Closed` if the node or client was
+   * closed.
+   */
   private async takePart(
     { state, namespace }: Site,
     { name: stream, number, partitions }: StreamStatus,
@@ -215,7 +222,7 @@ export class GroupConsumer implements Consumer {
     this.partitions.delete(partition)
   }
 
-  /** Asks for the end of the stream while handlers are busy. Returns a function that stops this. */
+  /** Polls the end of the stream to update the lag while handlers are busy. Returns a function that stops polling. */
   private followEnd({ state, stream, number, group, startOver }: Work, signal: AbortSignal): () => void {
     const { scheduler, lagged } = this.facts
     let timer: Timer

@@ -1,6 +1,7 @@
 /**
- * Events between their values and their bytes. What is stored is the value as it was given, in MessagePack: a schema makes something else
- * of it where it is read. Everything for which the cluster would refuse one event is found here, before it joins others in a command.
+ * Encodes and decodes an app's stream events. The original value is stored as MessagePack, and the schema's
+ * transformations apply when it is read. Every per-event limit of the cluster is checked here, so that one bad event
+ * can't fail a whole batch.
  */
 import { NitroError, messageOf, text, utf8 } from '../../../../base/index.ts'
 import { decodeAppended, encodeAppendArgs, maxCommandBytes, streamLimits } from '../../../../execution/codec.ts'
@@ -14,15 +15,15 @@ import type { Schema, SchemaIssue } from '../definition/contract.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { AppendOptions, Event } from './api.ts'
 
-/** What an event has in a command beside value, key and id, at most. */
+/** The maximum overhead of an event in a command, besides its value, key and id. */
 const framingBytes = 8
-/** Events of one command; the rest is for its header and the name of the stream. */
+/** The space for events in one command. The rest is reserved for the header and the stream name. */
 const commandBytesMax = maxCommandBytes - 2048
 
 /** The events of one append. */
 export interface Encoded {
   readonly events: readonly StreamRecord[]
-  /** What they take of a command, at most. */
+  /** An upper bound on their size in a command. */
   readonly bytes: number
 }
 
@@ -45,7 +46,7 @@ export function encodeEvents(values: readonly unknown[], options: Pick<AppendOpt
   return { events, bytes }
 }
 
-/** An append as an operation of a transaction. It is made here, since the cluster may not have been reached yet. */
+/** Builds an append operation for a transaction. It does not use the client, which may not be connected yet. */
 export function appendOp(stream: string, { events }: Encoded): Op<{ readonly sequence: number }> {
   return {
     operation: { kind: 'stream', method: 'append', args: encodeAppendArgs(utf8(stream), events) },
@@ -57,28 +58,31 @@ export function appendOp(stream: string, { events }: Encoded): Op<{ readonly seq
   }
 }
 
-/** Throws what the schema refuses. Gives a promise only if the schema needs one. */
+/** Validates values. Returns a promise only if the schema is asynchronous. */
 export function checkValues(schema: Schema, values: readonly unknown[]): Promise<unknown> | undefined {
   const late: Promise<unknown>[] = []
   for (const value of values) {
     const checked = check(schema, value, inputRefused)
     if (!isPromise(checked)) continue
     const promise = Promise.resolve(checked)
-    // Nobody waits for it if a later value is refused at once.
+    // Avoid an unhandled rejection if a later value throws synchronously.
     promise.catch(() => undefined)
     late.push(promise)
   }
   return late.length === 0 ? undefined : Promise.all(late)
 }
 
-/** An event that no further attempt can read. */
+/** The error for an event that can't be decoded or validated. Retrying does not help. */
 export class Unreadable extends NitroError {
   constructor(sequence: number, why: string) {
     super('InvalidArgument', `event ${sequence} can't be read: ${why}`, { details: { sequence } })
   }
 }
 
-/** The event for users, as a promise only if the schema needs one. Throws {@link Unreadable}, and what the schema throws. */
+/**
+ * Decodes an event for the user. Returns a promise only if the schema is asynchronous. Throws {@link UnreadableEvent}
+ * and any error thrown by the schema.
+ */
 export function decodeEvent(event: StreamEvent, schema: Schema | undefined): Event<unknown> | Promise<Event<unknown>> {
   let stored: unknown
   try {

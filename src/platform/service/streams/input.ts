@@ -1,4 +1,6 @@
-/** Checks what users give to streams. Everything here throws `InvalidArgument`. */
+/**
+ * Validates the names and options passed to an app's streams and consumers. Every function throws `InvalidArgument`.
+ */
 import { NitroError, OptionRules, checkObject, durationOf, timerMsMax } from '../../../../base/index.ts'
 import { streamLimits } from '../../../../execution/codec.ts'
 import type { StreamSettings } from '../../../api/index.ts'
@@ -17,13 +19,13 @@ const consumeRules = new OptionRules<ConsumeOptions>(
   { strict: true },
 )
 
-/** The dead letters of a stream with the longest name can be named, too. */
+/** The length limit excludes a `.dead.GROUP` suffix, so that even the longest name has a valid dead-letter stream. */
 export function streamName(name: unknown): string {
   if (typeof name === 'string' && /^[a-z0-9][\w.-]{0,254}(\.dead\.[\w-]{1,63})?$/i.test(name)) return name
   throw wrongOption('the name of the stream', name, 'up to 255 letters, digits, dots, dashes and underscores')
 }
 
-/** Without dots, so that the name of a stream of dead letters tells whose they are. */
+/** Dots are forbidden, so that the name of a dead-letter stream identifies its group unambiguously. */
 export function groupName(name: unknown): string {
   if (typeof name === 'string' && /^[a-z0-9][\w-]{0,62}$/i.test(name)) return name
   throw wrongOption('the name of the group', name, 'up to 63 letters, digits, dashes and underscores')

@@ -1,8 +1,11 @@
 /**
- * One partition of a group, for as long as a consumer holds its grant: one event after the other, each until it is handled or buried.
+ * Processes one stream partition while a consumer holds its grant. Events run one at a time, and each is retried until
+ * it is handled or buried (dead-lettered).
  *
- * Each partition has a barrier, which is raised while somebody works on it. Who takes the partition over and finds it raised knows that
- * one of the next events may have ended a process, and counts in the log how often each is begun.
+ * To detect events that crash the process, each partition has a barrier that stays raised while it has an owner. A new
+ * owner that finds the barrier raised records each attempt in the log before starting it. For example, if event 7 kills
+ * every process that handles it, its stored attempt count grows with each crash, until an owner dead-letters it without
+ * running it.
  */
 import { NitroError, messageOf, stackOf } from '../../../../base/index.ts'
 import type { SharedTurns, Timer } from '../../../../base/index.ts'
@@ -20,19 +23,19 @@ import { waitMs } from './reading.ts'
 import type { Described } from './reading.ts'
 import type { Persistence, Site, StreamPorts } from './site.ts'
 
-/** After a death, so many events are written down before they are begun. */
+/** After a crash, attempts are recorded in advance for this many events. */
 const carefulEvents = 1_000
-/** With fewer, an event may only have been under way beside another one that ended the process. */
+/** With fewer crashes, an event may merely have run concurrently with the one that caused them. */
 const deathsLeast = 3
 const firstPauseMs = 100
 const longestPauseMs = 30_000
 /** How often a handover that waits for a handler checks that the consumer is still healthy. */
 const healthCheckMs = 50
-/** How long the last write of a place may take. */
+/** The timeout for the final offset commit. */
 export const partingMs = 1_000
 
 /** What the partitions of a consumer have in common. */
-export interface Work extends Omit<StreamPorts, 'site'>, Described {
+export interface Work extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, Described {
   readonly owner: object
   readonly handler: (event: Event<unknown>, context: Context) => unknown
   readonly around: readonly Around[]
@@ -41,7 +44,7 @@ export interface Work extends Omit<StreamPorts, 'site'>, Described {
   /** Aborts when the consumer leaves its group, to close or to start over. */
   readonly leaving: AbortSignal
   readonly turns: SharedTurns
-  /** Runs an attempt while no other event of this app runs that may have ended a process. */
+  /** Runs an attempt in isolation from this app's other events that are suspected of causing a crash. */
   readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
   readonly persistence: Persistence
   readonly places: Places
@@ -51,7 +54,7 @@ export interface Work extends Omit<StreamPorts, 'site'>, Described {
   readonly group: string
   readonly pageBytes: number
   readonly barrierOf: (partition: number) => Barrier
-  /** What the consumer knows of its grants or places is not true any more. */
+  /** Makes the consumer rejoin, because its view of its grants or offsets is no longer valid. */
   readonly startOver: (why: unknown) => void
 }
 
@@ -63,16 +66,22 @@ export class Partition {
   private readonly owned: OwnedItem
   private readonly place: Place
   private readonly tenure: Tenure
-  /** Aborts when handlers have no more time. Until then `owned.signal` only says that no event is to be begun. */
+  /**
+   * Aborts when the running handler is out of time. `owned.signal` aborts earlier, and only prevents new events from
+   * starting.
+   */
   private readonly over = new AbortController()
   /** The sequence of the next event of the stream, as far as is known. */
   private end = 0
-  /** How often the event at the place has been begun. */
+  /** The number of attempts started for the current event. */
   private begun = 0
-  /** Events below `carefulBelow` were there when a predecessor died; `carefulLeft` more of them are written down. */
+  /**
+   * Events below `carefulBelow` existed when the previous owner crashed. Attempts are recorded in advance for
+   * `carefulLeft` more of them.
+   */
   private carefulBelow = 0
   private carefulLeft = carefulEvents
-  /** Whether the log has this consumer's place, so that it is to be written at the end. */
+  /** Whether the takeover completed, so that the offset must be committed at handover. */
   private isTaken = false
   private isAttempting = false
   private windDownTimer: Timer | undefined
@@ -101,7 +110,7 @@ export class Partition {
     return Math.max(0, this.end - this.place.next)
   }
 
-  /** A partition that is busy reads nothing, and must be told how the stream grows. */
+  /** Updates the known end of the stream, which a busy partition does not learn from reads. */
   grown(end: number): void {
     if (this.lag > 0) this.end = Math.max(this.end, end)
   }
@@ -130,7 +139,7 @@ export class Partition {
     await Promise.all([places.write(place), isInOrder && barrierOf(place.partition).lift({ timeoutMs: partingMs })])
   }
 
-  /** Ends at once, and leaves the log as it is. */
+  /** Stops immediately, without committing anything. */
   giveUp(why: unknown): void {
     if (this.over.signal.aborted) return
     this.isTaken = false
@@ -139,8 +148,9 @@ export class Partition {
   }
 
   /**
-   * A healthy consumer hands a partition over between events, however long the running one takes: aborting a handler does not stop it, so
-   * the next owner would run the event at the same time. `owned.signal` has aborted already, and can't tell of a later loss of the grant.
+   * A healthy consumer hands a partition over between events, however long the current one takes. Aborting a handler
+   * does not stop it, so the next owner would run the same event concurrently. The grant is polled, because
+   * `owned.signal` has already aborted and can't report a later loss.
    */
   private windDown(): void {
     const { clock, scheduler, drainMs, leaving } = this.work
@@ -172,7 +182,8 @@ export class Partition {
     await this.takeOver()
     while (!this.isEnding) {
       const options = { from: place.next, number, partitions: [place.partition], maxBytes: pageBytes, signal }
-      // What is left may be of other partitions alone; then the place moves over it at once.
+      // The remaining events may all belong to other partitions. Don't wait then, so that the offset skips them
+      // immediately.
       const wait = this.lag > 0 ? 0 : waitMs
       const { events, first, next, upTo, hasGap } = await persistence.run(signal, () =>
         state.streams.read(stream, { ...options, waitMs: wait }),
@@ -197,7 +208,7 @@ export class Partition {
     this.place.next = found.next
     this.end = status.next
     this.begun = found.attempts
-    // Not given up for the signal: a barrier that is raised must be lifted again.
+    // The request is not cancelled by the signal, because a raised barrier must be lifted again.
     const wasLifted = await persistence.run(signal, () => barrierOf(this.place.partition).raise())
     this.carefulBelow = wasLifted ? 0 : status.next
     this.isTaken = !this.over.signal.aborted
@@ -221,7 +232,7 @@ export class Partition {
     if (!isWritten) this.work.places.changed(this.place)
   }
 
-  /** Handles an event, or buries it. False if the partition is given up before. */
+  /** Handles or dead-letters an event. Returns false if the partition stops first. */
   private async settle(event: StreamEvent): Promise<boolean> {
     const { attempts, scheduler, alone } = this.work
     const isCareful = this.isCareful(event.sequence)
@@ -238,7 +249,9 @@ export class Partition {
     return this.place.next > event.sequence
   }
 
-  /** The next suspect may end the process, so by then the log must know that this one has not. */
+  /**
+   * Runs an event that is suspected of a crash, and commits the result before the next suspect can crash the process.
+   */
   private async suspect(event: StreamEvent): Promise<Failure> {
     if (this.isEnding) return undefined
     const failure = await this.attempt(event, true)
@@ -252,7 +265,7 @@ export class Partition {
     this.isAttempting = true
     place.next = event.sequence
     if (isCounted) {
-      // After a death, the predecessor may have begun the event once.
+      // After a crash, the previous owner may have made one unrecorded attempt.
       place.attempts = Math.max(1, this.begun) + 1
       await places.write(place)
       if (over.signal.aborted) return undefined
@@ -293,7 +306,7 @@ export class Partition {
 
   private tell({ sequence }: StreamEvent, error: unknown): void {
     const { logger, metrics } = this.work
-    // When its time is over, an error is the handler's way to stop.
+    // After an abort, an error is just the handler stopping.
     if (this.over.signal.aborted || error instanceof Unreadable) return
     metrics?.add('nitrostate_stream_handlers_failed_total')
     const fields = { sequence, attempt: this.begun, reason: messageOf(error), stack: stackOf(error) }

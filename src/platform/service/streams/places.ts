@@ -1,6 +1,6 @@
 /**
- * Writes down how far a consumer is: for all its partitions in one command, and one command at a time. The grant of one partition guards
- * the command; all grants of a consumer lie on one lease, and end with it.
+ * Commits a stream consumer's places (consumer offsets), for all its partitions in one command and with one command in
+ * flight. The grant of one partition guards the whole command, because all grants of a consumer share a lease.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
@@ -8,16 +8,16 @@ import type { Condition } from '../../../api/index.ts'
 import { nextTurn } from '../../../waiting/index.ts'
 import type { Persistence, Site } from './site.ts'
 
-/** What was handled waits no longer than this until it is sent. */
+/** The maximum delay before a changed offset is sent. */
 const everyMs = 50
 
-/** Where a consumer is in one partition. */
+/** A consumer's offset in one partition. */
 export interface Place {
   readonly partition: number
   readonly guard: Condition
   next: number
   attempts: number
-  /** The log says that the grant is not held. */
+  /** Called when the cluster reports that the grant is not held. */
   readonly lost: () => void
 }
 
@@ -31,11 +31,14 @@ export interface PlacesPorts {
   readonly group: string
   /** Aborts when nothing is to be written any more. */
   readonly signal: AbortSignal
-  /** Nothing more can be written. Who waits for a write then waits for ever, so it must be stopped by this. */
+  /**
+   * Called after a permanent failure. Pending writes never resolve, so this callback must stop the code that waits for
+   * them.
+   */
   readonly broken: (error: unknown) => void
 }
 
-/** The places that go into one command, and who waits for it. */
+/** The offsets for one command, and the callbacks waiting for it. */
 class Round {
   readonly places = new Set<Place>()
   readonly whenSent: (() => void)[] = []
@@ -55,12 +58,12 @@ export class Places {
     ports.signal.addEventListener('abort', () => this.round.timer?.cancel())
   }
 
-  /** Whether something should have been sent by now. Then no event may be begun before {@link sent} resolves. */
+  /** Whether a commit is overdue. If so, no event may start until {@link sent} resolves. */
   get isDue(): boolean {
     return this.ports.clock.monotonicMs() >= this.round.dueMs
   }
 
-  /** The place goes into the next command. */
+  /** Adds an offset to the next batch. */
   changed(place: Place): void {
     const { round } = this
     round.places.add(place)
@@ -69,7 +72,7 @@ export class Places {
     round.timer = this.ports.scheduler.after(everyMs, () => this.want())
   }
 
-  /** Resolves when all that has changed has left this process. */
+  /** Resolves when all changed offsets have been sent. */
   sent(): Promise<void> {
     return new Promise((resolve) => {
       this.round.whenSent.push(resolve)
@@ -77,7 +80,7 @@ export class Places {
     })
   }
 
-  /** Resolves when the log has the place, or has refused its grant. */
+  /** Resolves when the offset is committed, or its grant was rejected. */
   write(place: Place): Promise<void> {
     return new Promise((resolve) => {
       this.round.places.add(place)

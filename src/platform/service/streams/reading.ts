@@ -1,4 +1,7 @@
-/** Reading a stream without a group, and finding out how far its groups are. */
+/**
+ * Implements `read()` and `status()` of an app's stream: reading without a consumer group, and computing the lag of
+ * each group.
+ */
 import { NitroError } from '../../../../base/index.ts'
 import type { EventStreams, RequestOptions, StreamPage, StreamPlace, StreamSettings } from '../../../api/index.ts'
 import { onAbort, pause } from '../../../waiting/index.ts'
@@ -8,12 +11,12 @@ import { decodeEvent } from './events.ts'
 import { checkPartitions, fullName, isOutage } from './site.ts'
 import type { Site, StreamPorts } from './site.ts'
 
-/** How long a read at the end waits in the node. */
+/** The long-poll timeout of a read at the end of the stream. */
 export const waitMs = 10_000
 const pageBytes = 256 * 1024
 const retryMs = 250
 
-/** A stream as one call of `app.stream` has described it. */
+/** The arguments of one `app.stream` call. */
 export interface Described {
   readonly name: string
   readonly schema: Schema | undefined
@@ -74,7 +77,7 @@ async function* pages(
     const page = await ask((streams, stream) => streams.read(stream, options))
     checkPartitions(name, settings, page.partitions)
     number = page.number
-    // A time that has not come yet stays what is asked for.
+    // Keep querying by time until an event at or after that time exists.
     if (typeof at === 'number') at = Math.max(at, page.upTo)
     else if (page.events.length > 0 || page.upTo < page.next) at = page.upTo
     else if (!follow) return
@@ -83,7 +86,7 @@ async function* pages(
   }
 }
 
-/** The sequence of the first event from there on; that of the next event to come if there is none. */
+/** Returns the sequence number of the first event at or after `from`, or of the next new event if there is none. */
 export async function firstFrom(
   streams: EventStreams,
   stream: string,
@@ -111,7 +114,7 @@ export async function summaryOf(
   const groups: GroupStatus[] = []
   for (const group of status.groups) {
     let position = next
-    // The place of a partition without events stays behind, so only an event says that something is left to do.
+    // The offset of an idle partition lags, so only an actual event shows that work remains.
     for (const [from, partitionsThere] of byPlace(group.places)) {
       if (from >= position) break
       position = Math.min(position, await firstFrom(streams, stream, { ...options, from, partitions: partitionsThere }))
@@ -121,7 +124,7 @@ export async function summaryOf(
   return { first, last: next - 1, bytes, partitions, groups }
 }
 
-/** The partitions at each place, the lowest place first. */
+/** Groups the partitions by offset, lowest first. */
 function byPlace(places: readonly StreamPlace[]): readonly (readonly [number, readonly number[]])[] {
   const found = new Map<number, number[]>()
   for (const [partition, { next }] of places.entries()) found.set(next, [...(found.get(next) ?? []), partition])

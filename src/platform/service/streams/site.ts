@@ -1,4 +1,7 @@
-/** Where the streams of an app lie, and what their parts share. */
+/**
+ * Cluster access shared by an app's stream producers and consumers: stream names, settings, and the retrying of
+ * requests.
+ */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { EventStreams, Store, StreamSettings, Sync } from '../../../api/index.ts'
@@ -24,21 +27,21 @@ export function fullName({ namespace }: Pick<Site, 'namespace'>, name: string): 
   return `${namespace}/${name}`
 }
 
-/** Throws `InvalidArgument` if a stream that is there has another number of partitions than is wanted. */
+/** Throws `InvalidArgument` if an existing stream has a different number of partitions than requested. */
 export function checkPartitions(name: string, wanted: Partial<StreamSettings>, partitions: number): void {
   if (partitions === 0 || (wanted.partitions ?? partitions) === partitions) return
   const message = `the stream ${name} has ${partitions} partitions, not ${wanted.partitions}; their number never changes`
   throw new NitroError('InvalidArgument', message, { details: { partitions } })
 }
 
-/** Sets what is wanted, and makes the stream if it is not there. */
+/** Applies the settings, creating the stream if it does not exist. */
 export async function setStream(site: Site, name: string, wanted: Partial<StreamSettings>): Promise<void> {
   const { streams } = site.state
   try {
     await streams.set(fullName(site, name), wanted)
   } catch (error) {
     if (!isNitroError(error, 'InvalidArgument')) throw error
-    // The log answers with a code alone. Who may not read the stream gets no more than that.
+    // The cluster returns only an error code. Look up the stream for a better message, if the user may read it.
     const found = await streams.status(fullName(site, name)).catch(() => undefined)
     checkPartitions(name, wanted, found?.partitions ?? 0)
     throw error
@@ -53,7 +56,7 @@ export function isOutage(error: unknown): boolean {
 const retryMs = 250
 const tellEveryMs = 60_000
 
-/** Requests of a consumer, which has nobody to throw to: it tells its log, and tries again. */
+/** Logs and retries the failed requests of a consumer, which runs in the background and has no caller to throw to. */
 export class Persistence {
   private readonly ports: Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'>
   private toldMs = -Infinity
@@ -76,13 +79,13 @@ export class Persistence {
     }
   }
 
-  /** Tells of an error, and resolves when it is time for the next attempt. */
+  /** Logs an error and waits until the next attempt is due. */
   failed(error: unknown, signal: AbortSignal): Promise<void> {
     this.tell(error)
     return pause(this.ports.scheduler, isOutage(error) ? retryMs : 4 * retryMs, signal)
   }
 
-  /** One line a minute is enough for a trouble that lasts. */
+  /** Logs an error, at most once a minute. */
   tell(error: unknown): void {
     const nowMs = this.ports.clock.monotonicMs()
     if (nowMs - this.toldMs < tellEveryMs) return

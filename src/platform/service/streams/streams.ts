@@ -1,4 +1,7 @@
-/** The streams of one app: what those of one name share, and their end. */
+/**
+ * Implements `app.stream()`. It shares one appender among all handles with the same name, tracks consumers, and drains
+ * both at shutdown.
+ */
 import { NitroError, OptionRules, SharedTurns, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
@@ -34,11 +37,11 @@ const readEventsRules = new OptionRules<ReadEventsOptions>(
   { strict: true },
 )
 
-/** A suspect that hangs keeps the next one waiting for so long. */
+/** How long an event suspected of a crash may run before the next suspect starts anyway. */
 const aloneMs = 10_000
 
 export interface StreamsOptions extends StreamPorts {
-  /** What is known of the site at this moment. */
+  /** The parts of the backend that are already resolved. */
   readonly known: { readonly [Part in keyof Site]: Site[Part] | undefined }
   readonly around: readonly Around[]
   readonly timeoutMs: number
@@ -48,9 +51,12 @@ export interface StreamsOptions extends StreamPorts {
 /** What all streams of one name share. */
 interface Shared {
   readonly appender: Appender
-  /** By the settings that were asked for: true once the cluster has them. */
+  /** Keyed by the requested settings. The value is true once the cluster has applied them. */
   readonly prepared: Map<string, Promise<void> | true>
-  /** Consumers whose groups are being made. Appends wait for them, so that a group that begins at the end has them. */
+  /**
+   * Consumers that are still creating their groups. Appends wait for them, so that a group starting at `latest` sees
+   * those appends.
+   */
   readonly beginning: Set<Promise<void>>
 }
 
@@ -61,7 +67,7 @@ export class Streams {
   private readonly turns: SharedTurns
   private readonly ending = new AbortController()
   private suspects: Promise<unknown> = Promise.resolve()
-  /** When the time to drain is over; undefined before the end. */
+  /** The drain deadline. Undefined until shutdown begins. */
   private drainedMs: number | undefined
 
   constructor(options: StreamsOptions) {
@@ -82,19 +88,19 @@ export class Streams {
     }
   }
 
-  /** Resolves when the groups of all consumers are there. Rejects if one is refused. */
+  /** Resolves when the groups of all consumers exist. Rejects if one is denied. */
   async ready(): Promise<void> {
     await Promise.all([...this.consumers].map((consumer) => consumer.ready()))
   }
 
-  /** Ends all consumers; handlers under way have `drainMs`. */
+  /** Closes all consumers, giving running handlers `drainMs` to finish. */
   async drain(): Promise<void> {
     this.drainedMs = this.options.clock.monotonicMs() + this.options.drainMs
     for (const consumer of this.consumers) void consumer.close()
     await Promise.all([...this.consumers].map(({ ended }) => ended))
   }
 
-  /** Waits for appends under way for the rest of `drainMs`, but a moment at least, and ends what is left. */
+  /** Waits for pending appends for the rest of `drainMs`, but at least a second, and then fails the remaining ones. */
   async close(): Promise<void> {
     const { clock, scheduler } = this.options
     const appenders = [...this.shared.values()].map(({ appender }) => appender)
@@ -147,7 +153,7 @@ export class Streams {
       throw new NitroError('InvalidArgument', 'appended() needs the namespace of the app: first await app.state()')
     }
     const op = appendOp(fullName({ namespace }, name), encodeEvents([event], options))
-    // The settings leave before the transaction can, which would make the stream without them.
+    // Send the settings now, ahead of the transaction, which would otherwise create the stream with defaults.
     this.prepare(this.sharedOf(name), stream, asked)?.catch((error: unknown) => {
       this.options.logger.error({ stream: name, reason: messageOf(error) }, 'a stream has not taken its settings')
     })
@@ -218,7 +224,10 @@ export class Streams {
     return shared
   }
 
-  /** Reaches the cluster, and gives it the settings if there are any. Undefined if that is done; after a failure it is tried anew. */
+  /**
+   * Connects to the cluster and applies the settings, if any. Returns undefined once that is done. After a failure, the
+   * next call retries.
+   */
   private prepare({ prepared }: Shared, { name, settings }: Described, asked: string): Promise<void> | undefined {
     let state = prepared.get(asked)
     if (state === undefined) {
@@ -234,7 +243,7 @@ export class Streams {
     return state === true ? undefined : state
   }
 
-  /** Within this call, if the site is known. */
+  /** Runs a request on the backend, starting it synchronously if the backend is already resolved. */
   private async at<T>(request: (site: Site) => Promise<T>): Promise<T> {
     const { namespace, state } = this.options.known
     return request(namespace === undefined || state === undefined ? await this.options.site() : { namespace, state })

@@ -1,4 +1,7 @@
-/** The end of a link that answers calls: makes an arrival of each. */
+/**
+ * The server end of a connection between apps. It decodes the frames of the native protocol, and creates an
+ * `InboundCall` for each call.
+ */
 import { ByteReader, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
 import type { Session } from '../../../../net/index.ts'
 import type { ServiceLimits } from '../api.ts'
@@ -12,9 +15,9 @@ export interface AnsweringOptions {
   readonly scheduler: Scheduler
   readonly limits: ServiceLimits
   readonly take: TakeCall
-  /** What the link's other end has shown of itself. */
+  /** The credentials of the connection's peer. */
   readonly shown: Shown
-  /** The link is over; the error says why, unless it ended in order. */
+  /** Called when the connection has closed. `error` is undefined after an orderly close. */
   readonly closed: (error: NitroError | undefined) => void
 }
 
@@ -101,7 +104,7 @@ export class AnsweringEnd implements AnsweringLink {
     } else this.options.take(call)
   }
 
-  /** What the caller has shown: by its link, and in headers of this one call. */
+  /** Combines the connection's credentials with those in the call's headers. */
   private shownBy({ headers }: CallHead): Shown {
     const { shown } = this.options
     if (headers.size === 0) return shown
@@ -112,7 +115,7 @@ export class AnsweringEnd implements AnsweringLink {
     return { ...shown, token, onBehalfOf }
   }
 
-  /** While answers can't leave, no more calls are read. */
+  /** Backpressure: stops reading calls while responses can't be sent. */
   private slowed(isFull: boolean): void {
     if (isFull) return this.session.pause()
     this.session.resume()

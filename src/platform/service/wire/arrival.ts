@@ -1,9 +1,12 @@
-/** A call at the end that answers it. Every door makes arrivals of what comes in, so whoever answers knows no door. */
+/**
+ * `InboundCall`, the protocol-independent interface of a service call on the server. The native, HTTP, WebSocket and
+ * gRPC listeners all produce it, so the dispatcher depends on none of them.
+ */
 import type { NitroError } from '../../../../base/index.ts'
 
 export type Headers = ReadonlyMap<string, string>
 
-/** What a call begins with. */
+/** The metadata at the start of a call. */
 export interface CallHead {
   /** As the caller wrote it. */
   readonly service: string
@@ -11,20 +14,20 @@ export interface CallHead {
   readonly endpoint: string
   /** The name of the codec of all messages, both ways. */
   readonly codec: string
-  /** Names in small letters. */
+  /** Names are lowercase. */
   readonly headers: Headers
   /** What is left of the caller's deadline, in milliseconds; undefined if it gave none. */
   readonly timeoutMs: number | undefined
   readonly idempotencyKey: string | undefined
 }
 
-/** What the caller has shown of itself. What nobody has checked is only a claim. */
+/** The credentials that a caller presented. They are only claims until the authorizer has verified them. */
 export interface Shown {
   /** The certificate of the connection, DER, issued by the cluster's authority. */
   readonly certificate?: Uint8Array | undefined
-  /** A login (`Authorization: Bearer`). */
+  /** The token from `Authorization: Bearer`. */
   readonly token?: string | undefined
-  /** The user for whom the caller says that it calls. Only the user `nitro/gateway` is believed. */
+  /** The user that the caller claims to act for. Accepted only from `nitro/gateway`. */
   readonly onBehalfOf?: string | undefined
   /** The call comes from this very app. */
   readonly isOwn?: boolean | undefined
@@ -36,15 +39,18 @@ export interface Shown {
 export interface Arrival {
   readonly head: CallHead
   readonly shown: Shown
-  /** The input, if the caller sent one message and no more can come; undefined if there may be any number: see `messages`. */
+  /** The input of a unary request. Undefined if inputs are streamed: see `messages`. */
   readonly input: Uint8Array | undefined
   /** The inputs, to be iterated once. A slow reader makes the sender wait. Throws when the caller has left. */
   messages(): AsyncIterableIterator<Uint8Array>
   /** Ends the call with its one answer. */
   reply(message: Uint8Array, headers: Headers): void
-  /** Sends one of many answers. If the result is a promise, the caller is slow: wait for it. It never rejects. */
+  /**
+   * Sends one message of a response stream. Under backpressure it returns a promise, which must be awaited and never
+   * rejects.
+   */
   send(message: Uint8Array): Promise<void> | undefined
-  /** Ends the call after many answers. */
+  /** Ends a response stream. */
   end(headers: Headers): void
   fail(error: NitroError, headers: Headers): void
   /** Calls `run` when the caller has left before the call's end; at once if it has already. */

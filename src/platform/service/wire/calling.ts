@@ -1,4 +1,7 @@
-/** The end of a link that calls. */
+/**
+ * The client end of a connection between apps. It multiplexes outgoing calls over the native protocol, and routes
+ * response frames to them.
+ */
 import { ByteReader, isNitroError, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
 import type { Session } from '../../../../net/index.ts'
 import type { CallHead } from './arrival.ts'
@@ -113,7 +116,7 @@ export class CallingEnd implements Line, CallingLine {
     else if (id === 0 || id > this.last) throw new NitroError('MalformedFrame', `call ${id} never was`)
   }
 
-  /** Links keep order: so whoever reads the answer has read every call that was sent before. */
+  /** Acknowledges a drain. Frames are ordered, so once the server reads `drained` it has received every call. */
   private drain(reader: ByteReader): void {
     reader.finish()
     if (this.isDraining) throw new NitroError('MalformedFrame', 'a second drain')

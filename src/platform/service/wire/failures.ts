@@ -1,4 +1,7 @@
-/** Errors of calls as bytes: everything that a caller can act on. Causes and stacks stay where they are. */
+/**
+ * The wire format of errors in calls between apps. It includes everything that a caller can act on, but no causes or
+ * stacks.
+ */
 import {
   type ByteReader,
   type ByteWriter,
@@ -20,7 +23,7 @@ const messageCharsMax = 16 * 1024
 const detailsBytesMax = 256 * 1024
 
 export function writeFailure(writer: ByteWriter, error: NitroError): void {
-  // Whoever makes an error of this code by hand has no more to say than its defaults.
+  // A plain NitroError with the code `ServiceError` gets the default reason and status.
   const { reason, status } = error instanceof ServiceError ? error : { reason: '', status: 400 }
   writer.string(error.code)
   writer.string(error.message.slice(0, messageCharsMax))
@@ -42,7 +45,7 @@ export function readFailure(reader: ByteReader): NitroError {
   const details = readDetails(reader)
   reader.finish()
   const options = { retryable: (bits & 1) === 1, executed }
-  // An error of a later release is still an error: its code is then a detail.
+  // An unknown code from a newer release becomes `Unavailable`, with the original code in the details.
   if (!isErrorCode(code)) return new NitroError('Unavailable', message, { ...options, details: { ...details, code } })
   if (code !== 'ServiceError') return new NitroError(code, message, { ...options, details })
   if (status < 400 || status > 599) throw malformed('status')

@@ -1,15 +1,16 @@
 /**
- * What calls and answers begin with, as bytes. The layout is in `README.md`.
+ * Encodes the heads of calls between apps (endpoint, timeout, headers and idempotency key) and their response headers.
+ * The layout is in `docs/reference/protocol.md`.
  *
- * Most calls of a link are for few endpoints. Each gets a number when it is first called, so that later heads take three bytes and nobody
- * decodes the same names again.
+ * Most calls on a connection go to a few endpoints. Each endpoint gets a number on first use, so that later heads take
+ * only a few bytes and its names are not decoded again.
  */
 import { type ByteReader, type ByteWriter, NitroError, utf8 } from '../../../../base/index.ts'
 import type { CallHead, Headers } from './arrival.ts'
 
-/** The most that names and headers of one call, or the headers of one answer, may take. */
+/** The size limit for the names and headers of a call, and for the headers of a response. */
 export const headBytesMax: number = 64 * 1024
-/** Numbers that one link can give to endpoints. Others are named in each call. */
+/** How many endpoints a connection can number. Further ones are spelled out in each call. */
 const routesMax = 256
 /** Endpoints with longer names get no number, so that numbers cost the other end little memory. */
 const routeCharsMax = 512
@@ -74,7 +75,7 @@ export class HeadWriter {
 
 /** Reads the heads of one link's calls. */
 export class HeadReader {
-  /** By number; the first one stands for calls whose endpoint has none. */
+  /** Indexed by route number. 0 is reserved for unnumbered endpoints. */
   private readonly routes: (Route | undefined)[] = [undefined]
   /** Whether the last head was of a call with one input. */
   hasInput = false

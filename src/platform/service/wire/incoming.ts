@@ -1,4 +1,7 @@
-/** One call at the end that answers it. */
+/**
+ * The server side of one call in the native protocol between apps: receives its inputs and sends its responses, with
+ * flow control.
+ */
 import { type ByteReader, isNitroError, NitroError, serviceFrames } from '../../../../base/index.ts'
 import type { Arrival, CallHead, Headers, Shown } from './arrival.ts'
 import { writeFailure } from './failures.ts'
@@ -7,15 +10,15 @@ import { Inputs } from './inputs.ts'
 import type { Outlet } from './outlet.ts'
 import { Receiving, Sending } from './window.ts'
 
-/** What the calls of one link share. */
+/** State shared by the calls of one connection. */
 export interface AnsweringLink {
   readonly outlet: Outlet
   /** Bounds of this end. */
   readonly messageBytesMax: number
   readonly creditBytes: number
-  /** Bounds that the other end has told. */
+  /** The limits that the peer announced. */
   readonly theirs: { readonly messageBytesMax: number; readonly creditBytes: number }
-  /** The call is over for this end. */
+  /** Removes a finished call from the connection. */
   forget(id: number): void
 }
 
@@ -115,7 +118,7 @@ export class Incoming implements Arrival {
           }
   }
 
-  /** One of many inputs came. Throws `MalformedFrame`. */
+  /** Handles a streamed input. Throws `MalformedFrame`. */
   data(message: Uint8Array): void {
     this.mustTakeInputs()
     const { messageBytesMax, creditBytes } = this.link
@@ -132,7 +135,7 @@ export class Incoming implements Arrival {
     this.reading().end()
   }
 
-  /** The other end has taken answers. Throws `MalformedFrame`. */
+  /** Handles credit for responses that the caller has consumed. Throws `MalformedFrame`. */
   credit(reader: ByteReader): void {
     const bytes = reader.uint()
     reader.finish()
@@ -166,7 +169,7 @@ export class Incoming implements Arrival {
     throw new NitroError('MalformedFrame', `an input for call ${this.id} after its last one`)
   }
 
-  /** Fails the call if the caller could not take this. */
+  /** Fails the call and returns false if the message or headers exceed the caller's limits. */
   private canSend(message: Uint8Array | undefined, headers: Headers): boolean {
     const { messageBytesMax } = this.link.theirs
     if (message !== undefined && message.length > messageBytesMax) {

@@ -1,7 +1,10 @@
-/** The messages of a call, for the one loop that reads them. */
+/**
+ * Buffers the streamed inputs of a call between apps until the handler reads them, and reports each read for flow
+ * control.
+ */
 import { briefCopy, type NitroError } from '../../../../base/index.ts'
 
-/** Longer messages are kept as they came. Shorter ones would each keep the whole piece of memory in which they arrived. */
+/** Messages up to this size are copied, because a small view would retain the whole receive buffer. */
 const copiedBytesMax = 16 * 1024
 
 interface Reader {
@@ -16,10 +19,13 @@ export class Inputs implements AsyncIterableIterator<Uint8Array> {
   private readers: Reader[] = []
   private isEnded = false
   private error: NitroError | undefined
-  /** Whether the loop was left: then messages are taken and thrown away, or their sender would wait forever. */
+  /**
+   * Whether the reader has stopped. Further messages are then discarded but still reported as read, so that the sender
+   * does not block forever.
+   */
   private hasLeft = false
 
-  /** `taken` hears of each message that was read, with its length. */
+  /** `onConsumed` is called with the length of each message that is read. */
   constructor(taken?: (bytes: number) => void) {
     this.taken = taken
   }

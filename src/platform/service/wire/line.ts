@@ -1,40 +1,43 @@
-/** A connection to one instance, as the calling side uses it. */
+/** The interface of a caller's connection to one service instance, which hides the frames of the protocol. */
 import type { NitroError } from '../../../../base/index.ts'
 import type { CallHead, Headers } from './arrival.ts'
 
-/** Takes what comes back for one call. After `reply`, `end` or `failed` nothing more comes. No method is called within `Line.call`. */
+/**
+ * Receives the responses to one call. `reply`, `end` and `failed` are final. No method is called synchronously from
+ * `RpcConnection.call`.
+ */
 export interface AnswerTaker {
-  /** The one answer. */
+  /** A unary response. */
   reply(message: Uint8Array, headers: Headers): void
-  /** One of many answers. Tell {@link Outgoing.consumed} when it was taken, so that more can come. */
+  /** One message of a response stream. Call {@link CallHandle.consumed} after it has been read, to allow more. */
   message(message: Uint8Array): void
   end(headers: Headers): void
   /** `error.executed` says what is known: `no` if the call surely reached no handler. */
   failed(error: NitroError): void
 }
 
-/** A call under way, at the calling side. */
+/** The caller's handle to a call in flight. */
 export interface Outgoing {
-  /** Sends one of many inputs. If the result is a promise, the other side is slow: wait for it. It never rejects. */
+  /** Sends one streamed input. Under backpressure it returns a promise, which must be awaited and never rejects. */
   send(message: Uint8Array): Promise<void> | undefined
   /** No more inputs follow. */
   end(): void
-  /** The answer is not wanted any more; the taker hears nothing further. */
+  /** Cancels the call. The listener receives nothing further. */
   cancel(): void
-  /** So many bytes of answers were taken. */
+  /** Reports that this many response bytes have been read. */
   consumed(bytes: number): void
 }
 
 export interface Line {
-  /** The instance wants no new calls: use another line. Calls under way go on. */
+  /** The instance accepts no new calls. Calls in flight continue. */
   readonly isDraining: boolean
   readonly isClosed: boolean
   /** With `input`, the call has this one input; without, inputs follow by `send`. */
   call(head: CallHead, input: Uint8Array | undefined, taker: AnswerTaker): Outgoing
-  /** Calls `run` once, when the line drains or is closed, whichever comes first. */
+  /** Calls `run` once, when the connection starts draining or closes. */
   whenLeaving(run: () => void): void
-  /** Ends the line when the calls under way have ended. No new ones may be given to it. */
+  /** Closes the connection after its calls in flight have finished. No new calls may be started on it. */
   retire(): void
-  /** Ends the line; calls under way fail with `ConnectionClosed`. */
+  /** Closes the connection. Calls in flight fail with `ConnectionClosed`. */
   close(error?: NitroError): void
 }

@@ -1,4 +1,7 @@
-/** One call at the end that makes it. */
+/**
+ * The client side of one call in the native protocol between apps: sends its inputs and receives its responses, with
+ * flow control.
+ */
 import { type ByteReader, isNitroError, NitroError, serviceFrames } from '../../../../base/index.ts'
 import { readFailure } from './failures.ts'
 import { readHeaders } from './heads.ts'
@@ -8,21 +11,21 @@ import type { Outlet } from './outlet.ts'
 import type { Terms } from './terms.ts'
 import { Receiving, Sending } from './window.ts'
 
-/** What the calls of one line share. */
+/** State shared by the calls of one connection. */
 export interface CallingLine {
   readonly outlet: Outlet
   readonly mine: Terms
   readonly theirs: Terms
-  /** The call is over for this end. */
+  /** Removes a finished call from the connection. */
   forget(id: number): void
-  /** Calls `run` after the present call into the line. */
+  /** Defers `run` until the current call into the connection has returned. */
   later(run: () => void): void
 }
 
 export class OutgoingCall implements Outgoing {
   readonly id: number
   private readonly line: CallingLine
-  /** Undefined when the call is over. */
+  /** Undefined after the call has ended. */
   private taker: AnswerTaker | undefined
   private isOver = false
   /** Whether more inputs may follow. */
@@ -76,7 +79,7 @@ export class OutgoingCall implements Outgoing {
     if (!this.isOver) this.receiving?.taken(bytes)
   }
 
-  /** An answer came. Throws `MalformedFrame`. */
+  /** Handles a frame from the server. Throws `MalformedFrame`. */
   answer(kind: number, reader: ByteReader): void {
     switch (kind) {
       case serviceFrames.reply:
@@ -101,7 +104,7 @@ export class OutgoingCall implements Outgoing {
     }
   }
 
-  /** Ends the call for its taker. */
+  /** Ends the call and reports the error to its listener. */
   fail(error: NitroError): void {
     if (this.isOver) return
     this.finish()?.failed(error)
@@ -124,7 +127,7 @@ export class OutgoingCall implements Outgoing {
     this.fail(tooLarge(message.length, messageBytesMax, 'maybe'))
   }
 
-  /** Ends the call at both ends, from within a call of its owner. */
+  /** Cancels the call on both ends. The listener is notified later, because its own code is on the stack. */
   private abandon(error: NitroError): void {
     const { taker } = this
     this.cancel()
@@ -137,7 +140,10 @@ export class OutgoingCall implements Outgoing {
     outlet.send(kind)
   }
 
-  /** Lets go of the taker: tables that the line's map has outgrown keep this call until a full collection, and all that it refers to. */
+  /**
+   * Drops the reference to the listener. Outgrown backing tables of the connection's Map retain this call, and
+   * everything it references, until a full garbage collection.
+   */
   private finish(): AnswerTaker | undefined {
     const { taker } = this
     this.taker = undefined

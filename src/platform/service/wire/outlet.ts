@@ -1,8 +1,11 @@
-/** The sending half of one link's calls. Once a frame is given here it leaves, unless the link ends before. */
+/**
+ * The send queue of a connection between apps. It batches frames and buffers them under backpressure. Every frame that
+ * it accepts is sent, unless the connection closes first.
+ */
 import { ByteWriter, emptyBytes, type Scheduler } from '../../../../base/index.ts'
 import type { Session } from '../../../../net/index.ts'
 
-/** Frames up to this size are put together in memory that is used again: that costs less than passing the pieces on. */
+/** Frames up to this size are assembled in a reused buffer, which is cheaper than sending their parts separately. */
 const copiedBytesMax = 2048
 
 interface Waiting {
@@ -10,13 +13,13 @@ interface Waiting {
   readonly parts: readonly Uint8Array[]
 }
 
-/** Whoever waits until the link has room. */
+/** A sender that is blocked by backpressure. */
 export interface Stalled {
   resume(): void
 }
 
 export class Outlet {
-  /** For the part of a frame that comes before its message. Whoever writes to it calls {@link Outlet.send} next. */
+  /** Holds the part of a frame before its message. Call {@link SendQueue.send} right after writing to it. */
   readonly writer: ByteWriter = new ByteWriter(2 * copiedBytesMax)
   private readonly session: Session
   private readonly scheduler: Scheduler
@@ -26,14 +29,17 @@ export class Outlet {
   private waiting: Waiting[] = []
   private stalled = new Set<Stalled>()
 
-  /** `changed` hears when the link has no more room, and when it has some again. */
+  /** `changed` is called when backpressure starts and when it ends. */
   constructor(session: Session, scheduler: Scheduler, changed?: (isFull: boolean) => void) {
     this.session = session
     this.scheduler = scheduler
     this.changed = changed
   }
 
-  /** Frames came: what follows from them, also by way of promises, leaves together before the next I/O event. */
+  /**
+   * Called when frames arrive. Batches the resulting output, including that of promise callbacks, and flushes it before
+   * the next I/O event.
+   */
   gather(): void {
     if (this.isGathering || this.scheduler.endOfTask === undefined) return
     this.isGathering = true
@@ -95,7 +101,7 @@ export class Outlet {
     this.stalled.add(one)
   }
 
-  /** The link is over. */
+  /** Discards the queue after the connection has closed. */
   drop(): void {
     this.waiting = []
     this.stalled.clear()

@@ -1,4 +1,7 @@
-/** Ports and lines of apps: where calls come in, and where they go out. */
+/**
+ * Establishes connections between apps in the native protocol: accepts and drains incoming ones, dials outgoing ones,
+ * and connects an app to itself in process.
+ */
 import {
   asNitroError,
   type Logger,
@@ -35,12 +38,12 @@ export interface WireOptions {
 
 export interface AcceptOptions extends WireOptions {
   readonly take: TakeCall
-  /** What a link says of its other end. Default: its certificate, if the cluster's authority has issued it. */
+  /** Returns the credentials of a link's peer. Default: its certificate, if the cluster's authority issued it. */
   readonly shown?: ((link: Link) => Shown) | undefined
   readonly logger?: Logger | undefined
 }
 
-/** Links that bring calls, whichever port accepted them. */
+/** The incoming connections of an app, from any port. */
 export class AcceptedCalls {
   private readonly options: AcceptOptions
   private readonly ends = new Set<AnsweringEnd>()
@@ -53,7 +56,7 @@ export class AcceptedCalls {
     this.options = options
   }
 
-  /** Takes a link. Others than apps are refused. */
+  /** Runs the handshake on an accepted link. Peers that are not apps are rejected. */
   take(link: Link): void {
     const { scheduler, random, limits, logger } = this.options
     const answer = (theirs: Hello): Hello | NitroError => {
@@ -89,8 +92,8 @@ export class AcceptedCalls {
   }
 
   /**
-   * Asks all callers for no more calls. Resolves when none can come any more and those under way have ended; after `patienceMs` the links
-   * are closed in any case. Links that come meanwhile are asked, too.
+   * Asks all callers, including those that connect later, to stop sending calls. Resolves when no call is in flight and
+   * none can arrive. After `graceMs` the connections are closed regardless.
    */
   drain(patienceMs: number): Promise<void> {
     this.isDraining = true
@@ -105,7 +108,7 @@ export class AcceptedCalls {
     })
   }
 
-  /** Breaks all links off. */
+  /** Closes all connections immediately. */
   close(): void {
     const reason = new NitroError('ConnectionClosed', 'the app has ended')
     for (const link of this.beginning) link.close(reason)
@@ -121,7 +124,9 @@ export class AcceptedCalls {
 export interface CallPort {
   /** Where it really listens. */
   readonly address: string
-  /** Takes no more calls, lets those under way end for up to `patienceMs`, and closes. No call is lost by that. */
+  /**
+   * Stops accepting calls, waits up to `graceMs` for those in flight, and closes. The drain handshake loses no calls.
+   */
   drain(patienceMs: number): Promise<void>
   close(): Promise<void>
 }
@@ -155,7 +160,7 @@ export async function dialLine(transport: Transport, address: string, options: D
   return lineOver(link, options)
 }
 
-/** Makes a line of a link whose other end answers calls. */
+/** Runs the client handshake on a link. */
 export async function lineOver(link: Link, options: DialLineOptions): Promise<Line> {
   const { scheduler, random, limits, timeoutMs, signal } = options
   const abort = (): void =>
@@ -185,7 +190,7 @@ export async function lineOver(link: Link, options: DialLineOptions): Promise<Li
   }
 }
 
-/** A line of an app to itself. */
+/** Connects an app to itself, in process. */
 export function ownLine(options: AcceptOptions): Promise<Line> {
   const [near, far] = linkPair({ scheduler: options.scheduler, limits: linkLimitsOf(options.limits) })
   new AcceptedCalls({ ...options, shown: () => ({ remote: far.remote, isOwn: true }) }).take(far)

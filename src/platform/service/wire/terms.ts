@@ -1,4 +1,7 @@
-/** What each end of a link takes at most. Both tell it in their hello, so that nobody sends what the other end would refuse. */
+/**
+ * The message size limit and flow control window of a connection between apps. Each end announces its own in the
+ * handshake, so that its peer sends nothing that would be rejected.
+ */
 import { ByteReader, ByteWriter, NitroError } from '../../../../base/index.ts'
 import { clientHello, defaultLinkLimits, type Hello, type LinkLimits } from '../../../../net/index.ts'
 import type { ServiceLimits } from '../api.ts'
@@ -6,7 +9,7 @@ import { headBytesMax } from './heads.ts'
 
 export type Terms = Pick<ServiceLimits, 'messageBytesMax' | 'creditBytes'>
 
-/** Fields of apps' hellos came with this protocol. */
+/** The protocol version that introduced the hello of apps. */
 const protocolMin = 2
 
 /** The hello of an app. */
@@ -17,7 +20,10 @@ export function appHello(startId: Uint8Array, { messageBytesMax, creditBytes }: 
   return { ...clientHello('', startId), role: 'service', protocolMin, extra: writer.take() }
 }
 
-/** The bounds for what one end sends to the other. A sender keeps to its own bound for messages, too: its links may be made for that. */
+/**
+ * Returns the limits for sending to a peer. The sender's own message limit also applies, because its links may be sized
+ * for that.
+ */
 export function termsFor(theirs: Hello, mine: Terms): Terms {
   const { messageBytesMax, creditBytes } = readTerms(theirs)
   return { messageBytesMax: Math.min(messageBytesMax, mine.messageBytesMax), creditBytes }
@@ -29,7 +35,7 @@ export function linkLimitsOf({ messageBytesMax }: Terms): LinkLimits {
   return { maxFrameBytes, maxBufferedBytes: Math.max(defaultLinkLimits.maxBufferedBytes, 2 * maxFrameBytes) }
 }
 
-/** Throws `MalformedFrame`. Later releases may tell more. */
+/** Throws `MalformedFrame`. Ignores extra fields, which later releases may add. */
 export function readTerms({ extra }: Pick<Hello, 'extra'>): Terms {
   const reader = new ByteReader(extra)
   const terms = { messageBytesMax: reader.uint(), creditBytes: reader.uint() }

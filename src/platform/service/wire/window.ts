@@ -1,8 +1,10 @@
 /**
- * Credit: how much one side of a call may send before the other side has taken it.
+ * Credit-based flow control for streaming calls between apps, which limits how far a sender can get ahead of its
+ * reader.
  *
- * A message may be sent while there is any credit left, and then costs its length and a little more. So a message that is larger than the
- * whole credit passes as well, alone, and empty messages are not free.
+ * A message may be sent while any credit is left, and costs its length plus a fixed overhead. So a message larger than
+ * the whole window can still be sent, and empty messages are not free. The receiver returns credit once half a window
+ * has been consumed.
  */
 import { NitroError, serviceFrames } from '../../../../base/index.ts'
 import type { Outlet } from './outlet.ts'
@@ -16,13 +18,13 @@ export interface CallOutlet {
   readonly id: number
 }
 
-/** The end of a direction that sends. */
+/** The sending side of one direction of a call. */
 export class Sending {
   private readonly to: CallOutlet
   private readonly creditBytes: number
   private readonly waitingMax: number
   private room: number
-  /** Messages for which there was no credit, oldest first: only those of senders that do not wait. */
+  /** Messages waiting for credit, oldest first. Used only if the sender ignores backpressure. */
   private waiting: Uint8Array[] = []
   private waitingBytes = 0
   private last: (() => void) | undefined
@@ -36,7 +38,10 @@ export class Sending {
     this.waitingMax = waitingMax
   }
 
-  /** Sends a message. A promise resolves when the next one may be sent; `Overloaded` is thrown at whoever does not wait for it. */
+  /**
+   * Sends a message. If it returns a promise, wait for it before sending more. Throws `Overloaded` if too much has been
+   * queued without waiting.
+   */
   send(message: Uint8Array): Promise<void> | undefined {
     if (this.isOpen && this.waiting.length === 0) {
       this.post(message)
@@ -67,7 +72,7 @@ export class Sending {
     return this.room > 0 && !this.to.outlet.isFull
   }
 
-  /** The other end has taken so many bytes. Throws `MalformedFrame` if it never got them. */
+  /** Adds credit returned by the peer. Throws `MalformedFrame` if that is more than was spent. */
   granted(bytes: number): void {
     this.room += bytes
     if (this.room > this.creditBytes) throw new NitroError('MalformedFrame', `call ${this.to.id} got too much credit`)
@@ -92,7 +97,7 @@ export class Sending {
     last?.()
   }
 
-  /** The call is over: whoever waits need not wait any more. */
+  /** Drops the queued messages and wakes the sender, because the call has ended. */
   drop(): void {
     this.waiting = []
     this.last = undefined
@@ -114,12 +119,12 @@ export class Sending {
   }
 }
 
-/** The end of a direction that receives. */
+/** The receiving side of one direction of a call. */
 export class Receiving {
   private readonly to: CallOutlet
   private readonly creditBytes: number
   private room: number
-  /** Of messages that came and were not taken: their bytes, and what they cost. */
+  /** The total length and cost of the messages received but not yet consumed. */
   private heldBytes = 0
   private heldCost = 0
   private owed = 0
@@ -130,7 +135,7 @@ export class Receiving {
     this.room = creditBytes
   }
 
-  /** A message came. Throws `MalformedFrame` if there was no credit for it. */
+  /** Accounts for a received message. Throws `MalformedFrame` if the peer had no credit. */
   came(bytes: number): void {
     if (this.room <= 0) throw new NitroError('MalformedFrame', `call ${this.to.id} got more than it had credit for`)
     this.room -= bytes + messageCost
@@ -138,10 +143,11 @@ export class Receiving {
     this.heldCost += bytes + messageCost
   }
 
-  /** A message was taken. */
+  /** Accounts for consumed bytes, and returns credit when enough has accumulated. */
   taken(bytes: number): void {
     this.heldBytes = Math.max(0, this.heldBytes - bytes)
-    // Whoever takes many messages at once tells their bytes, but not how many they were.
+    // A reader may report the bytes of several messages at once, so release all remaining overhead when nothing is
+    // held.
     const cost = this.heldBytes === 0 ? this.heldCost : Math.min(bytes + messageCost, this.heldCost)
     this.heldCost -= cost
     this.owed += cost
