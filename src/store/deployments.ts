@@ -118,7 +118,7 @@ function afterDeploy(cause: unknown): undefined {
   if (!isNitroError(cause)) throw cause
   const { code, details } = cause
   if (code === 'Timeout') return
-  const message = `the module is in the log, but its switch was not seen: ${cause.message}`
+  const message = `the module is in the log, but its activation was not confirmed: ${cause.message}`
   throw new NitroError(code, message, { details, executed: 'yes', retryable: false, cause })
 }
 

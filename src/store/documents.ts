@@ -95,7 +95,10 @@ export class LazyDocuments implements DocumentStore {
   keepDocs(options: { readonly prefix: BytesLike }): KeptDocuments {
     keepDocsRules.check(options, 'keepDocs')
     if (this.ports.storage === undefined) {
-      throw new NitroError('InvalidArgument', "keepDocs needs a device: give connect a storage, as in storage: 'notes'")
+      throw new NitroError(
+        'InvalidArgument',
+        "keepDocs needs local storage: give connect a storage, as in storage: 'notes'",
+      )
     }
     const kept = this.load().then((documents) => documents.keepDocs(options))
     const fresh = kept.then((one) => one.fresh)

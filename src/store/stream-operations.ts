@@ -74,7 +74,7 @@ function nameOf(given: BytesLike | undefined, what: string): Uint8Array | undefi
 function nameBytes(given: BytesLike, what: string, limit: number): Uint8Array {
   // UTF-8 encodes all lone surrogates as the same bytes, so two ids could collide and an event would be dropped.
   if (typeof given === 'string' && /\p{Surrogate}/u.test(given)) {
-    throw new NitroError('InvalidArgument', `the ${what} has half of a character`)
+    throw new NitroError('InvalidArgument', `the ${what} contains a lone surrogate`)
   }
   return checkKeyLength(toBytes(given, what), what, limit)
 }

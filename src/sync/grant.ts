@@ -121,7 +121,7 @@ export class Grant implements Hold {
     const { holdUntilMs } = this.facts
     if (holdUntilMs === Infinity) return
     const leftMs = holdUntilMs - this.ports.clock.monotonicMs()
-    if (leftMs <= 0) this.end('lost', this.lostError('it was held for as long as it may be', undefined))
+    if (leftMs <= 0) this.end('lost', this.lostError('maxHoldMs has elapsed', undefined))
     else this.timer = this.ports.scheduler.after(Math.min(leftMs, timerMsMax), () => this.watchHold())
   }
 

@@ -138,7 +138,7 @@ export class MemoryHold implements Hold {
   }
 
   guard(): Condition {
-    throw new NitroError('InvalidArgument', 'a lock in memory guards no store')
+    throw new NitroError('InvalidArgument', 'an in-memory lock cannot guard a store transaction')
   }
 
   async unlock(): Promise<void> {
@@ -166,9 +166,7 @@ export class MemoryHold implements Hold {
     if (this.ended !== undefined) return
     this.ended = as
     this.timer?.cancel()
-    this.controller.abort(
-      as === 'released' ? this.notHeld() : new NitroError('LockLost', 'held for as long as it may be'),
-    )
+    this.controller.abort(as === 'released' ? this.notHeld() : new NitroError('LockLost', 'maxHoldMs has elapsed'))
     this.free()
   }
 

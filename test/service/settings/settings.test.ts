@@ -151,7 +151,7 @@ describe('secrets', () => {
     await expect(other.get('db')).rejects.toMatchObject({ code: 'EncryptionRequired' })
     await expect(other.set('a', 'b', { secret: true })).rejects.toMatchObject({ code: 'EncryptionRequired' })
     key = new Uint8Array(32).fill(8)
-    await expect(other.get('db')).rejects.toThrow('of an earlier authority')
+    await expect(other.get('db')).rejects.toThrow('under an earlier authority')
   })
 
   test('count at their place only', async () => {
@@ -191,7 +191,7 @@ test('a configuration follows settings, secrets included, and goes on when a sec
   const { value } = (await node.store.get(now))!
   await node.store.put(now, 'rubbish')
   await world.until(() => scene.log.length > 0)
-  expect(scene.log).toEqual(['the settings are not followed: the key holds no settings'])
+  expect(scene.log).toEqual(['watching the settings failed: the key holds no settings'])
   await node.store.put(now, value)
   await settings.delete('db.password')
   expect((await values.next()).value).toEqual({ db: { url: 'y' } })

@@ -155,7 +155,7 @@ test('wrong names and options are refused at once, by their name', async () => {
     [() => app.stream('s').read({ from: 1, limit: 1 } as never), 'limit: read() has no such option'],
     [() => app.stream('s').appended(1, { Key: 'a' } as never), 'Key: appended() has no such option'],
     [() => app.stream('s').appended(1), 'first await app.state()'],
-    [() => app.stream('s', { schema: z.number().refine(async () => true) }).appended(1), 'checks at once'],
+    [() => app.stream('s', { schema: z.number().refine(async () => true) }).appended(1), 'needs a synchronous schema'],
     [() => app.stream('s').consume('a.b', handler, { from: 1 }), 'the name of the group is "a.b"'],
     [() => app.stream('s').consume('g', handler, {} as never), 'from is missing'],
     [() => app.stream('s').consume('g', 1 as never, { from: 1 }), 'must be a function'],

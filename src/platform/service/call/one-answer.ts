@@ -50,7 +50,7 @@ export class OneAnswer extends Request {
 
   private hasMany(): void {
     const { service, endpoint } = this.route.output
-    const message = `${service} ${endpoint} has many answers: read them with callMany`
+    const message = `${service} ${endpoint} streams its responses: read them with callMany`
     this.stopped(new NitroError('InvalidArgument', message, { executed: 'maybe' }))
   }
 }

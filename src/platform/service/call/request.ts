@@ -163,7 +163,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     if (!this.route.service.callees.failed(callee, nowMs)) return
     const { service, address } = callee.instance
     this.ports.metrics?.add('nitrostate_service_instances_ejected_total')
-    this.ports.logger.warn({ service, address }, 'an instance fails, and gets no calls for a time')
+    this.ports.logger.warn({ service, address }, 'an instance keeps failing and is temporarily ejected')
   }
 
   private mayRepeat(error: NitroError, callee: Callee, isLeaving: boolean, nowMs: number): boolean {

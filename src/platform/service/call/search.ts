@@ -194,7 +194,7 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
   private notFound(hasOthers: boolean): void {
     const { service } = this.route
     if (hasOthers) {
-      const message = `no instance of ${service.name} is one of those that the caller allows`
+      const message = `no instance of ${service.name} matches the option where`
       return this.fail(new NitroError('ServiceNotFound', message), this.ports.clock.monotonicMs())
     }
     void this.ports.notFound(service.name).then((error) => {

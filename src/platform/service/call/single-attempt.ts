@@ -73,7 +73,9 @@ class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable
     const { head, deadlineMs, input } = this.attempt
     const { connection, instance } = this.callee
     if (connection.line === undefined) {
-      return this.failed(new NitroError('Unavailable', `the line to ${instance.address} is gone`, { executed: 'no' }))
+      return this.failed(
+        new NitroError('Unavailable', `the connection to ${instance.address} was lost`, { executed: 'no' }),
+      )
     }
     const leftMs = deadlineMs - this.ports.clock.monotonicMs()
     const timeoutMs = leftMs === Infinity ? undefined : Math.max(1, Math.ceil(leftMs))

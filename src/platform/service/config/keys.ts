@@ -60,7 +60,7 @@ async function run({ prefix, what, take }: Followed, ports: KeyPorts, known: () 
       const isPassing = isNitroError(error) && error.retryable
       if (!isKnown && !isPassing) throw error
       const reason = messageOf(error)
-      if (reason !== told) logger.warn({ reason }, `${what} are not followed`)
+      if (reason !== told) logger.warn({ reason }, `watching ${what} failed`)
       told = reason
     }
     await pauses.wait(signal)

@@ -130,8 +130,7 @@ class NameFollowing implements Following {
 
   private failed(error: unknown): void {
     const { service, ports } = this
-    if (!this.isStale)
-      ports.logger.warn({ service, reason: messageOf(error) }, 'DNS does not tell who offers a service')
+    if (!this.isStale) ports.logger.warn({ service, reason: messageOf(error) }, 'the DNS lookup of a service failed')
     this.isStale = true
     if (this.instances === undefined && isAbsent(error)) this.take([])
   }

@@ -72,7 +72,7 @@ export class FollowedService implements Following {
         const reason = explained(error, what, toSee(`${namespace}/${service}`))
         if (this.list === undefined && !(isNitroError(reason) && reason.retryable)) throw reason
         this.downMs ??= clock.monotonicMs()
-        logger.warn({ service, reason: messageOf(reason) }, 'the instances of a service are not followed')
+        logger.warn({ service, reason: messageOf(reason) }, 'watching the instances of a service failed')
       }
       await pauses.wait(signal)
     }

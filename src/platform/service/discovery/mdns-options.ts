@@ -28,7 +28,7 @@ export function checkMdnsOptions(options: MdnsOptions): void {
     throw wrongOption('broadcast', broadcast, 'the broadcast address of a subnet, such as 192.168.1.255')
   }
   if (broadcast !== undefined && ownAddress !== undefined) {
-    throw wrongOption('interface', ownAddress, 'absent beside broadcast, which says what network is used')
+    throw wrongOption('interface', ownAddress, 'omitted when broadcast is set, which selects the network')
   }
   if (port !== undefined && !(Number.isInteger(port) && port >= 1 && port <= 65_535)) {
     throw wrongOption('port', port, 'a whole number from 1 to 65535')

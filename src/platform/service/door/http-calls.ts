@@ -133,9 +133,7 @@ export class HttpCalls {
     const encoding = exchange.header('connect-content-encoding') ?? 'identity'
     if (encoding !== 'identity') {
       const told = { code: 'unimplemented', status: 415 } as const
-      return fail(
-        new HttpError('InvalidArgument', told, `the messages of streams are taken as they are, not as ${encoding}`),
-      )
+      return fail(new HttpError('InvalidArgument', told, `streamed messages must be uncompressed, not ${encoding}`))
     }
     this.many(
       request,
@@ -196,8 +194,7 @@ export class HttpCalls {
   /** A call with any number of messages, if its endpoint takes that. */
   private many(request: CallRequest, kind: StreamKind): void {
     const { exchange } = request
-    if (exchange.header('content-encoding') !== undefined)
-      throw unsupported('streams are taken as they are, not compressed')
+    if (exchange.header('content-encoding') !== undefined) throw unsupported('compressed streams are not supported')
     exchange.pause()
     const begin = (target: Target): void => {
       if (exchange.isOver) return

@@ -116,6 +116,6 @@ export class Claim {
 }
 
 function isDone(): NitroError {
-  const message = 'the answer of this call is noted already: with an idempotency key, a call has one transaction'
+  const message = 'the response to this call is already stored: with an idempotency key, a call has one transaction'
   return new NitroError('InvalidArgument', message)
 }

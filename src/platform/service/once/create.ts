@@ -126,7 +126,7 @@ class ClaimedCalls implements ClosableOnce {
     let isUnclear = false
     const unclear = (error: unknown): void => {
       isUnclear = true
-      logger.warn({ reason: messageOf(error) }, 'cannot say what became of an idempotency key')
+      logger.warn({ reason: messageOf(error) }, 'the outcome of a write to an idempotency key is unknown')
     }
     try {
       const answer = await handle(claim.txn)
@@ -142,7 +142,7 @@ class ClaimedCalls implements ClosableOnce {
       if (noted === undefined) throw error
       logger.warn(
         { reason: messageOf(error) },
-        'a handler threw after its transaction had noted the answer, which counts',
+        'a handler threw after its transaction had stored the response; callers get that response',
       )
       return noted
     } finally {

@@ -45,7 +45,7 @@ export function idOf(typed: unknown): string {
 function bytesOf(typed: unknown, name: string): string {
   // UTF-8 encodes all lone surrogates as the same bytes, so different ids would collide.
   if (typeof typed !== 'string' || /\p{Surrogate}/u.test(typed))
-    throw wrongOption(name, typed, 'a text of whole characters')
+    throw wrongOption(name, typed, 'a string without lone surrogates')
   const bytes = utf8(typed)
   if (bytes.length <= idBytesMax) return latin1(bytes)
   throw new NitroError('KeyTooLarge', `${name} has ${bytes.length} bytes; at most ${idBytesMax} are allowed`)

@@ -187,7 +187,7 @@ export class Table {
     this.sweptAtMs = clock.monotonicMs()
     this.sweeping = this.sweep(clock.wallMs())
       .catch((error: unknown) => {
-        logger.warn({ table: this.name, reason: messageOf(error) }, 'records whose time is over were not deleted')
+        logger.warn({ table: this.name, reason: messageOf(error) }, 'expired records could not be deleted')
       })
       .finally(() => (this.sweeping = undefined))
   }

@@ -154,7 +154,7 @@ class AskedRights implements ClusterRights {
     if (error !== undefined && !this.isSilent) {
       this.options.logger.warn(
         { reason: messageOf(error) },
-        'cannot ask who may call; what is known counts for an hour',
+        'cannot check permissions; cached decisions are used for up to an hour',
       )
     }
     this.isSilent = error !== undefined

@@ -65,7 +65,7 @@ async function judge({ shown, own, key, name }: Matter, auth: AskCluster): Promi
     user = shown.isOwn === true ? (own ?? '') : certificate === undefined ? '' : await whose(certificate)
     if (onBehalfOf !== undefined) {
       if (user !== gateway)
-        return { refusal: denied(`${user || 'nobody'} may not call for others: only ${gateway} may`) }
+        return { refusal: denied(`${user || 'an anonymous caller'} may not call for others: only ${gateway} may`) }
       user = token === undefined ? onBehalfOf : await whose(token)
       const isOpen = await allows('', 'read', key)
       const isMore =
@@ -76,7 +76,7 @@ async function judge({ shown, own, key, name }: Matter, auth: AskCluster): Promi
   // While authentication is disabled, this also allows anonymous callers.
   if (await allows(user, 'read', key)) return { user: user === '' ? undefined : user }
   if (user !== '') return { refusal: missing(user, name) }
-  const message = `who calls ${name} must log in, or have an identity: permissions are in force`
+  const message = `callers of ${name} must log in, or have an identity: authentication is enabled`
   return { refusal: new NitroError('UserEmpty', message) }
 }
 

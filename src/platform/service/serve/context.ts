@@ -71,6 +71,6 @@ function encoded({ route, codec }: HandledCall, result: unknown): Uint8Array {
   if (!isPromise(value)) return codec.encode(value, place)
   throw new NitroError(
     'InvalidArgument',
-    `txn(result) needs an output schema that checks at once; that of ${route.endpoint} does not`,
+    `txn(result) needs a synchronous output schema; that of ${route.endpoint} is asynchronous`,
   )
 }

@@ -51,7 +51,7 @@ export class EndpointTable {
     const definition = typeof to === 'string' ? undefined : to
     const service = serviceName(typeof to === 'string' ? to : to.name)
     if (service === topicsService && !isQueued)
-      throw refused(`no service can have the name ${topicsService}: it stands for what apps subscribe to`)
+      throw refused(`no service can have the name ${topicsService}: it is reserved for broadcasts`)
     const endpoints = definition === undefined ? undefined : contractsOf(service, definition)
     const routes = new Map(this.services.get(service) ?? [this.describing(service)])
     const fresh = new Set<string>()

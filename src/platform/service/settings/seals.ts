@@ -59,7 +59,10 @@ export class Seals {
     const nonce = reader.raw(nonceBytes)
     const key = this.known !== undefined && equalBytes(this.known.id, id) ? this.known : await this.fetch()
     if (!equalBytes(key.id, id)) {
-      throw new NitroError('DataCorrupt', 'the secret is of an earlier authority of the cluster: it must be set anew')
+      throw new NitroError(
+        'DataCorrupt',
+        'the secret was encrypted under an earlier authority of the cluster: it must be set anew',
+      )
     }
     const message = decrypt(key.bytes, nonce, reader.raw(reader.remaining), utf8(place))
     if (message === undefined)

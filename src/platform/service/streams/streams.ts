@@ -146,7 +146,7 @@ export class Streams {
     const checked = schema && checkValues(schema, [event])
     if (checked !== undefined) {
       checked.catch(() => undefined)
-      throw new NitroError('InvalidArgument', `appended() needs a schema that checks at once; that of ${name} does not`)
+      throw new NitroError('InvalidArgument', `appended() needs a synchronous schema; that of ${name} is asynchronous`)
     }
     const { namespace } = this.options.known
     if (namespace === undefined) {
@@ -155,7 +155,10 @@ export class Streams {
     const op = appendOp(fullName({ namespace }, name), encodeEvents([event], options))
     // Send the settings now, ahead of the transaction, which would otherwise create the stream with defaults.
     this.prepare(this.sharedOf(name), stream, asked)?.catch((error: unknown) => {
-      this.options.logger.error({ stream: name, reason: messageOf(error) }, 'a stream has not taken its settings')
+      this.options.logger.error(
+        { stream: name, reason: messageOf(error) },
+        'the settings of a stream could not be applied',
+      )
     })
     return op
   }

@@ -70,7 +70,7 @@ export class AnsweringEnd implements AnsweringLink {
     if (kind === serviceFrames.call) return this.begin(reader)
     if (kind === serviceFrames.drained) return this.drained(reader)
     const id = reader.uint()
-    if (id === 0 || id > this.last) throw malformed(`call ${id} never was`)
+    if (id === 0 || id > this.last) throw malformed(`call ${id} was never started`)
     const call = this.calls.get(id)
     switch (kind) {
       case serviceFrames.data:
@@ -84,7 +84,7 @@ export class AnsweringEnd implements AnsweringLink {
         reader.finish()
         return call?.gone(new NitroError('Cancelled', 'the caller has left'))
       default:
-        throw malformed(`kind ${kind} means nothing to the end that answers`)
+        throw malformed(`kind ${kind} is not a valid frame for a server`)
     }
   }
 
@@ -98,7 +98,7 @@ export class AnsweringEnd implements AnsweringLink {
     this.calls.set(id, call)
     const { callsMax } = this.options.limits
     if (this.calls.size > callsMax) {
-      call.fail(new NitroError('Overloaded', `${callsMax} calls of one link are under way`))
+      call.fail(new NitroError('Overloaded', `${callsMax} calls are already in flight on this connection`))
     } else if (input !== undefined && input.length > this.messageBytesMax) {
       call.fail(tooLarge(input.length, this.messageBytesMax, 'no'))
     } else this.options.take(call)

@@ -91,7 +91,7 @@ export class CallingEnd implements Line, CallingLine {
   private refusal(input: Uint8Array | undefined): NitroError | undefined {
     const { messageBytesMax } = this.theirs
     if (input !== undefined && input.length > messageBytesMax) return tooLarge(input.length, messageBytesMax, 'no')
-    if (this.isClosed) return new NitroError('ConnectionClosed', 'the line is closed', { executed: 'no' })
+    if (this.isClosed) return new NitroError('ConnectionClosed', 'the connection is closed', { executed: 'no' })
     if (this.isDraining)
       return new NitroError('ConnectionClosed', 'the instance takes no new calls', { executed: 'no' })
     if (this.outlet.isFull) return new NitroError('Overloaded', 'the instance reads too slowly')
@@ -113,7 +113,7 @@ export class CallingEnd implements Line, CallingLine {
     const id = reader.uint()
     const call = this.calls.get(id)
     if (call !== undefined) call.answer(kind, reader)
-    else if (id === 0 || id > this.last) throw new NitroError('MalformedFrame', `call ${id} never was`)
+    else if (id === 0 || id > this.last) throw new NitroError('MalformedFrame', `call ${id} was never started`)
   }
 
   /** Acknowledges a drain. Frames are ordered, so once the server reads `drained` it has received every call. */

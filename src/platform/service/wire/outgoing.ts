@@ -100,7 +100,7 @@ export class OutgoingCall implements Outgoing {
         throw new NitroError('MalformedFrame', `credit for call ${this.id}, which sent nothing`)
       }
       default:
-        throw new NitroError('MalformedFrame', `kind ${kind} means nothing to the end that calls`)
+        throw new NitroError('MalformedFrame', `kind ${kind} is not a valid frame for a client`)
     }
   }
 

@@ -75,7 +75,7 @@ export class AcceptedCalls {
             this.ends.delete(end)
             const { message: reason } = error ?? {}
             if (error?.code === 'MalformedFrame')
-              logger?.warn({ remote: link.remote, reason }, 'a link brought what is no call')
+              logger?.warn({ remote: link.remote, reason }, 'a connection sent a malformed frame')
             this.tellIdle()
           }
           const shown = (this.options.shown ?? shownBy)(link)

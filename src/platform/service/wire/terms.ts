@@ -40,6 +40,6 @@ export function readTerms({ extra }: Pick<Hello, 'extra'>): Terms {
   const reader = new ByteReader(extra)
   const terms = { messageBytesMax: reader.uint(), creditBytes: reader.uint() }
   if (terms.messageBytesMax === 0 || terms.creditBytes === 0)
-    throw new NitroError('MalformedFrame', 'an app that takes nothing')
+    throw new NitroError('MalformedFrame', 'the peer announced a message limit or credit of 0')
   return terms
 }
