@@ -1,4 +1,4 @@
-/** A call with one answer. */
+/** An outgoing service call that expects a single response and settles a promise with it. */
 import { NitroError } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'
@@ -50,7 +50,7 @@ export class OneAnswer extends Request {
 
   private hasMany(): void {
     const { service, endpoint } = this.route.output
-    const message = `${service} ${endpoint} has many answers: read them with callMany`
+    const message = `${service} ${endpoint} streams its responses: read them with callMany`
     this.stopped(new NitroError('InvalidArgument', message, { executed: 'maybe' }))
   }
 }

@@ -1,4 +1,7 @@
-/** Makes arrivals of HTTP requests: with one message as body or query, with lines of JSON, and in the Connect protocol. */
+/**
+ * Converts HTTP requests to inbound service calls. The input may be a body, a query string, JSON lines or a Connect
+ * stream.
+ */
 import { asNitroError, NitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { ServiceLimits } from '../api.ts'
@@ -40,7 +43,7 @@ export interface CallRequest {
   readonly base: Fields
 }
 
-/** How the rest of a call travels, once its kind is known. */
+/** How to read the input and write the response for one request format. */
 interface Kind {
   /** The message in a whole body. */
   readonly inputOf: (target: Target, body: Uint8Array) => Soon<Input>
@@ -54,7 +57,7 @@ interface StreamKind extends Kind {
   readonly cutter: Cutter
 }
 
-/** What an arrival is made of beside its request. */
+/** The parts of an inbound call that depend on the request format. */
 interface Made {
   readonly codec: CodecTypes
   readonly input: Uint8Array | Inbox
@@ -130,9 +133,7 @@ export class HttpCalls {
     const encoding = exchange.header('connect-content-encoding') ?? 'identity'
     if (encoding !== 'identity') {
       const told = { code: 'unimplemented', status: 415 } as const
-      return fail(
-        new HttpError('InvalidArgument', told, `the messages of streams are taken as they are, not as ${encoding}`),
-      )
+      return fail(new HttpError('InvalidArgument', told, `streamed messages must be uncompressed, not ${encoding}`))
     }
     this.many(
       request,
@@ -193,8 +194,7 @@ export class HttpCalls {
   /** A call with any number of messages, if its endpoint takes that. */
   private many(request: CallRequest, kind: StreamKind): void {
     const { exchange } = request
-    if (exchange.header('content-encoding') !== undefined)
-      throw unsupported('streams are taken as they are, not compressed')
+    if (exchange.header('content-encoding') !== undefined) throw unsupported('compressed streams are not supported')
     exchange.pause()
     const begin = (target: Target): void => {
       if (exchange.isOver) return

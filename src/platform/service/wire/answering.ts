@@ -1,4 +1,7 @@
-/** The end of a link that answers calls: makes an arrival of each. */
+/**
+ * The server end of a connection between apps. It decodes the frames of the native protocol, and creates an
+ * `InboundCall` for each call.
+ */
 import { ByteReader, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
 import type { Session } from '../../../../net/index.ts'
 import type { ServiceLimits } from '../api.ts'
@@ -12,9 +15,9 @@ export interface AnsweringOptions {
   readonly scheduler: Scheduler
   readonly limits: ServiceLimits
   readonly take: TakeCall
-  /** What the link's other end has shown of itself. */
+  /** The credentials of the connection's peer. */
   readonly shown: Shown
-  /** The link is over; the error says why, unless it ended in order. */
+  /** Called when the connection has closed. `error` is undefined after an orderly close. */
   readonly closed: (error: NitroError | undefined) => void
 }
 
@@ -67,7 +70,7 @@ export class AnsweringEnd implements AnsweringLink {
     if (kind === serviceFrames.call) return this.begin(reader)
     if (kind === serviceFrames.drained) return this.drained(reader)
     const id = reader.uint()
-    if (id === 0 || id > this.last) throw malformed(`call ${id} never was`)
+    if (id === 0 || id > this.last) throw malformed(`call ${id} was never started`)
     const call = this.calls.get(id)
     switch (kind) {
       case serviceFrames.data:
@@ -81,7 +84,7 @@ export class AnsweringEnd implements AnsweringLink {
         reader.finish()
         return call?.gone(new NitroError('Cancelled', 'the caller has left'))
       default:
-        throw malformed(`kind ${kind} means nothing to the end that answers`)
+        throw malformed(`kind ${kind} is not a valid frame for a server`)
     }
   }
 
@@ -95,13 +98,13 @@ export class AnsweringEnd implements AnsweringLink {
     this.calls.set(id, call)
     const { callsMax } = this.options.limits
     if (this.calls.size > callsMax) {
-      call.fail(new NitroError('Overloaded', `${callsMax} calls of one link are under way`))
+      call.fail(new NitroError('Overloaded', `${callsMax} calls are already in flight on this connection`))
     } else if (input !== undefined && input.length > this.messageBytesMax) {
       call.fail(tooLarge(input.length, this.messageBytesMax, 'no'))
     } else this.options.take(call)
   }
 
-  /** What the caller has shown: by its link, and in headers of this one call. */
+  /** Combines the connection's credentials with those in the call's headers. */
   private shownBy({ headers }: CallHead): Shown {
     const { shown } = this.options
     if (headers.size === 0) return shown
@@ -112,7 +115,7 @@ export class AnsweringEnd implements AnsweringLink {
     return { ...shown, token, onBehalfOf }
   }
 
-  /** While answers can't leave, no more calls are read. */
+  /** Backpressure: stops reading calls while responses can't be sent. */
   private slowed(isFull: boolean): void {
     if (isFull) return this.session.pause()
     this.session.resume()

@@ -1,4 +1,7 @@
-/** The end of a link that calls. */
+/**
+ * The client end of a connection between apps. It multiplexes outgoing calls over the native protocol, and routes
+ * response frames to them.
+ */
 import { ByteReader, isNitroError, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
 import type { Session } from '../../../../net/index.ts'
 import type { CallHead } from './arrival.ts'
@@ -88,7 +91,7 @@ export class CallingEnd implements Line, CallingLine {
   private refusal(input: Uint8Array | undefined): NitroError | undefined {
     const { messageBytesMax } = this.theirs
     if (input !== undefined && input.length > messageBytesMax) return tooLarge(input.length, messageBytesMax, 'no')
-    if (this.isClosed) return new NitroError('ConnectionClosed', 'the line is closed', { executed: 'no' })
+    if (this.isClosed) return new NitroError('ConnectionClosed', 'the connection is closed', { executed: 'no' })
     if (this.isDraining)
       return new NitroError('ConnectionClosed', 'the instance takes no new calls', { executed: 'no' })
     if (this.outlet.isFull) return new NitroError('Overloaded', 'the instance reads too slowly')
@@ -110,10 +113,10 @@ export class CallingEnd implements Line, CallingLine {
     const id = reader.uint()
     const call = this.calls.get(id)
     if (call !== undefined) call.answer(kind, reader)
-    else if (id === 0 || id > this.last) throw new NitroError('MalformedFrame', `call ${id} never was`)
+    else if (id === 0 || id > this.last) throw new NitroError('MalformedFrame', `call ${id} was never started`)
   }
 
-  /** Links keep order: so whoever reads the answer has read every call that was sent before. */
+  /** Acknowledges a drain. Frames are ordered, so once the server reads `drained` it has received every call. */
   private drain(reader: ByteReader): void {
     reader.finish()
     if (this.isDraining) throw new NitroError('MalformedFrame', 'a second drain')
