@@ -198,7 +198,7 @@ export function isNitroError(value: unknown, code?: ErrorCode): value is NitroEr
  * Whether a node or client stopped because its owner closed it. If it stopped by itself, the error's `cause` is the
  * reason.
  */
-export function isClosedInOrder(error: unknown): boolean {
+export function isClosedByOwner(error: unknown): boolean {
   return isNitroError(error, 'Closed') && error.cause === undefined
 }
 

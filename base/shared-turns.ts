@@ -7,7 +7,7 @@ import type { Clock, Scheduler } from './ports/clock.ts'
 /** How long all streams together may send in one turn, in milliseconds. */
 const turnMs = 5
 
-export class SharedTurns {
+export class TurnBudget {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private waiting: (() => void)[] = []

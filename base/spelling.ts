@@ -5,14 +5,14 @@ export function nearestName(wanted: string, names: Iterable<string>): string | u
   let best: { readonly name: string; readonly steps: number } | undefined
   const stepsMax = Math.max(1, Math.floor(wanted.length / 3))
   for (const name of names) {
-    const steps = stepsBetween(wanted, name)
+    const steps = editDistance(wanted, name)
     if (steps <= stepsMax && (best === undefined || steps < best.steps)) best = { name, steps }
   }
   return best?.name
 }
 
 /** The number of insertions, deletions and substitutions that turn one string into the other (V. Levenshtein, 1966). */
-function stepsBetween(from: string, to: string): number {
+function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, at) => at)
   for (let i = 1; i <= from.length; i++) {
     const next = [i]
@@ -37,5 +37,5 @@ export function isTypoOf(typed: string, name: string): boolean {
     if (name.length <= 4) return false
   }
   const isComparable = Math.abs(typed.length - name.length) <= 1 && (typed[0] === name[0] || name.length > 5)
-  return name.length > 2 && isComparable && stepsBetween(typed, name) === 1
+  return name.length > 2 && isComparable && editDistance(typed, name) === 1
 }

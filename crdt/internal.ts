@@ -1,8 +1,8 @@
 /** The CRDT internals that `src/documents` uses for syncing. The package does not export them. */
 export { updateOfLast } from './doc/encode.ts'
-export type { FloorCheck } from './doc/exchange.ts'
+export type { FrontierCheck } from './doc/exchange.ts'
 export {
-  floorOf,
+  frontierCheckOf,
   hasPastOf,
   headsOf,
   spansIn,

@@ -18,7 +18,7 @@ export type { ReadBase, ReadUpdates, UnfoldedDocument } from './documents/unfold
 export { awaitedIn, ceremonyOf, keyOf, receiversOf, thresholdOf } from './draws/ceremony.ts'
 export type { Ceremony, Round, Shared } from './draws/ceremony.ts'
 export { holdsDrawKey } from './draws/draws.ts'
-export { closed as withPhaseClosed } from './draws/rounds.ts'
+export { endPhase as withPhaseClosed } from './draws/rounds.ts'
 export { drawLimits, statementFields, statementSignatureBytes } from './format/draw-codec.ts'
 export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'

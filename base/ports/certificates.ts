@@ -4,7 +4,7 @@
  */
 
 /** The fields of a certificate that NitroState uses. */
-export interface CertificateFacts {
+export interface CertificateInfo {
   /** `user/NAME` or `member/NAME`. Undefined for a certificate that was not issued by a cluster. */
   readonly holder: string | undefined
   /** The fingerprint of the authority's key, as the certificate itself states it; see {@link Certificates.trustOf}. */
@@ -19,16 +19,16 @@ export interface CertificateFacts {
 }
 
 /** A certificate with its private key, DER. */
-export interface Certified {
+export interface CertificateWithKey {
   readonly certificate: Uint8Array
   readonly key: Uint8Array
 }
 
 /** Certificates are backdated by this much, to tolerate clocks that are behind. */
-export const certificateLeadMs = 3_600_000
+export const certificateBackdateMs = 3_600_000
 
 /** The contents of a certificate that is to be issued. */
-export interface CertificateWish {
+export interface CertificateTemplate {
   readonly holder: string
   /** The public key of the holder, DER. */
   readonly publicKey: Uint8Array
@@ -41,13 +41,13 @@ export interface CertificateWish {
 
 export interface Certificates {
   /** Creates a certificate authority that is valid between these wall-clock times. */
-  found(startMs: number, endMs: number): Promise<Certified>
+  found(startMs: number, endMs: number): Promise<CertificateWithKey>
   /** Issues a certificate, DER. */
-  issue(authority: Certified, wish: CertificateWish): Promise<Uint8Array>
+  issue(authority: CertificateWithKey, template: CertificateTemplate): Promise<Uint8Array>
   /** A new key pair, DER. */
   newKey(): { readonly key: Uint8Array; readonly publicKey: Uint8Array }
   /** Parses a certificate. Throws `CertificateInvalid` if the bytes are malformed. */
-  read(certificate: Uint8Array): CertificateFacts
+  read(certificate: Uint8Array): CertificateInfo
   /** Whether the authority issued the certificate. Does not check the validity period. */
   isIssuedBy(certificate: Uint8Array, authority: Uint8Array): boolean
   /** Returns the fingerprint of an authority's key: 32 hexadecimal digits. */

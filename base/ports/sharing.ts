@@ -43,7 +43,7 @@ export interface PlacedShare {
   readonly share: Uint8Array
 }
 
-export interface JudgeTask extends Pick<Dealing, 'commitments' | 'proof'> {
+export interface VerifyDealingTask extends Pick<Dealing, 'commitments' | 'proof'> {
   readonly threshold: number
   readonly context: Uint8Array
   /**
@@ -65,7 +65,7 @@ export interface JoinTask {
 }
 
 /** A holder's view of a sharing. */
-export interface Joined {
+export interface JoinResult {
   readonly commitments: Uint8Array
   readonly share: Uint8Array
 }
@@ -88,7 +88,7 @@ export interface CombineTask {
  * Either the verified signature of each name, or the indexes of one or more holders whose partial signatures are
  * invalid. A correct holder is never listed.
  */
-export type Combined = { readonly signatures: readonly Uint8Array[] } | { readonly wrong: readonly number[] }
+export type CombineResult = { readonly signatures: readonly Uint8Array[] } | { readonly wrong: readonly number[] }
 
 export interface Sharing {
   /**
@@ -98,14 +98,14 @@ export interface Sharing {
   open(): Promise<string | undefined>
   deal(task: DealTask): Promise<Dealing>
   /** Verifies a dealing. */
-  judge(task: JudgeTask): Promise<boolean>
+  judge(task: VerifyDealingTask): Promise<boolean>
   /**
    * Combines verified dealings into one sharing. All holders that combine the same dealings get the same commitments.
    */
-  join(task: JoinTask): Promise<Joined>
+  join(task: JoinTask): Promise<JoinResult>
   /** Computes one holder's partial signatures of these names. */
   parts(task: PartsTask): Promise<Uint8Array>
-  combine(task: CombineTask): Promise<Combined>
+  combine(task: CombineTask): Promise<CombineResult>
   /** Aborts the pending computations. */
   close(): void
 }

@@ -20,7 +20,7 @@ export function meteredAndPlain(module: Uint8Array<ArrayBuffer>, method: string,
   const metered = instance.exported(method)
   const call = (): void => {
     instance.run(metered)
-    instance.wipe()
+    instance.restore()
   }
   return inPairs(rounds, 150, call, plain)
 }

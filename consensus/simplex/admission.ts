@@ -6,26 +6,26 @@ import type { Chain } from './chain.ts'
 import type { Clocks } from './clocks.ts'
 import { staleMs } from './options.ts'
 import type { Content } from './options.ts'
-import type { Judgement, Succession } from './succession.ts'
+import type { Validity, ChainRules } from './succession.ts'
 import type { Proposal } from './types.ts'
 
-export class Admission {
-  private readonly succession: Succession
+export class ProposalValidator {
+  private readonly chainRules: ChainRules
   private readonly chain: Chain
   private readonly clocks: Clocks
   private readonly content: Pick<Content, 'judge'>
 
-  constructor(succession: Succession, chain: Chain, clocks: Clocks, content: Pick<Content, 'judge'>) {
-    this.succession = succession
+  constructor(chainRules: ChainRules, chain: Chain, clocks: Clocks, content: Pick<Content, 'judge'>) {
+    this.chainRules = chainRules
     this.chain = chain
     this.clocks = clocks
     this.content = content
   }
 
-  judge(proposal: Proposal): Judgement {
+  validate(proposal: Proposal): Validity {
     const { block } = proposal
-    const judgement = this.succession.judge(proposal)
-    if (judgement !== 'yes') return judgement
+    const validity = this.chainRules.validate(proposal)
+    if (validity !== 'yes') return validity
     const isEmpty = block.batches.length === 0 && block.change === undefined
     if (!isEmpty && this.clocks.isOld(block, staleMs)) return 'never'
     return this.content.judge(block, this.chain.takenUpTo(block.parentHash))

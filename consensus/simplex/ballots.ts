@@ -79,7 +79,7 @@ export class Ballots {
     const known = this.rounds.get(vote.view)?.voteOf(vote.kind, vote.signer)
     if (known !== undefined && isSame(known, vote)) return true
     if (!this.ports.verify(vote)) return false
-    this.compare(vote)
+    this.reportConflict(vote)
     return true
   }
 
@@ -87,21 +87,21 @@ export class Ballots {
    * Checks a sender's vote for equivocation when it arrives too late to count. Such a vote is worth verifying only if
    * it contradicts another one, so late votes of honest members cost no signature check.
    */
-  overhear(from: MemberId, message: Message): void {
+  checkLateVote(from: MemberId, message: Message): void {
     const vote = voteIn(message)
     const round = vote && this.rounds.get(vote.view)
     if (round === undefined || from !== vote?.signer) return
     if (vote.view > this.finalView && round.certificates[vote.kind] === undefined) return
-    if (!this.compare(vote)) round.keepLate(vote)
+    if (!this.reportConflict(vote)) round.keepLate(vote)
   }
 
-  private compare(vote: Vote): boolean {
-    const other = this.rounds.get(vote.view)?.against(vote)
+  private reportConflict(vote: Vote): boolean {
+    const other = this.rounds.get(vote.view)?.findConflict(vote)
     if (other !== undefined) this.ports.suspect(other, vote)
     return other !== undefined
   }
 
-  isNews({ kind, view }: Certificate): boolean {
+  isNew({ kind, view }: Certificate): boolean {
     return view > this.finalView && this.rounds.get(view)?.certificates[kind] === undefined
   }
 

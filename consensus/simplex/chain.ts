@@ -27,7 +27,7 @@ export class Chain {
   }
 
   /** Whether every block known to be final has been delivered. */
-  get isWhole(): boolean {
+  get isCaughtUp(): boolean {
     return this.delivered.hash === this.final
   }
 
@@ -103,7 +103,7 @@ export class Chain {
         this.missing(at)
         return []
       }
-      if (block.view <= this.delivered.view) throw twoLogs(block.view)
+      if (block.view <= this.delivered.view) throw forkError(block.view)
       path.push({ block, hash: at, certificate: path.length === 0 ? certificate : undefined, tail: [] })
       at = block.parentHash
     }
@@ -121,7 +121,7 @@ export class Chain {
   }
 }
 
-function twoLogs(view: number): NitroError {
+function forkError(view: number): NitroError {
   const message = `two blocks of view ${view} or before are final: more members are Byzantine than this cluster tolerates`
   return new NitroError('StateDiverged', message, { details: { view } })
 }

@@ -46,7 +46,7 @@ export function encodeBlock(block: Block): Uint8Array {
 
 /** The inverse of {@link encodeBlock}. Throws `MalformedFrame`. */
 export function decodeBlock(bytes: Uint8Array): Block {
-  return whole(bytes, readBlock)
+  return decodeExactly(bytes, readBlock)
 }
 
 export function encodeCertificate(certificate: Certificate): Uint8Array {
@@ -57,7 +57,7 @@ export function encodeCertificate(certificate: Certificate): Uint8Array {
 
 /** The inverse of {@link encodeCertificate}. Throws `MalformedFrame`. */
 export function decodeCertificate(bytes: Uint8Array): Certificate {
-  return whole(bytes, readCertificate)
+  return decodeExactly(bytes, readCertificate)
 }
 
 export function writeMessage(writer: ByteWriter, message: Message): void {
@@ -119,7 +119,7 @@ export function encodeNote(note: Note): Uint8Array {
 
 /** The inverse of {@link encodeNote}. Throws `MalformedFrame`. */
 export function decodeNote(bytes: Uint8Array): Note {
-  return whole(bytes, (reader): Note => {
+  return decodeExactly(bytes, (reader): Note => {
     const type = noteTypes[reader.u8()]
     if (type === 'vote') return { type, vote: readVote(reader) }
     if (type === 'certificate') return { type, certificate: readCertificate(reader) }
@@ -252,7 +252,7 @@ function readOptional<T>(reader: ByteReader, read: (reader: ByteReader) => T): T
   return isThere === 1 ? read(reader) : undefined
 }
 
-function whole<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T {
+function decodeExactly<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T {
   const reader = new ByteReader(bytes)
   const value = read(reader)
   reader.finish()

@@ -13,7 +13,7 @@ import type { Block, Note, Proposal, Vote } from './types.ts'
 
 const viewsMax = 64
 
-export class Losses {
+export class BlockAvailability {
   private readonly ballots: Ballots
   private readonly chain: Chain
   private readonly content: Pick<Content, 'lacks'>
@@ -28,7 +28,7 @@ export class Losses {
    * Returns the undecided, unnullified views before `view` whose block, ancestors or batches are missing locally.
    * Newest first, at most 64.
    */
-  before(view: number): readonly number[] {
+  missingViewsBefore(view: number): readonly number[] {
     const { ballots } = this
     const lost: number[] = []
     for (let before = view - 1; before > ballots.finalView && lost.length < viewsMax; before--) {
@@ -45,7 +45,7 @@ export class Losses {
 
   /** Returns the vote log records for a notarize vote: the ancestors that are not logged yet, then the proposal. */
   notesFor(proposal: Proposal): readonly Note[] {
-    this.ballots.of(proposal.block.view).noted = proposal.vote.hash
+    this.ballots.of(proposal.block.view).loggedHash = proposal.vote.hash
     return [...this.notesUpTo(proposal.block.parentHash), { type: 'proposal', proposal }]
   }
 
@@ -68,10 +68,10 @@ export class Losses {
       block = chain.get(hash)
     ) {
       const round = this.ballots.of(block.view)
-      if (round.noted !== hash && !this.content.lacks(block.batches)) {
+      if (round.loggedHash !== hash && !this.content.lacks(block.batches)) {
         const vote = round.certified?.votes[0] ?? placeholderVote(block, hash)
         notes.unshift({ type: 'proposal', proposal: { block, proof: [], vote } })
-        round.noted = hash
+        round.loggedHash = hash
       }
       hash = block.parentHash
     }

@@ -1,7 +1,7 @@
 /**
  * The options of the Simplex core, and the interfaces through which it gets signatures, clocks and batches of commands.
  */
-import type { Judgement } from './succession.ts'
+import type { Validity } from './succession.ts'
 import type { Base, Block, MemberId, Vote } from './types.ts'
 
 /**
@@ -37,7 +37,7 @@ export interface Content {
    * Validates the content of a block whose ancestors have the batches in `taken`. All of those must be available
    * locally.
    */
-  judge(block: Block, taken: ReadonlySet<string>): Judgement
+  judge(block: Block, taken: ReadonlySet<string>): Validity
   /** Whether any of these batches of certified blocks is missing locally. */
   lacks(batches: readonly string[]): boolean
   /** Called when a block is final. No other block may include its batches. */

@@ -4,7 +4,7 @@
  */
 const doublingsMax = 2
 
-export class Pace {
+export class ViewTimer {
   /** When this member entered its current view. */
   enteredAtMs = -Infinity
   /** When a block was last finalized, or the member was last idle. */
@@ -12,7 +12,7 @@ export class Pace {
   private readonly delayMs: number
   /** Since when work has been pending in this view. */
   private busySinceMs: number | undefined
-  private givenUp = 0
+  private nullifiedInRow = 0
 
   constructor(delayMs: number, nowMs: number) {
     this.delayMs = delayMs
@@ -30,18 +30,18 @@ export class Pace {
   }
 
   /** Stops the timer, because no work is pending. */
-  rests(nowMs: number): void {
+  idle(nowMs: number): void {
     this.busySinceMs = undefined
     this.progressAtMs = nowMs
   }
 
   progressed(nowMs: number): void {
-    this.givenUp = 0
+    this.nullifiedInRow = 0
     this.progressAtMs = nowMs
   }
 
-  gaveUp(): void {
-    this.givenUp++
+  backOff(): void {
+    this.nullifiedInRow++
   }
 
   /** How long work has been pending in this view. */
@@ -50,8 +50,8 @@ export class Pace {
   }
 
   /** Whether the view has timed out. A view with a proposal gets more time. */
-  isLate(hasProposal: boolean, nowMs: number): boolean {
-    const limitMs = this.delayMs * 2 ** Math.min(this.givenUp, doublingsMax)
+  hasExpired(hasProposal: boolean, nowMs: number): boolean {
+    const limitMs = this.delayMs * 2 ** Math.min(this.nullifiedInRow, doublingsMax)
     return this.waitedMs(nowMs) >= (hasProposal ? 3 : 2) * limitMs
   }
 }

@@ -1,5 +1,5 @@
 /** The state of one Simplex view: the leader's proposal, all members' votes, and the certificates formed from them. */
-import { excludeEachOther } from './evidence.ts'
+import { votesConflict } from './evidence.ts'
 import type { Certificate, MemberId, Proposal, Vote, VoteKind } from './types.ts'
 
 type ByKind<T> = Partial<Record<VoteKind, T>>
@@ -10,9 +10,9 @@ export class Round {
   readonly view: number
   proposal: Proposal | undefined
   /** The leader has equivocated by signing two blocks, so this member votes for neither. */
-  isSplit = false
+  leaderEquivocated = false
   /** The hash of the block that is written to the vote log with all its batches, or queued for it. */
-  noted: string | undefined
+  loggedHash: string | undefined
   /** The votes that this member has signed. */
   readonly own: ByKind<Vote> = {}
   readonly certificates: ByKind<Certificate> = {}
@@ -54,10 +54,10 @@ export class Round {
   }
 
   /** Returns an earlier vote of the same signer that conflicts with this one. */
-  against(vote: Vote): Vote | undefined {
+  findConflict(vote: Vote): Vote | undefined {
     for (const kind of voteKinds) {
       const known = this.voteOf(kind, vote.signer) ?? this.late.get(`${kind}${vote.signer}`)
-      if (known !== undefined && excludeEachOther(known, vote)) return known
+      if (known !== undefined && votesConflict(known, vote)) return known
     }
     return undefined
   }

@@ -50,19 +50,19 @@
  * that opened its view, so after an idle period it would be stale. The leader then nullifies its own view, and the next
  * view opens with fresh votes.
  */
-import { Admission } from './admission.ts'
+import { ProposalValidator } from './admission.ts'
 import { Ballots } from './ballots.ts'
 import { Chain } from './chain.ts'
 import { Clocks } from './clocks.ts'
 import { Effects } from './effects.ts'
 import type { FinalBlock } from './effects.ts'
-import { Losses } from './losses.ts'
+import { BlockAvailability } from './losses.ts'
 import { staleMs } from './options.ts'
 import type { SimplexOptions } from './options.ts'
-import { Pace } from './pace.ts'
-import { Succession, timesOf } from './succession.ts'
-import { Teller } from './teller.ts'
-import { Turns } from './turns.ts'
+import { ViewTimer } from './pace.ts'
+import { ChainRules, timesOf } from './succession.ts'
+import { Retransmitter } from './teller.ts'
+import { LeaderRotation } from './turns.ts'
 import { epochOf, faultyOf, voteIn } from './types.ts'
 import type { Block, Certificate, MemberId, Message, Note, Proposal, Vote } from './types.ts'
 import { Voter } from './voter.ts'
@@ -75,16 +75,16 @@ export class Simplex {
   readonly chain: Chain
   private readonly options: SimplexOptions
   readonly ballots: Ballots
-  private readonly teller: Teller
-  private readonly succession: Succession
-  private readonly admission: Admission
+  private readonly retransmitter: Retransmitter
+  private readonly chainRules: ChainRules
+  private readonly validator: ProposalValidator
   private effects = new Effects()
   private nowMs: number
-  private readonly pace: Pace
-  private readonly turns: Turns
+  private readonly timer: ViewTimer
+  private readonly rotation: LeaderRotation
   private readonly voter: Voter
   private readonly clocks: Clocks
-  private readonly losses: Losses
+  private readonly availability: BlockAvailability
   /** The newest notarization, held until its block is available and this member can vote to finalize it. */
   private toFinalize: Certificate | undefined
 
@@ -95,24 +95,24 @@ export class Simplex {
     this.options = options
     this.ballots = new Ballots(base, members, ports)
     this.chain = new Chain(tip, certificate, (hash) => this.want(hash))
-    this.turns = new Turns(members, this.ballots, this.chain)
-    this.succession = new Succession(this.ballots, this.chain, this.turns)
-    this.losses = new Losses(this.ballots, this.chain, options.content)
+    this.rotation = new LeaderRotation(members, this.ballots, this.chain)
+    this.chainRules = new ChainRules(this.ballots, this.chain, this.rotation)
+    this.availability = new BlockAvailability(this.ballots, this.chain, options.content)
     this.clocks = new Clocks(ports, faultyOf(members.length))
-    this.admission = new Admission(this.succession, this.chain, this.clocks, options.content)
+    this.validator = new ProposalValidator(this.chainRules, this.chain, this.clocks, options.content)
     this.voter = new Voter(options, this.ballots, () => this.effects)
     const others = members.filter((id) => id !== self)
-    this.teller = new Teller(others, delayMs, this.chain, (to, message) => this.tell(to, message))
+    this.retransmitter = new Retransmitter(others, delayMs, this.chain, (to, message) => this.send(to, message))
     this.view = base.view + 1
-    this.pace = new Pace(delayMs, nowMs)
+    this.timer = new ViewTimer(delayMs, nowMs)
     this.nowMs = nowMs
     for (const note of notes) if (note.type === 'reserve' || epochOf(note) === base.epoch) this.restore(note)
     this.voter.isRestoring = false
-    this.turns.begin(this.view)
+    this.rotation.begin(this.view)
   }
 
   private restore(note: Note): void {
-    if (note.type === 'reserve') return this.voter.remember(note)
+    if (note.type === 'reserve') return this.voter.restoreReservation(note)
     if (note.type === 'certificate') return this.certified(note.certificate)
     if (note.type === 'proposal') {
       const { block, proof, vote } = note.proposal
@@ -144,7 +144,7 @@ export class Simplex {
   }
 
   get leader(): MemberId {
-    return this.turns.leaderOf(this.view)
+    return this.rotation.leaderOf(this.view)
   }
 
   get epoch(): number {
@@ -165,7 +165,7 @@ export class Simplex {
   get isBusy(): boolean {
     const { ballots, chain, options, view } = this
     const isGivenUp = (ballots.known(view)?.countOf('nullify') ?? 0) > 0
-    return options.content.isWaiting || isGivenUp || ballots.isUnfinished || !chain.isWhole
+    return options.content.isWaiting || isGivenUp || ballots.isUnfinished || !chain.isCaughtUp
   }
 
   /** Skips the views before `view`, in which this member may have voted and lost the record. */
@@ -179,18 +179,18 @@ export class Simplex {
   tick(nowMs: number): void {
     if (this.end !== undefined) return
     this.nowMs = nowMs
-    const { pace } = this
-    if (!this.isBusy) return pace.rests(nowMs)
-    pace.busy(nowMs)
+    const { timer } = this
+    if (!this.isBusy) return timer.idle(nowMs)
+    timer.busy(nowMs)
     const { delayMs } = this.options
-    const waitedMs = pace.waitedMs(nowMs)
+    const waitedMs = timer.waitedMs(nowMs)
     if (waitedMs >= delayMs) this.tryPropose(true)
     const { proposal, certified } = this.ballots.of(this.view)
-    const isGone = this.leader !== this.options.self && this.turns.isSilent(this.leader, this.view)
-    const isLate = pace.isLate(proposal !== undefined, nowMs) || (proposal === undefined && isGone)
+    const isGone = this.leader !== this.options.self && this.rotation.isSilent(this.leader, this.view)
+    const isLate = timer.hasExpired(proposal !== undefined, nowMs) || (proposal === undefined && isGone)
     if (isLate && certified === undefined) this.nullify()
-    if (waitedMs >= delayMs / 4) this.teller.nudge(this.view, this.ballots)
-    this.teller.tellAgain(this.ballots, pace.progressAtMs, nowMs)
+    if (waitedMs >= delayMs / 4) this.retransmitter.rebroadcastRecent(this.view, this.ballots)
+    this.retransmitter.rebroadcastIfStalled(this.ballots, timer.progressAtMs, nowMs)
     this.deliver()
     this.countOwn()
   }
@@ -200,37 +200,38 @@ export class Simplex {
     this.nowMs = nowMs
     const epoch = epochOf(message)
     if (this.end !== undefined || epoch === undefined) return
-    if (epoch !== this.epoch) return this.meet(from, message, epoch)
-    this.ballots.overhear(from, message)
+    if (epoch !== this.epoch) return this.handleOtherEpoch(from, message, epoch)
+    this.ballots.checkLateVote(from, message)
     const vote = voteIn(message)
     if (vote?.signer === from && this.options.members.includes(from)) this.clocks.compare(vote, nowMs)
-    if (message.type === 'vote') this.hear(from, message.vote)
-    else if (message.type === 'proposal') this.consider(from, message.proposal)
-    else if (message.type === 'chain') this.learn(message.blocks, message.certificate)
+    if (message.type === 'vote') this.handleVote(from, message.vote)
+    else if (message.type === 'proposal') this.handleProposal(from, message.proposal)
+    else if (message.type === 'chain') this.handleBlocks(message.blocks, message.certificate)
     else if (message.type === 'certificate') {
       const { certificate } = message
       // A peer that sends an old finalization is lagging.
-      if (certificate.kind === 'finalize' && certificate.view < this.finalView) this.teller.help(from, nowMs)
+      if (certificate.kind === 'finalize' && certificate.view < this.finalView)
+        this.retransmitter.catchUpPeer(from, nowMs)
       this.verifyAndAccept(certificate)
     }
     this.countOwn()
   }
 
   /** Handles a message of another epoch, which means that either its sender or this member lags. */
-  private meet(from: MemberId, { type }: Message, epoch: number): void {
+  private handleOtherEpoch(from: MemberId, { type }: Message, epoch: number): void {
     const { delivered, proof } = this.chain
     if (epoch > this.epoch) return this.want(delivered.hash)
     // A peer that sends the last certificate of the previous epoch may be as far as this member, and then needs no
     // reply.
-    if (type !== 'certificate' || proof !== undefined) this.teller.help(from, this.nowMs)
+    if (type !== 'certificate' || proof !== undefined) this.retransmitter.catchUpPeer(from, this.nowMs)
   }
 
   /** Call when batches or a membership change have arrived. */
   contentChanged(nowMs: number): void {
     if (this.end !== undefined) return
     this.nowMs = nowMs
-    this.pace.busy(nowMs)
-    this.goOn()
+    this.timer.busy(nowMs)
+    this.advance()
     this.countOwn()
   }
 
@@ -244,8 +245,8 @@ export class Simplex {
   }
 
   /** Sends our latest finalization to a peer. A peer that has a newer one replies with it. */
-  greet(to: MemberId): void {
-    this.teller.greet(to)
+  sendFinalization(to: MemberId): void {
+    this.retransmitter.sendFinalization(to)
   }
 
   // ---- views
@@ -254,10 +255,10 @@ export class Simplex {
     if (view <= this.view) return
     this.view = view
     if (this.voter.isRestoring) return
-    this.pace.entered(this.isBusy, this.nowMs)
+    this.timer.entered(this.isBusy, this.nowMs)
   }
 
-  private goOn(): void {
+  private advance(): void {
     if (this.end !== undefined) return
     this.tryFinalize()
     this.tryPropose(false)
@@ -270,20 +271,20 @@ export class Simplex {
    * Proposes a block if this member leads and has content. With `allowEmpty` it also proposes an empty block, whose
    * finalization decides all earlier views.
    */
-  private tryPropose(finishes: boolean): void {
+  private tryPropose(allowEmpty: boolean): void {
     const { content, delayMs, ports, self } = this.options
     const { view } = this
-    if (this.leader !== self || !this.chain.isWhole || !this.voter.mayNotarize(view)) return
-    const found = this.succession.parentFor(view)
+    if (this.leader !== self || !this.chain.isCaughtUp || !this.voter.mayNotarize(view)) return
+    const found = this.chainRules.parentFor(view)
     if (found === undefined) return
     const { tip, proof } = found
     const isEnding = this.chain.isEndedBy(tip.hash)
     const change = isEnding ? undefined : content.change
     const batches = isEnding || change !== undefined ? [] : content.next(view, this.chain.takenUpTo(tip.hash))
     const isEmpty = batches.length === 0 && change === undefined
-    if (isEmpty && !finishes) return
+    if (isEmpty && !allowEmpty) return
     const times = timesOf(tip, proof)
-    const isOld = this.nowMs - this.pace.enteredAtMs > delayMs || this.clocks.isOld(times, staleMs / 2)
+    const isOld = this.nowMs - this.timer.enteredAtMs > delayMs || this.clocks.isOld(times, staleMs / 2)
     if (!isEmpty && isOld) return this.nullify()
     const place = { epoch: this.epoch, view, parentView: tip.view, parentHash: tip.hash, index: tip.nextIndex }
     const block = { ...place, ...times, batches, change }
@@ -294,24 +295,24 @@ export class Simplex {
   }
 
   /** Validates and stores a proposal, and votes for it if possible. */
-  private consider(from: MemberId, proposal: Proposal): void {
+  private handleProposal(from: MemberId, proposal: Proposal): void {
     const { block, proof, vote } = proposal
     const { view } = block
-    const isFitting = vote.kind === 'notarize' && vote.view === view && this.turns.mayBeLeader(proposal)
+    const isFitting = vote.kind === 'notarize' && vote.view === view && this.rotation.mayBeLeader(proposal)
     // A member that lags far behind jumps to the proposal's view by way of its proof.
     const isReached = view <= this.view + viewsAhead || proof.at(-1)?.view === view - 1
     if (!isFitting || view <= this.finalView || !isReached) return
     const known = this.ballots.known(view)
-    if (known?.isSplit === true || known?.proposal?.vote.hash === vote.hash) return
+    if (known?.leaderEquivocated === true || known?.proposal?.vote.hash === vote.hash) return
     if (vote.hash !== this.options.ports.hashOf(block) || !this.ballots.isSigned(vote)) return
     const verified = this.acceptProof(proof)
-    if (verified === undefined || view <= this.finalView || !this.turns.isLeader(proposal)) return
+    if (verified === undefined || view <= this.finalView || !this.rotation.isLeader(proposal)) return
     // The leader's signature does not cover the proof. A peer that relays the proposal with a different proof must not
     // be able to make this member vote against the leader.
-    if (from !== vote.signer && this.succession.judge(proposal) !== 'yes') return
+    if (from !== vote.signer && this.chainRules.validate(proposal) !== 'yes') return
     const round = this.ballots.of(view)
     if (round.proposal === undefined) round.proposal = { block, proof: verified, vote }
-    else round.isSplit = round.certificates.notarize === undefined
+    else round.leaderEquivocated = round.certificates.notarize === undefined
     this.chain.add(vote.hash, block)
     this.count(vote)
     this.tryFinalize()
@@ -329,7 +330,7 @@ export class Simplex {
     for (const certificate of proof) {
       // The block's timestamps derive from the last certificate, so it is verified even if we have another one for the
       // same view.
-      if (certificate === last || this.ballots.isNews(certificate)) {
+      if (certificate === last || this.ballots.isNew(certificate)) {
         if (!this.ballots.isValid(certificate)) return undefined
         this.certified(certificate)
       }
@@ -342,22 +343,22 @@ export class Simplex {
   // ---- voting
 
   private tryNotarize(): void {
-    const { proposal, isSplit } = this.ballots.of(this.view)
+    const { proposal, leaderEquivocated: isSplit } = this.ballots.of(this.view)
     if (this.voter.hasForgotten(this.view)) {
       if (proposal !== undefined || (this.leader === this.options.self && this.isBusy)) this.nullify()
       return
     }
     if (proposal === undefined || isSplit || !this.voter.mayNotarize(this.view)) return
-    const judgement = this.admission.judge(proposal)
-    if (judgement === 'never') this.nullify()
-    if (judgement !== 'yes') return
+    const validity = this.validator.validate(proposal)
+    if (validity === 'never') this.nullify()
+    if (validity !== 'yes') return
     const vote = this.voter.signed('notarize', this.view, proposal.vote.hash)
     this.notarize(proposal, vote, { type: 'vote', vote })
   }
 
   private notarize(proposal: Proposal, vote: Vote, message: Message): void {
     this.chain.add(vote.hash, proposal.block)
-    this.effects.notes.push(...this.losses.notesFor(proposal))
+    this.effects.notes.push(...this.availability.notesFor(proposal))
     this.voter.cast(vote, message)
   }
 
@@ -368,9 +369,9 @@ export class Simplex {
   private tryFinalize(): void {
     const certificate = this.toFinalize
     if (certificate === undefined || certificate.view <= this.finalView) return
-    if (!this.losses.isComplete(certificate.hash)) return
+    if (!this.availability.isComplete(certificate.hash)) return
     this.toFinalize = undefined
-    this.effects.notes.push(...this.losses.notesUpTo(certificate.hash))
+    this.effects.notes.push(...this.availability.notesUpTo(certificate.hash))
     this.voter.finalize(certificate)
   }
 
@@ -379,19 +380,19 @@ export class Simplex {
    * lost it.
    */
   private nullify(): void {
-    for (const view of this.losses.before(this.view)) this.voter.nullify(view)
-    if (this.voter.nullify(this.view)) this.pace.gaveUp()
+    for (const view of this.availability.missingViewsBefore(this.view)) this.voter.nullify(view)
+    if (this.voter.nullify(this.view)) this.timer.backOff()
   }
 
-  private hear(from: MemberId, vote: Vote): void {
+  private handleVote(from: MemberId, vote: Vote): void {
     // A vote that arrives after the quorum still shows that its signer is alive.
-    if (from === vote.signer && vote.view <= this.view) this.turns.hear(from, vote.view)
+    if (from === vote.signer && vote.view <= this.view) this.rotation.recordVote(from, vote.view)
     // A finalize vote for the newest final block is merely late. Its sender does not lag.
     if (vote.view === this.finalView && vote.kind === 'finalize') return
-    if (vote.view <= this.finalView) return this.teller.help(from, this.nowMs)
+    if (vote.view <= this.finalView) return this.retransmitter.catchUpPeer(from, this.nowMs)
     if (vote.view > this.view + viewsAhead) return
-    const isSlow = vote.view <= this.view && this.nowMs - this.pace.enteredAtMs >= this.options.delayMs
-    if (isSlow) this.teller.answer(from, this.ballots.of(vote.view), this.nowMs)
+    const isSlow = vote.view <= this.view && this.nowMs - this.timer.enteredAtMs >= this.options.delayMs
+    if (isSlow) this.retransmitter.resendRound(from, this.ballots.of(vote.view), this.nowMs)
     const isNeeded = this.ballots.known(vote.view)?.certificates[vote.kind] === undefined
     if (isNeeded && this.ballots.isSigned(vote)) this.count(vote)
   }
@@ -400,31 +401,32 @@ export class Simplex {
   private count(vote: Vote): void {
     const { kind, signer, view } = vote
     if (view <= this.finalView) return
-    this.turns.hear(signer, view)
+    this.rotation.recordVote(signer, view)
     const round = this.ballots.of(view)
     const certificate = round.add(vote, this.ballots.quorum)
     if (certificate !== undefined) return this.certified(certificate)
-    if (kind === 'nullify' && view === this.view && this.turns.isOver(round, signer)) this.nullify()
+    if (kind === 'nullify' && view === this.view && this.rotation.shouldNullifyEarly(round, signer)) this.nullify()
   }
 
   /** Counts this member's votes that were sent without waiting for the disk. */
   private countOwn(): void {
-    for (let vote = this.voter.fresh.shift(); vote !== undefined; vote = this.voter.fresh.shift()) this.count(vote)
+    for (let vote = this.voter.uncounted.shift(); vote !== undefined; vote = this.voter.uncounted.shift())
+      this.count(vote)
   }
 
   private verifyAndAccept(certificate: Certificate): void {
-    if (this.ballots.isNews(certificate) && this.ballots.isValid(certificate)) this.certified(certificate)
+    if (this.ballots.isNew(certificate) && this.ballots.isValid(certificate)) this.certified(certificate)
   }
 
   /** Stores a valid certificate, and moves past its view. */
   private certified(certificate: Certificate): void {
-    if (!this.ballots.isNews(certificate)) return
+    if (!this.ballots.isNew(certificate)) return
     const { kind, view, hash } = certificate
     const round = this.ballots.of(view)
     round.certify(certificate)
     if (kind === 'notarize' && view >= this.view && !this.voter.isRestoring) this.toFinalize = certificate
     if (kind === 'finalize') {
-      this.pace.progressed(this.nowMs)
+      this.timer.progressed(this.nowMs)
       this.chain.final = hash
       this.chain.certificate = certificate
       this.ballots.finish(view)
@@ -433,31 +435,31 @@ export class Simplex {
       this.effects.notes.push({ type: 'certificate', certificate })
     this.enter(view + 1)
     if (kind === 'finalize') this.deliver()
-    this.goOn()
+    this.advance()
   }
 
   // ---- blocks
 
   /** Outputs final blocks in order, provided that none is missing. */
   private deliver(upTo?: Certificate): void {
-    if (this.chain.isWhole || this.end !== undefined) return
+    if (this.chain.isCaughtUp || this.end !== undefined) return
     const blocks = this.chain.deliver(upTo)
     if (blocks.length === 0) return
     for (const { block } of blocks) this.options.content.ordered(block)
     this.effects.final.push(...blocks)
-    this.teller.nothingWanted()
-    this.goOn()
+    this.retransmitter.clearWanted()
+    this.advance()
   }
 
   private want(hash: string): void {
-    if (!this.voter.isRestoring) this.teller.want(hash, this.chain.delivered.nextIndex, this.nowMs)
+    if (!this.voter.isRestoring) this.retransmitter.want(hash, this.chain.delivered.nextIndex, this.nowMs)
   }
 
   /** Handles the reply to a block request: a single block, or a finalized chain. */
-  private learn(blocks: readonly Block[], certificate: Certificate | undefined): void {
+  private handleBlocks(blocks: readonly Block[], certificate: Certificate | undefined): void {
     const hashes = blocks.map((block) => this.options.ports.hashOf(block))
     const isLinked = blocks.every((block, at) => at === 0 || block.parentHash === hashes[at - 1])
-    const isAsked = certificate === undefined && hashes.every((hash) => this.teller.isWanted(hash))
+    const isAsked = certificate === undefined && hashes.every((hash) => this.retransmitter.isWanted(hash))
     if (!isLinked || !(isAsked || this.ballots.makesFinal(certificate, hashes.at(-1)))) return
     for (const [at, block] of blocks.entries()) this.chain.add(hashes[at] as string, block)
     if (certificate !== undefined) this.certified(certificate)
@@ -465,10 +467,10 @@ export class Simplex {
     // after the end of the epoch, where no member stores it.
     if (certificate !== undefined && certificate.view > this.chain.delivered.view) this.deliver(certificate)
     this.deliver()
-    this.goOn()
+    this.advance()
   }
 
-  private tell(to: MemberId, message: Message): void {
+  private send(to: MemberId, message: Message): void {
     this.effects.messages.push({ to, message })
   }
 }

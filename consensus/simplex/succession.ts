@@ -4,22 +4,22 @@
  */
 import type { Ballots } from './ballots.ts'
 import type { Chain, Tip } from './chain.ts'
-import type { Turns } from './turns.ts'
+import type { LeaderRotation } from './turns.ts'
 import { medianOf } from './types.ts'
 import type { Block, Certificate, Proposal } from './types.ts'
 
 /**
  * The result of validating a block. `wait` means that data is missing, which is no reason to vote against the block.
  */
-export type Judgement = 'yes' | 'wait' | 'never'
+export type Validity = 'yes' | 'wait' | 'never'
 
-export class Succession {
+export class ChainRules {
   private readonly ballots: Ballots
   private readonly chain: Chain
-  private readonly turns: Turns
+  private readonly rotation: LeaderRotation
 
-  constructor(ballots: Ballots, chain: Chain, turns: Turns) {
-    this.turns = turns
+  constructor(ballots: Ballots, chain: Chain, rotation: LeaderRotation) {
+    this.rotation = rotation
     this.ballots = ballots
     this.chain = chain
   }
@@ -53,7 +53,7 @@ export class Succession {
    * Validates that a block extends a certified parent, skips only nullified views, and has the right index and
    * timestamps.
    */
-  judge({ block, proof }: Proposal): Judgement {
+  validate({ block, proof }: Proposal): Validity {
     const { ballots, chain } = this
     const { epoch, view, parentView, parentHash } = block
     if (epoch !== chain.delivered.epoch || parentView >= view || parentView < ballots.finalView) return 'never'
@@ -68,11 +68,11 @@ export class Succession {
     const isOpened = proof.length === 0 ? isFirst : proof.at(-1)?.view === view - 1
     if (!isOpened) return 'never'
     const tip = chain.tipOf(parentHash)
-    if (tip === undefined || !chain.isWhole || !chain.hasAllUpTo(parentHash)) return 'wait'
+    if (tip === undefined || !chain.isCaughtUp || !chain.hasAllUpTo(parentHash)) return 'wait'
     const { logTime, wallTime } = timesOf(tip, proof)
     if (block.change !== undefined && block.batches.length > 0) return 'never'
     if (chain.isEndedBy(parentHash) && (block.change !== undefined || block.batches.length > 0)) return 'never'
-    if (!this.turns.mayName(block, tip.logTime)) return 'never'
+    if (!this.rotation.allowsStickyLeader(block, tip.logTime)) return 'never'
     const isRight = block.index === tip.nextIndex && block.logTime === logTime && block.wallTime === wallTime
     return isRight ? 'yes' : 'never'
   }

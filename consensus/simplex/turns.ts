@@ -15,12 +15,12 @@ import { faultyOf, quorumOf } from './types.ts'
 import type { Block, MemberId, Proposal } from './types.ts'
 
 /** A block may name a sticky leader only within this much log time of its parent. */
-const heirWithinMs = 100
+const stickyLeaderWithinMs = 100
 
-export class Turns {
+export class LeaderRotation {
   private readonly members: readonly MemberId[]
   /** The newest view in which each member has voted. */
-  private readonly heard = new Map<MemberId, number>()
+  private readonly lastVotedView = new Map<MemberId, number>()
   private since = 0
   /** Views that are multiples of this number ignore the sticky leader. It is coprime to the number of members. */
   private readonly period: number
@@ -35,15 +35,15 @@ export class Turns {
   }
 
   leaderOf(view: number): MemberId {
-    return this.heirOf(view) ?? this.inTurn(view)
+    return this.stickyLeaderOf(view) ?? this.roundRobinLeaderOf(view)
   }
 
-  private inTurn(view: number): MemberId {
+  private roundRobinLeaderOf(view: number): MemberId {
     return this.members[view % this.members.length] as MemberId
   }
 
   /** Returns the sticky leader of a view, if one is known. */
-  private heirOf(view: number): MemberId | undefined {
+  private stickyLeaderOf(view: number): MemberId | undefined {
     const before = this.ballots.known(view - 1)
     const hash = before?.certificates.nullify === undefined ? before?.certified?.hash : undefined
     return hash === undefined ? undefined : this.namedBy(hash, view)
@@ -59,7 +59,7 @@ export class Turns {
    * block's parent.
    */
   mayBeLeader({ block, vote: { signer } }: Proposal): boolean {
-    return signer === this.inTurn(block.view) || signer === this.namedBy(block.parentHash, block.view)
+    return signer === this.roundRobinLeaderOf(block.view) || signer === this.namedBy(block.parentHash, block.view)
   }
 
   /**
@@ -68,23 +68,24 @@ export class Turns {
    */
   isLeader({ block, vote: { signer } }: Proposal): boolean {
     return (
-      signer === this.inTurn(block.view) || this.ballots.known(block.view - 1)?.certified?.hash === block.parentHash
+      signer === this.roundRobinLeaderOf(block.view) ||
+      this.ballots.known(block.view - 1)?.certified?.hash === block.parentHash
     )
   }
 
   /** Whether a block's sticky leader, if it has one, is allowed given its parent's log time. */
-  mayName({ heir, logTime }: Block, parentTime: number): boolean {
-    return heir === undefined || (this.members.includes(heir) && logTime - parentTime <= heirWithinMs)
+  allowsStickyLeader({ heir, logTime }: Block, parentTime: number): boolean {
+    return heir === undefined || (this.members.includes(heir) && logTime - parentTime <= stickyLeaderWithinMs)
   }
 
   /** Starts tracking activity at this view, after this member has started. */
   begin(view: number): void {
-    this.heard.clear()
+    this.lastVotedView.clear()
     this.since = view
   }
 
-  hear(member: MemberId, view: number): void {
-    this.heard.set(member, Math.max(view, this.heard.get(member) ?? 0))
+  recordVote(member: MemberId, view: number): void {
+    this.lastVotedView.set(member, Math.max(view, this.lastVotedView.get(member) ?? 0))
   }
 
   /**
@@ -92,7 +93,7 @@ export class Turns {
    * again.
    */
   isSilent(member: MemberId, view: number): boolean {
-    return view - (this.heard.get(member) ?? this.since) > 2 * this.members.length
+    return view - (this.lastVotedView.get(member) ?? this.since) > 2 * this.members.length
   }
 
   /**
@@ -100,7 +101,7 @@ export class Turns {
    * the leader, if f + 1 members (so an honest one) have voted to nullify, or if too few members remain to notarize a
    * block.
    */
-  isOver(round: Round, signer: MemberId): boolean {
+  shouldNullifyEarly(round: Round, signer: MemberId): boolean {
     const { members } = this
     if (signer === this.leaderOf(round.view) || round.countOf('nullify') > faultyOf(members.length)) return true
     const voters = members.filter((id) => {

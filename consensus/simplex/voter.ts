@@ -25,7 +25,7 @@ export class Voter {
   /** While old votes are read from the disk, no new ones are cast. */
   isRestoring = true
   /** Own votes that were sent without waiting for the disk, and that the core has yet to count. */
-  readonly fresh: Vote[] = []
+  readonly uncounted: Vote[] = []
   /** Up to this view, this member may have cast votes that were lost in a restart. */
   private forgottenUntil = 0
   private reservedUntil = 0
@@ -43,7 +43,7 @@ export class Voter {
   }
 
   /** Restores a reservation from the vote log. */
-  remember(note: Note): void {
+  restoreReservation(note: Note): void {
     this.saved([note])
     this.forgottenUntil = this.reservedUntil
   }
@@ -78,7 +78,7 @@ export class Voter {
   }
 
   finalize({ view, hash }: Certificate): void {
-    const { own, isSplit } = this.ballots.of(view)
+    const { own, leaderEquivocated: isSplit } = this.ballots.of(view)
     if (!this.isReady || view < this.ballots.firstView || this.hasForgotten(view)) return
     if (isSplit || own.finalize !== undefined || own.nullify !== undefined) return
     if (own.notarize !== undefined && own.notarize.hash !== hash) return
@@ -102,7 +102,7 @@ export class Voter {
     effects.notes.push({ type: 'vote', vote })
     if (vote.kind !== 'finalize' && vote.view <= this.reservedUntil) {
       effects.messages.push({ to: 0, message })
-      this.fresh.push(vote)
+      this.uncounted.push(vote)
       return
     }
     effects.notes.push({ type: 'reserve', view: vote.view + viewsReserved })

@@ -8,7 +8,7 @@
  *   sequences   for each: the ids of its units, as runs; then its content, in the encoding of its type
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
-import type { NameRun } from '../graph/ground.ts'
+import type { IdRun } from '../graph/ground.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { compareDots, maxReplicaId, maxSeq } from '../kernel/dot.ts'
 import { notCanonical } from './errors.ts'
@@ -21,7 +21,7 @@ const writersMax = 1000
 const writersBytesMax = 8192
 
 /** The summary that a document keeps of its discarded events. */
-export interface FloorRecord {
+export interface FrontierRecord {
   /** The number of discarded events of each writer, earliest writer first. Old writers may be missing. */
   readonly counts: ReadonlyMap<number, number>
   /**
@@ -32,16 +32,16 @@ export interface FloorRecord {
 }
 
 /** The snapshot of one sequence. */
-export interface GroundPart {
-  readonly names: readonly NameRun[]
+export interface SequenceSnapshot {
+  readonly names: readonly IdRun[]
   readonly content: Uint8Array
 }
 
 /** A decoded snapshot. */
-export interface GroundParts extends FloorRecord {
+export interface SnapshotParts extends FrontierRecord {
   readonly places: readonly WirePlace[]
   /** One for each place that is a sequence. */
-  readonly parts: readonly GroundPart[]
+  readonly parts: readonly SequenceSnapshot[]
 }
 
 /** The writers to keep, the earliest first: the newest ones, and all whose last events are heads. */
@@ -67,7 +67,7 @@ function uintBytes(value: number): number {
   return bytes
 }
 
-export function writeGroundParts(writer: ByteWriter, { counts, heads, places, parts }: GroundParts): void {
+export function writeSnapshotParts(writer: ByteWriter, { counts, heads, places, parts }: SnapshotParts): void {
   const ends = new Set(heads.map(({ rid }) => rid))
   writer.uint(counts.size)
   for (const [rid, count] of counts) {
@@ -95,30 +95,30 @@ export function writeGroundParts(writer: ByteWriter, { counts, heads, places, pa
 }
 
 /** Reads only the places that {@link writeSnapshotParts} wrote. Throws `NotCanonical` or `MalformedFrame`. */
-export function readGroundPlaces(reader: ByteReader): WirePlace[] {
+export function readSnapshotPlaces(reader: ByteReader): WirePlace[] {
   readIds(reader, readWriters(reader))
   return readPlaces(reader)
 }
 
 /** Reads what {@link writeSnapshotParts} wrote. Throws `NotCanonical` or `MalformedFrame`. */
-export function readGroundParts(reader: ByteReader): GroundParts {
-  const floor = readWriters(reader)
-  const ids = readIds(reader, floor)
+export function readSnapshotParts(reader: ByteReader): SnapshotParts {
+  const frontier = readWriters(reader)
+  const ids = readIds(reader, frontier)
   const places = readPlaces(reader)
   const holders = new Set(places.map(({ parent }) => parent))
   const used = new Set<number>()
-  const parts: GroundPart[] = []
+  const parts: SequenceSnapshot[] = []
   for (const [i, { tag }] of places.entries()) {
-    if (tag >= firstSequenceTag) parts.push({ names: readNames(reader, ids, floor, used), content: reader.blob() })
+    if (tag >= firstSequenceTag) parts.push({ names: readNames(reader, ids, frontier, used), content: reader.blob() })
     else if (!holders.has(i)) throw notCanonical('a place that nothing is about')
   }
   reader.finish()
-  for (let i = floor.counts.size; i < ids.length; i++) if (!used.has(i)) throw notCanonical('an id without names')
-  return { ...floor, places, parts }
+  for (let i = frontier.counts.size; i < ids.length; i++) if (!used.has(i)) throw notCanonical('an id without names')
+  return { ...frontier, places, parts }
 }
 
 /** Reads the writers at the start of a snapshot. Throws `NotCanonical` or `MalformedFrame`. */
-export function readWriters(reader: ByteReader): FloorRecord {
+export function readWriters(reader: ByteReader): FrontierRecord {
   const counts = new Map<number, number>()
   const heads: Dot[] = []
   const writers = reader.uint()
@@ -137,7 +137,7 @@ export function readWriters(reader: ByteReader): FloorRecord {
 }
 
 /** Returns the table of writer ids, to which element ids refer by index. */
-function readIds(reader: ByteReader, { counts }: FloorRecord): number[] {
+function readIds(reader: ByteReader, { counts }: FrontierRecord): number[] {
   const ids = [...counts.keys()]
   const others = reader.uint()
   if (others > reader.remaining) throw notCanonical('more ids than bytes')
@@ -151,10 +151,10 @@ function readIds(reader: ByteReader, { counts }: FloorRecord): number[] {
   return ids
 }
 
-function readNames(reader: ByteReader, ids: readonly number[], { counts }: FloorRecord, used: Set<number>): NameRun[] {
+function readNames(reader: ByteReader, ids: readonly number[], { counts }: FrontierRecord, used: Set<number>): IdRun[] {
   const runs = reader.uint()
   if (runs * 3 > reader.remaining) throw notCanonical('more names than bytes')
-  const names: NameRun[] = []
+  const names: IdRun[] = []
   for (let i = 0; i < runs; i++) {
     const id = reader.uint()
     const rid = ids[id]

@@ -305,10 +305,10 @@ export function orderSpans<S extends WireSpan>(spans: readonly S[]): S[] {
   for (const list of byReplica.values()) {
     list.forEach(({ span, index }, i) => {
       link(list[i - 1]?.index, index)
-      for (const { rid, seq } of span.parents) if (rid !== span.rid) link(holding(byReplica.get(rid), seq), index)
+      for (const { rid, seq } of span.parents) if (rid !== span.rid) link(spanIndexOf(byReplica.get(rid), seq), index)
     })
   }
-  const ready = new Ready(spans)
+  const ready = new SpanHeap(spans)
   for (let i = 0; i < spans.length; i++) if (waiting[i] === 0) ready.push(i)
   const ordered: S[] = []
   for (let next = ready.pop(); next >= 0; next = ready.pop()) {
@@ -322,7 +322,7 @@ export function orderSpans<S extends WireSpan>(spans: readonly S[]): S[] {
 }
 
 /** The index of the span that holds an event of a replica, or undefined when none of these spans does. */
-function holding(list: readonly { span: WireSpan; index: number }[] | undefined, seq: number): number | undefined {
+function spanIndexOf(list: readonly { span: WireSpan; index: number }[] | undefined, seq: number): number | undefined {
   if (list === undefined) return undefined
   let low = 0
   let high = list.length
@@ -335,7 +335,7 @@ function holding(list: readonly { span: WireSpan; index: number }[] | undefined,
 }
 
 /** A heap of span numbers, the smallest dot first. */
-class Ready {
+class SpanHeap {
   private readonly spans: readonly WireSpan[]
   private readonly heap: number[] = []
 

@@ -18,12 +18,12 @@ import { checkText, readText, writeText } from './text.ts'
 export const updateVersion = 1
 
 /** The format version of an update with undo operations. Nothing else differs. */
-export const takeBackVersion = 2
+export const undoVersion = 2
 
 /**
  * The format version of a document that starts with a snapshot in place of its first events, see `crdt/doc/ground.ts`.
  */
-export const groundVersion = 3
+export const snapshotVersion = 3
 
 /** Tags from here on are of sequences, whose operations travel as sections of their own. */
 export const firstSequenceTag = 11
@@ -81,14 +81,14 @@ export function writeAllButSections(
   numbers?: ArrayLike<number>,
   encoder: RowWriter = new RowWriter(),
 ): void {
-  const { ground, base, spans, places, rows, takesBack } = update
-  if (ground === undefined) {
-    writer.u8(takesBack === true ? takeBackVersion : updateVersion)
+  const { ground: snapshot, base, spans, places, rows, takesBack } = update
+  if (snapshot === undefined) {
+    writer.u8(takesBack === true ? undoVersion : updateVersion)
     writer.u8(base === undefined ? 0 : 1)
   } else {
-    writer.u8(groundVersion)
+    writer.u8(snapshotVersion)
     writer.u8(takesBack === true ? 3 : 1)
-    writer.blob(ground)
+    writer.blob(snapshot)
   }
   if (base !== undefined) writer.blob(base)
   writeSpans(writer, spans)
@@ -137,12 +137,12 @@ export function writePlaces(writer: ByteWriter, places: readonly WirePlace[]): v
  */
 export function readUpdate(reader: ByteReader, shapesOf: ShapesOf, spansMax?: number): Update {
   const version = reader.u8()
-  if (version < updateVersion || version > groundVersion)
-    throw new NitroError('UnsupportedFormat', `no update of version ${updateVersion} to ${groundVersion}`)
+  if (version < updateVersion || version > snapshotVersion)
+    throw new NitroError('UnsupportedFormat', `no update of version ${updateVersion} to ${snapshotVersion}`)
   const flags = reader.u8()
-  const isGrounded = version === groundVersion
-  if (isGrounded ? flags !== 1 && flags !== 3 : flags > 1) throw notCanonical('flags of an update')
-  const ground = isGrounded ? reader.blob() : undefined
+  const hasSnapshot = version === snapshotVersion
+  if (hasSnapshot ? flags !== 1 && flags !== 3 : flags > 1) throw notCanonical('flags of an update')
+  const snapshot = hasSnapshot ? reader.blob() : undefined
   const base = flags > 0 ? reader.blob() : undefined
   const spans = readSpans(reader, spansMax)
   const places = readPlaces(reader)
@@ -162,8 +162,8 @@ export function readUpdate(reader: ByteReader, shapesOf: ShapesOf, spansMax?: nu
   }
   if (used.includes(0)) throw notCanonical('a place that nothing is about')
   if (reader.remaining > 0) throw notCanonical(`${reader.remaining} bytes left over`)
-  const takesBack = version === takeBackVersion || flags === 3
-  return { bytes: reader.bytes, spans, places, rows, sections, base, ground, takesBack }
+  const takesBack = version === undoVersion || flags === 3
+  return { bytes: reader.bytes, spans, places, rows, sections, base, ground: snapshot, takesBack }
 }
 
 /** Reads what {@link writePlaces} wrote. Throws `NotCanonical` or `MalformedFrame`. */

@@ -8,7 +8,7 @@ import type { RunColumns } from '../text/run-codec.ts'
 import { readRuns } from '../text/run-codec.ts'
 
 /** Returns the first event of an update that is not `known` and undoes one of the `forgotten` events, or undefined. */
-export function takesBackForgotten(
+export function findUndoOfCompacted(
   { takesBack, sections, spans, bytes }: Update,
   forgotten: Pick<VersionVector, 'get'>,
   known: (rid: number) => number,
@@ -17,13 +17,13 @@ export function takesBackForgotten(
   const events = spans.reduce((sum, { length }) => sum + length, 0)
   for (const { start, end } of sections) {
     if (start === end) continue
-    const found = firstTaker(readRuns(new ByteReader(bytes, start, end), events), spans, forgotten, known)
+    const found = firstUndo(readRuns(new ByteReader(bytes, start, end), events), spans, forgotten, known)
     if (found !== undefined) return found
   }
   return undefined
 }
 
-function firstTaker(
+function firstUndo(
   runs: RunColumns,
   spans: readonly WireSpan[],
   forgotten: Pick<VersionVector, 'get'>,
@@ -50,6 +50,6 @@ function firstTaker(
 }
 
 /** The `HistoryCompacted` error for an event. */
-export function refused({ rid, seq }: Dot, why: string): NitroError {
+export function compactedEventError({ rid, seq }: Dot, why: string): NitroError {
   return new NitroError('HistoryCompacted', `event ${rid}:${seq} ${why}`, { details: { rid, seq } })
 }

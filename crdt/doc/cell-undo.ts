@@ -65,7 +65,7 @@ export class CellChange {
   settle(): void {
     const [without, withIt] = [false, true].map((done) => {
       const writer = new ByteWriter(32)
-      this.reckon(done).write(writer)
+      this.recompute(done).write(writer)
       return writer.take()
     }) as [Uint8Array, Uint8Array]
     this.without = without
@@ -89,16 +89,16 @@ export class CellChange {
     this.isDone = !this.isDone
     // The root has been fenced since.
     if (place.content !== content) return
-    const wanted = this.reckon(this.isDone)
+    const wanted = this.recompute(this.isDone)
     if (content instanceof KeyedCell) {
       const wantedCell = wanted as KeyedCell<unknown>
       const keys = this.key === undefined ? new Set([...content.allKeys(), ...wantedCell.allKeys()]) : [this.key]
-      for (const key of keys) showKey(core, place, content, key, wantedCell.shown(key))
-    } else show(core, place, content, wanted)
+      for (const key of keys) assignKey(core, place, content, key, wantedCell.shown(key))
+    } else assignCell(core, place, content, wanted)
   }
 
   /** The cell, or its key, as it would be now: with the bundle if `done`, otherwise without it. */
-  private reckon(done: boolean): Cell {
+  private recompute(done: boolean): Cell {
     const { core, place, content, key, end } = this
     const cell = content.type.create()
     cell.read(new ByteReader(done ? this.with : this.without))
@@ -132,7 +132,7 @@ export function replay(
 }
 
 /** Performs the local operation that gives a key this value. */
-export function showKey(
+export function assignKey(
   core: DocCore,
   place: Place,
   cell: KeyedCell<unknown>,
@@ -147,7 +147,7 @@ export function showKey(
 }
 
 /** Performs the local operation that gives a cell the value of `wanted`. */
-export function show(core: DocCore, place: Place, cell: Cell, wanted: Cell): void {
+export function assignCell(core: DocCore, place: Place, cell: Cell, wanted: Cell): void {
   if (cell instanceof Counter) {
     const change = (wanted as Counter).sum() - cell.sum()
     if (change !== 0n) core.perform(place, counterOps.add, '', addAmounts(change, 0))

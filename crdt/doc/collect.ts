@@ -5,7 +5,7 @@
 import type { WireSpan } from '../codec/spans.ts'
 import { orderSpans } from '../codec/spans.ts'
 import type { CausalGraph, Span } from '../graph/graph.ts'
-import type { Ground } from '../graph/ground.ts'
+import type { GraphSnapshot } from '../graph/ground.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { compareDots } from '../kernel/dot.ts'
 
@@ -23,7 +23,7 @@ export interface LocalSpan extends WireSpan {
 /** The dots of a frontier, ascending. */
 export function dotsOf(graph: CausalGraph, lvs: readonly number[]): Dot[] {
   // All discarded events count as one parent locally. On the wire, that parent is the heads of the compaction frontier.
-  if ((lvs[0] as number) < graph.base) return [...(graph.ground as Ground).heads]
+  if ((lvs[0] as number) < graph.base) return [...(graph.ground as GraphSnapshot).heads]
   if (lvs.length === 1) return [graph.dotOf(lvs[0] as number)]
   return lvs.map((lv) => graph.dotOf(lv)).sort(compareDots)
 }

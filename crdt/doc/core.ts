@@ -23,8 +23,8 @@ import { encodeEdits, encodeRows, encodeSpans, encodeUpdate } from './encode.ts'
 import type { Handle } from './handle.ts'
 import type { Patch } from './patches.ts'
 import { Patcher } from './patches.ts'
-import { Pending } from './pending.ts'
-import type { Prepared, Touched } from './receive.ts'
+import { PendingUpdates } from './pending.ts'
+import type { PreparedUpdate, TouchedSequences } from './receive.ts'
 import { integrate, missingFor, prepare, receive } from './receive.ts'
 import type { Edit, SequenceContent } from './sequence.ts'
 import { isSequence } from './sequence.ts'
@@ -92,7 +92,7 @@ const noParents: readonly number[] = []
 export class DocCore {
   state: DocState
   readonly replica: ReplicaId
-  readonly pending: Pending
+  readonly pending: PendingUpdates
   readonly listeners = new Set<(change: Change) => void>()
   readonly recorders = new Set<Recorder>()
   readonly handles = new Map<Place, Handle>()
@@ -116,7 +116,7 @@ export class DocCore {
     this.state = new DocState(capacity)
     this.replica = replica
     this.wallMs = wallMs
-    this.pending = new Pending(limits)
+    this.pending = new PendingUpdates(limits)
   }
 
   /** Carries out an operation on a cell. Throws `NotCanonical` when key or value can't be part of it. */
@@ -275,7 +275,7 @@ export class DocCore {
   apply(updates: readonly Uint8Array[], onBase: (update: Update) => void, patcher?: Patcher): Patch[] {
     this.refuseIfFrozen()
     this.seal()
-    const touched: Touched = new Map<Place, SequenceContent>()
+    const touched: TouchedSequences = new Map<Place, SequenceContent>()
     let patches: Patch[]
     try {
       for (const bytes of updates) this.takeBytes(bytes, onBase, patcher, touched)
@@ -291,7 +291,7 @@ export class DocCore {
     bytes: Uint8Array,
     onBase: (update: Update) => void,
     patcher: Patcher | undefined,
-    touched: Touched,
+    touched: TouchedSequences,
   ): void {
     if (!this.typing.take(this.state, bytes, patcher, touched)) {
       const prepared = this.read(bytes, onBase)
@@ -313,7 +313,7 @@ export class DocCore {
     })
   }
 
-  private read(bytes: Uint8Array, onBase: (update: Update) => void): Prepared {
+  private read(bytes: Uint8Array, onBase: (update: Update) => void): PreparedUpdate {
     return decoding(() => {
       const update = readUpdate(new ByteReader(bytes), shapesOf)
       if (update.base !== undefined) onBase(update)

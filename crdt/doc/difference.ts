@@ -14,7 +14,7 @@ import { ListContent, MovableContent, TextContent } from './sequence-types.ts'
 import type { DocContent } from './sequence.ts'
 import type { Place } from './state.ts'
 
-type Among = ReadonlyMap<string, Place> | undefined
+type Children = ReadonlyMap<string, Place> | undefined
 
 /**
  * Describes the first difference between two documents; undefined if there is none. `other` may lack history, and the
@@ -25,7 +25,7 @@ export function differenceOf(one: Doc, other: Doc, writersMin: number): string |
   return counts ?? differentPlaces(rootsOf(one), rootsOf(other), '')
 }
 
-function rootsOf(doc: Doc): Among {
+function rootsOf(doc: Doc): Children {
   return doc.register('').core.state.forest.roots
 }
 
@@ -38,7 +38,7 @@ function differentCounts(one: VersionVector, other: VersionVector, writersMin: n
   return `${other.size} writers are known instead of ${one.size}`
 }
 
-function differentPlaces(one: Among, other: Among, path: string): string | undefined {
+function differentPlaces(one: Children, other: Children, path: string): string | undefined {
   for (const key of new Set([...(one?.keys() ?? []), ...(other?.keys() ?? [])])) {
     const [a, b] = [one?.get(key), other?.get(key)]
     const { type, name } = (a ?? b) as Place

@@ -25,8 +25,8 @@ import { DocCore } from './core.ts'
 import { updateSince, updateUntil } from './encode.ts'
 import type { Compress, Decompress } from './envelope.ts'
 import { openEnvelope, sealEnvelope } from './envelope.ts'
-import { Floor, stableWithin } from './floor.ts'
-import { presentGround } from './ground.ts'
+import { CompactionFrontier, stableWithin } from './floor.ts'
+import { currentSnapshot } from './ground.ts'
 import type { DocBoundedCounter, DocCounter, DocFlag, DocMultiValue, DocRegister, DocSet, Handle } from './handle.ts'
 import type { Patch } from './patches.ts'
 import { Patcher } from './patches.ts'
@@ -37,10 +37,10 @@ import { prepare } from './receive.ts'
 import type { DocList, DocText } from './sequence-handles.ts'
 import type { DocState } from './state.ts'
 import type { DocTree } from './tree-handle.ts'
-import { baseVersion, beginWith, floorWithin, settledUpdate } from './settle.ts'
+import { baseVersion, beginWith, frontierWithin, settledUpdate } from './settle.ts'
 import { TypingReader } from './typing.ts'
 import { UndoStack } from './undo.ts'
-import { checkIsVersion, compacted, includes, knownVersion, stableFloor } from './versions.ts'
+import { checkIsVersion, compacted, includes, knownVersion, stableFrontier } from './versions.ts'
 
 const docOptionRules = new OptionRules<DocOptions>({
   replica: 'any',
@@ -294,7 +294,7 @@ export class Doc implements Places {
     const { state } = this.core
     const known = knownVersion(state.graph, version)
     if (!this.reachesBack(known)) throw compacted()
-    const doc = this.opened(updateUntil(state, known, this.baseBytes(), this.groundBytes()), { ...this.options })
+    const doc = this.opened(updateUntil(state, known, this.baseBytes(), this.snapshotBytes()), { ...this.options })
     doc.core.frozen = true
     return doc
   }
@@ -312,7 +312,7 @@ export class Doc implements Places {
     const { state, pending } = this.core
     const then = this.at(stable)
     const version = knownVersion(state.graph, stable)
-    state.floor = stableFloor(state.graph, pending, version)
+    state.floor = stableFrontier(state.graph, pending, version)
     this.base = { ...this.base, ...baseAt(then.core.state, version) }
     for (const recorder of this.core.recorders) recorder.forgetting()
     compactState(state, version)
@@ -335,13 +335,13 @@ export class Doc implements Places {
     const { state, pending } = core
     const version = knownVersion(state.graph, stable)
     if (!this.reachesBack(version)) throw compacted()
-    stableFloor(state.graph, pending, version)
+    stableFrontier(state.graph, pending, version)
     if (core.keepsEvents) throw new NitroError('InvalidArgument', 'nobody else has the last changes: commit them first')
-    const floor = floorWithin(state, pending, version)
-    if (floor.size === 0 || !this.reachesBack(floor)) return
+    const frontier = frontierWithin(state, pending, version)
+    if (frontier.size === 0 || !this.reachesBack(frontier)) return
     for (const recorder of core.recorders) recorder.forgetting()
-    const next = this.opened(settledUpdate(state, this.at(floor).core.state, floor), this.options)
-    goOnWith(core, next.core.state)
+    const next = this.opened(settledUpdate(state, this.at(frontier).core.state, frontier), this.options)
+    replaceState(core, next.core.state)
     this.base = next.base
   }
 
@@ -418,24 +418,24 @@ export class Doc implements Places {
     core.allGiven()
     if (this.pending > 0) throw new NitroError('NotCanonical', 'an encoded document lacks what it builds on')
     if (this.base === undefined) return
-    const floor = new Floor(core.state.graph, this.base.version)
-    if (floor.breach() !== undefined) throw notCanonical('an event above the base was made without all of it')
-    core.state.floor = floor
-    if (this.groundBytes() !== this.base.ground) throw notCanonical('a ground of an earlier epoch')
+    const frontier = new CompactionFrontier(core.state.graph, this.base.version)
+    if (frontier.breach() !== undefined) throw notCanonical('an event above the base was made without all of it')
+    core.state.floor = frontier
+    if (this.snapshotBytes() !== this.base.ground) throw notCanonical('a ground of an earlier epoch')
   }
 
   private update(): Uint8Array {
     this.core.seal()
-    return updateSince(this.core.state, new Map(), this.baseBytes(), this.groundBytes())
+    return updateSince(this.core.state, new Map(), this.baseBytes(), this.snapshotBytes())
   }
 
   private baseBytes(): Uint8Array | undefined {
     return this.base === undefined ? undefined : writeBase(this.base, this.core.state.graph.ground?.counts)
   }
 
-  private groundBytes(): Uint8Array | undefined {
+  private snapshotBytes(): Uint8Array | undefined {
     const { base } = this
-    return base?.ground && presentGround(base.ground, this.core.state)
+    return base?.ground && currentSnapshot(base.ground, this.core.state)
   }
 
   private handle(kind: Kind, name: string): Handle {
@@ -456,7 +456,7 @@ function openAllKinds(doc: Doc): unknown[] {
 }
 
 /** Switches to the compacted state of the same document. Throws if a buffered update is invalid for it. */
-function goOnWith(core: DocCore, state: DocState): void {
+function replaceState(core: DocCore, state: DocState): void {
   const old = core.state
   core.pending.renew((update) => prepare(state, update))
   state.clock.observe(old.clock.high, old.clock.low)

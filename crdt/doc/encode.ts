@@ -6,7 +6,7 @@ import { writeOwnSpan } from '../codec/spans.ts'
 import type { WirePlace } from '../codec/update.ts'
 import {
   firstSequenceTag,
-  takeBackVersion,
+  undoVersion,
   updateVersion,
   writeAllButSections,
   writePlacesAndRows,
@@ -22,8 +22,13 @@ import type { SequenceContent } from './sequence.ts'
 const noRows: readonly Row[] = []
 
 /** The update of everything that a version lacks. */
-export function updateSince(state: DocState, known: VersionVector, base?: Uint8Array, ground?: Uint8Array): Uint8Array {
-  return encodeSpans(state, collectSpans(state.graph, state.graph.spansSince(known)), base, ground)
+export function updateSince(
+  state: DocState,
+  known: VersionVector,
+  base?: Uint8Array,
+  snapshot?: Uint8Array,
+): Uint8Array {
+  return encodeSpans(state, collectSpans(state.graph, state.graph.spansSince(known)), base, snapshot)
 }
 
 /**
@@ -45,9 +50,9 @@ export function updateUntil(
   state: DocState,
   version: VersionVector,
   base?: Uint8Array,
-  ground?: Uint8Array,
+  snapshot?: Uint8Array,
 ): Uint8Array {
-  return encodeSpans(state, collectSpans(state.graph, cutSpans(state, version)), base, ground)
+  return encodeSpans(state, collectSpans(state.graph, cutSpans(state, version)), base, snapshot)
 }
 
 function* cutSpans({ graph }: DocState, version: VersionVector): Generator<Span> {
@@ -61,14 +66,14 @@ export function encodeSpans(
   state: DocState,
   spans: readonly LocalSpan[],
   base: Uint8Array | undefined,
-  ground?: Uint8Array,
+  snapshot?: Uint8Array,
 ): Uint8Array {
   const ranges: Ranges = []
   for (const { pieces } of spans) for (const { lv, length } of pieces) ranges.push(lv, lv + length)
   const rows = rowsIn(state, spans)
   const sequences = new Map<Place, SequenceContent>()
   for (const [place, sequence] of state.sequences()) if (hasAny(sequence, ranges)) sequences.set(place, sequence)
-  return encodeUpdate(state, spans, rows, sequences, ranges, base, ground)
+  return encodeUpdate(state, spans, rows, sequences, ranges, base, snapshot)
 }
 
 function hasAny(sequence: SequenceContent, ranges: Ranges): boolean {
@@ -124,21 +129,27 @@ export function encodeUpdate(
   sequences: ReadonlyMap<Place, SequenceContent> | undefined,
   ranges: Ranges,
   base?: Uint8Array,
-  ground?: Uint8Array,
+  snapshot?: Uint8Array,
 ): Uint8Array {
   const { places, numbers, sequences: sections } = state.numbering(rows, sequences)
   const { scratch } = state
   scratch.clear()
-  const takesBack = sections && anyTakesBack(sequences, ranges)
-  writeAllButSections(scratch, { spans, places, rows, base, ground, takesBack }, shapesOf, numbers, state.rows.reset())
-  if (!sections) return taken(scratch)
+  const takesBack = sections && anyHasUndo(sequences, ranges)
+  writeAllButSections(
+    scratch,
+    { spans, places, rows, base, ground: snapshot, takesBack },
+    shapesOf,
+    numbers,
+    state.rows.reset(),
+  )
+  if (!sections) return copyOf(scratch)
   if (places.length === 1 && sequences?.size === 1) {
     for (const sequence of sequences.values()) writeSection(state, sequence, ranges)
   } else writeSections(state, places, numbers, sequences, ranges)
-  return taken(scratch)
+  return copyOf(scratch)
 }
 
-function anyTakesBack(sequences: ReadonlyMap<Place, SequenceContent> | undefined, ranges: Ranges): boolean {
+function anyHasUndo(sequences: ReadonlyMap<Place, SequenceContent> | undefined, ranges: Ranges): boolean {
   for (const sequence of sequences?.values() ?? []) if (sequence.takesBack(ranges)) return true
   return false
 }
@@ -156,12 +167,12 @@ export function encodeEdits(
   const { places } = state.numbering(noRows, sequences)
   const { scratch } = state
   scratch.clear()
-  scratch.u8(sequence.takesBack(ranges) ? takeBackVersion : updateVersion)
+  scratch.u8(sequence.takesBack(ranges) ? undoVersion : updateVersion)
   scratch.u8(0)
   writeOwnSpan(scratch, rid, seq, (ranges[1] as number) - (ranges[0] as number), follows)
   writePlacesAndRows(scratch, places, noRows, shapesOf, undefined, state.rows)
   writeSection(state, sequence, ranges)
-  return taken(scratch)
+  return copyOf(scratch)
 }
 
 /** Encodes a bundle of rows. Its only parent, if it has one, is the event of its replica before it. */
@@ -182,11 +193,11 @@ export function encodeRows(
   writePlacesAndRows(scratch, places, rows, shapesOf, numbers, state.rows.reset())
   // Sequences appear here only because they were fenced.
   if (sequences) writeSections(state, places, numbers, undefined, [])
-  return taken(scratch)
+  return copyOf(scratch)
 }
 
 /** A copy of what was written. */
-function taken(scratch: ByteWriter): Uint8Array {
+function copyOf(scratch: ByteWriter): Uint8Array {
   const size = scratch.length
   if (size > 64) return scratch.take()
   // So small a copy is faster by hand.

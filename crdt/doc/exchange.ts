@@ -13,7 +13,7 @@ import { collectSpans, dotsOf } from './collect.ts'
 import { encodeSpans } from './encode.ts'
 import type { Doc, Version } from './doc.ts'
 import { missingFor } from './receive.ts'
-import { withoutFloor } from './without-floor.ts'
+import { firstConcurrentEvent } from './without-floor.ts'
 import { includes } from './versions.ts'
 
 /** Reads the events of an update without decoding their operations. Throws `NotCanonical`. */
@@ -59,15 +59,15 @@ export function wireSpansOf(doc: Doc, rid: number, from: number, upTo: number): 
 }
 
 /** Tests whether any of these events was made without having seen a compaction frontier. */
-export type FloorCheck = (spans: readonly WireSpan[]) => boolean
+export type FrontierCheck = (spans: readonly WireSpan[]) => boolean
 
 /** Returns the check for a document's compaction frontier, for use by copies that still have the older history. */
-export function floorOf(doc: Doc): FloorCheck {
+export function frontierCheckOf(doc: Doc): FrontierCheck {
   const { graph } = doc.core.state
   const counts = doc.settledAt
   const heads = dotsOf(graph, graph.frontierOf(counts))
   const countOf = (rid: number): number => counts.get(rid) ?? 0
-  return (spans) => withoutFloor(spans, heads, { floorOf: countOf, nextSeq: countOf }) !== undefined
+  return (spans) => firstConcurrentEvent(spans, heads, { floorOf: countOf, nextSeq: countOf }) !== undefined
 }
 
 /** Encodes these events, or a prefix of them that fits into `bytesMax`, but at least one event. */

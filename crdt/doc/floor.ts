@@ -7,14 +7,14 @@ import type { WireSpan } from '../codec/spans.ts'
 import type { CausalGraph, VersionVector } from '../graph/graph.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { dotsOf } from './collect.ts'
-import type { Pending } from './pending.ts'
+import type { PendingUpdates } from './pending.ts'
 
 /** An event outside a version whose author had not seen all of that version. */
-export interface Breach extends Dot {
+export interface ConcurrentEvent extends Dot {
   readonly parents: readonly Dot[]
 }
 
-export class Floor {
+export class CompactionFrontier {
   private readonly graph: CausalGraph
   private readonly version: VersionVector
   /**
@@ -40,7 +40,7 @@ export class Floor {
    * Returns a new event of these spans that has not seen the whole version, or undefined. Its dependencies need not be
    * present.
    */
-  without(spans: readonly WireSpan[]): Breach | undefined {
+  without(spans: readonly WireSpan[]): ConcurrentEvent | undefined {
     for (const span of spans) {
       const found = this.firstWithout(span, this.graph.nextSeq(span.rid))
       if (found !== undefined) return found
@@ -49,7 +49,7 @@ export class Floor {
   }
 
   /** The first event of the graph that is above the version and was made without all of it; undefined when it is stable so far. */
-  breach(): Breach | undefined {
+  breach(): ConcurrentEvent | undefined {
     for (const { rid, seq, length, parents } of this.graph.spansSince(this.version)) {
       const found = this.firstWithout({ rid, seq, length, parents: dotsOf(this.graph, parents) }, 0)
       if (found !== undefined) return found
@@ -58,7 +58,7 @@ export class Floor {
   }
 
   /** The first event of a span that is above the version, and at least `from`, if it was made without all of it. */
-  private firstWithout({ rid, seq, length, parents }: WireSpan, from: number): Breach | undefined {
+  private firstWithout({ rid, seq, length, parents }: WireSpan, from: number): ConcurrentEvent | undefined {
     const first = Math.max(seq, from, this.version.get(rid) ?? 0)
     if (first >= seq + length) return undefined
     const own = first === seq ? parents : [{ rid, seq: first - 1 }]
@@ -70,12 +70,16 @@ export class Floor {
  * Returns the greatest version within all given versions that every event outside it has seen, whether applied or
  * buffered. The given versions must be causally closed.
  */
-export function stableWithin(graph: CausalGraph, pending: Pending, versions: Iterable<VersionVector>): VersionVector {
+export function stableWithin(
+  graph: CausalGraph,
+  pending: PendingUpdates,
+  versions: Iterable<VersionVector>,
+): VersionVector {
   let stable: VersionVector = graph.versionVector()
   for (const version of versions) stable = meet(stable, version)
   for (;;) {
-    const floor = new Floor(graph, stable)
-    const found = floor.breach() ?? pending.breach(floor)
+    const frontier = new CompactionFrontier(graph, stable)
+    const found = frontier.breach() ?? pending.breach(frontier)
     if (found === undefined) return stable
     const parents = found.parents.map(({ rid, seq }) => graph.lvOf(rid, seq)).filter((lv) => lv >= 0)
     stable = meet(stable, graph.versionVector(parents.toSorted((a, b) => a - b)))

@@ -5,13 +5,13 @@
  */
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import { decoding, notCanonical } from '../codec/errors.ts'
-import type { FloorRecord, GroundPart, GroundParts } from '../codec/ground.ts'
-import { keptWriters, readGroundParts, readGroundPlaces, readWriters, writeGroundParts } from '../codec/ground.ts'
+import type { FrontierRecord, SequenceSnapshot, SnapshotParts } from '../codec/ground.ts'
+import { keptWriters, readSnapshotParts, readSnapshotPlaces, readWriters, writeSnapshotParts } from '../codec/ground.ts'
 import type { WireSpan } from '../codec/spans.ts'
 import type { WirePlace } from '../codec/update.ts'
 import { firstSequenceTag } from '../codec/update.ts'
 import type { CausalGraph } from '../graph/graph.ts'
-import { GroundLvs } from '../graph/ground.ts'
+import { SnapshotLvs } from '../graph/ground.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { dotsOf } from './collect.ts'
 import { numberPlaces } from './numbering.ts'
@@ -19,15 +19,15 @@ import type { SequenceContent } from './sequence.ts'
 import type { DocState, Place } from './state.ts'
 
 /** Reads only the compaction frontier from an update's snapshot. Throws `NotCanonical`. */
-export function readFloor(ground: Uint8Array): FloorRecord {
-  return decoding(() => readWriters(new ByteReader(ground)))
+export function readFrontier(snapshot: Uint8Array): FrontierRecord {
+  return decoding(() => readWriters(new ByteReader(snapshot)))
 }
 
 /** Encodes the snapshot; `state` is the document at the compaction frontier. */
-export function writeGround(state: DocState): Uint8Array {
+export function writeSnapshot(state: DocState): Uint8Array {
   const { graph } = state
   const heads = dotsOf(graph, graph.frontier)
-  const left = new Map<Place, GroundPart>()
+  const left = new Map<Place, SequenceSnapshot>()
   for (const [place, sequence] of state.sequences()) {
     const part = { names: sequence.names(), content: contentOf(sequence) }
     if (!isNothing(place, part)) left.set(place, part)
@@ -52,9 +52,9 @@ function writersOf(graph: CausalGraph): (readonly [number, number])[] {
   return [...before, ...after]
 }
 
-function bytesOf(parts: GroundParts): Uint8Array {
+function bytesOf(parts: SnapshotParts): Uint8Array {
   const writer = new ByteWriter(1024)
-  writeGroundParts(writer, parts)
+  writeSnapshotParts(writer, parts)
   return writer.take()
 }
 
@@ -64,19 +64,19 @@ function contentOf(sequence: SequenceContent): Uint8Array {
   return writer.take()
 }
 
-function isNothing({ type }: Place, { names, content }: GroundPart): boolean {
+function isNothing({ type }: Place, { names, content }: SequenceSnapshot): boolean {
   return names.length === 0 && content.length <= contentOf(type.create() as SequenceContent).length
 }
 
 /** Loads the result of {@link writeSnapshot} into a document that has only its base. Throws `NotCanonical`. */
-export function readGround(ground: Uint8Array, state: DocState): void {
+export function readSnapshot(snapshot: Uint8Array, state: DocState): void {
   decoding(() => {
-    const { counts, heads, places, parts } = readGroundParts(new ByteReader(ground))
-    const lvs = new GroundLvs()
+    const { counts, heads, places, parts } = readSnapshotParts(new ByteReader(snapshot))
+    const lvs = new SnapshotLvs()
     const begun: SequenceContent[] = []
     for (const place of placesOf(state, places)) {
       if (place.tag < firstSequenceTag) continue
-      const part = parts[begun.length] as GroundPart
+      const part = parts[begun.length] as SequenceSnapshot
       if (isNothing(place, part)) throw notCanonical('an empty sequence')
       const reader = new ByteReader(part.content)
       const sequence = place.content as SequenceContent
@@ -99,11 +99,11 @@ function placesOf(state: DocState, places: readonly WirePlace[]): Place[] {
 }
 
 /** Returns the snapshot without the sequences whose roots have been fenced since. */
-export function presentGround(ground: Uint8Array, state: DocState): Uint8Array {
-  const places = readGroundPlaces(new ByteReader(ground))
+export function currentSnapshot(snapshot: Uint8Array, state: DocState): Uint8Array {
+  const places = readSnapshotPlaces(new ByteReader(snapshot))
   const here = placesOf(state, places)
-  if (places.every(({ epoch }, i) => epoch === here[i]?.epoch)) return ground
-  const { parts, ...floor } = readGroundParts(new ByteReader(ground))
+  if (places.every(({ epoch }, i) => epoch === here[i]?.epoch)) return snapshot
+  const { parts, ...frontier } = readSnapshotParts(new ByteReader(snapshot))
   const numbers: number[] = []
   const left: WirePlace[] = []
   for (const [i, place] of places.entries()) {
@@ -111,14 +111,14 @@ export function presentGround(ground: Uint8Array, state: DocState): Uint8Array {
     if (place.epoch === here[i]?.epoch) numbers[i] = left.push({ ...place, parent }) - 1
   }
   const sequences = places.flatMap(({ tag }, i) => (tag < firstSequenceTag ? [] : [i]))
-  return bytesOf({ ...floor, places: left, parts: parts.filter((_part, i) => (sequences[i] as number) in numbers) })
+  return bytesOf({ ...frontier, places: left, parts: parts.filter((_part, i) => (sequences[i] as number) in numbers) })
 }
 
 /**
  * Throws unless all spans come after the compaction frontier, and have as parents either exactly its heads or none of
  * its events.
  */
-export function checkAbove(spans: readonly WireSpan[], { counts, heads }: FloorRecord): void {
+export function checkAbove(spans: readonly WireSpan[], { counts, heads }: FrontierRecord): void {
   for (const { rid, seq, parents } of spans) {
     if (seq < (counts.get(rid) ?? 0)) throw notCanonical('an event below the floor')
     const isBelow = parents.some((parent) => parent.seq < (counts.get(parent.rid) ?? 0))

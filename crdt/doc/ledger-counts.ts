@@ -8,23 +8,23 @@ import type { VersionVector } from '../graph/graph.ts'
 /** One more writer makes the columns grow by an eighth, not by half, because there may be a ledger for each of many documents. */
 const growth = 8
 
-export class Counts {
+export class EventCounts {
   private rids = new Uint32Array(0)
   private next = new Int32Array(0)
-  private floors = new Int32Array(0)
+  private compacted = new Int32Array(0)
   /** How many writers there are. */
   length = 0
 
   /** Builds the counts from a version and a compaction frontier within it. */
-  static of(version: VersionVector, floor: VersionVector): Counts {
-    const counts = new Counts()
+  static of(version: VersionVector, frontier: VersionVector): EventCounts {
+    const counts = new EventCounts()
     const rids = [...version.keys()].sort((a, b) => a - b)
     counts.reserve(rids.length)
     counts.length = rids.length
     rids.forEach((rid, at) => {
       counts.rids[at] = rid
       counts.next[at] = version.get(rid) ?? 0
-      counts.floors[at] = floor.get(rid) ?? 0
+      counts.compacted[at] = frontier.get(rid) ?? 0
     })
     return counts
   }
@@ -42,7 +42,7 @@ export class Counts {
   /** How many of a writer's events are before the compaction frontier. */
   floorOf(rid: number): number {
     const at = this.find(rid)
-    return this.rids[at] === rid && at < this.length ? (this.floors[at] as number) : 0
+    return this.rids[at] === rid && at < this.length ? (this.compacted[at] as number) : 0
   }
 
   /** Raises the count of one writer. */
@@ -53,11 +53,11 @@ export class Counts {
       return
     }
     this.reserve(this.length + 1)
-    for (const column of [this.rids, this.next, this.floors]) column.copyWithin(at + 1, at, this.length)
+    for (const column of [this.rids, this.next, this.compacted]) column.copyWithin(at + 1, at, this.length)
     this.length++
     this.rids[at] = rid
     this.next[at] = next
-    this.floors[at] = 0
+    this.compacted[at] = 0
   }
 
   /** Raises the counts of many writers in one go, however many of them are new. */
@@ -78,7 +78,7 @@ export class Counts {
       const moves = from >= 0 && (this.rids[from] as number) > rid
       this.rids[to] = moves ? (this.rids[from] as number) : rid
       this.next[to] = moves ? (this.next[from] as number) : (ahead.get(rid) as number)
-      this.floors[to] = moves ? (this.floors[from] as number) : 0
+      this.compacted[to] = moves ? (this.compacted[from] as number) : 0
       if (moves) from--
       else left--
     }
@@ -106,8 +106,8 @@ export class Counts {
     const next = new Int32Array(room)
     next.set(this.next)
     this.next = next
-    const floors = new Int32Array(room)
-    floors.set(this.floors)
-    this.floors = floors
+    const compacted = new Int32Array(room)
+    compacted.set(this.compacted)
+    this.compacted = compacted
   }
 }

@@ -18,27 +18,27 @@
  */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import { decoding, notCanonical } from '../codec/errors.ts'
-import type { FloorRecord } from '../codec/ground.ts'
+import type { FrontierRecord } from '../codec/ground.ts'
 import type { WireSpan } from '../codec/spans.ts'
 import { ledgerSpansMax, readSpans } from '../codec/spans.ts'
 import type { Update } from '../codec/update.ts'
-import { groundVersion, readUpdate, updateVersion } from '../codec/update.ts'
+import { snapshotVersion, readUpdate, updateVersion } from '../codec/update.ts'
 import type { VersionVector } from '../graph/graph.ts'
 import { CausalGraph } from '../graph/graph.ts'
-import { NameTable } from '../graph/ground.ts'
+import { IdTable } from '../graph/ground.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { wallOf } from '../kernel/hlc.ts'
 import { readBase } from './base.ts'
-import { refused, takesBackForgotten } from './below.ts'
+import { compactedEventError, findUndoOfCompacted } from './below.ts'
 import { dotsOf } from './collect.ts'
 import { openEnvelope } from './envelope.ts'
-import { readFloor } from './ground.ts'
-import { Counts } from './ledger-counts.ts'
+import { readFrontier } from './ground.ts'
+import { EventCounts } from './ledger-counts.ts'
 import { LedgerTyping } from './ledger-typing.ts'
-import type { Prepared } from './receive.ts'
+import type { PreparedUpdate } from './receive.ts'
 import { maxBeyondEnd, prepare } from './receive.ts'
 import { DocState, shapesOf } from './state.ts'
-import { withoutFloor } from './without-floor.ts'
+import { firstConcurrentEvent } from './without-floor.ts'
 
 /** The most events that a ledger allows in a document's history. */
 export const ledgerEventsMax: number = 2 ** 24
@@ -90,13 +90,13 @@ class Verdict implements Judged {
  * ledgers.
  */
 export class Ledger {
-  private counts = new Counts()
+  private counts = new EventCounts()
   /** The heads of the compaction frontier. */
   private heads: readonly Dot[] = []
   /** Whether the events before the frontier are discarded, and possibly some of their writers' counts. */
   private forgets = false
   /** Whether the document has a compaction frontier. */
-  private floored = false
+  private isCompacted = false
   /** How many bytes the document and all updates have. */
   private bytes = 0
   private held = 0
@@ -110,34 +110,34 @@ export class Ledger {
     decoding(() => {
       const reader = new ByteReader(openEnvelope(document, undefined))
       const version = reader.u8()
-      if (version < updateVersion || version > groundVersion)
+      if (version < updateVersion || version > snapshotVersion)
         throw new NitroError('UnsupportedFormat', `documents of version ${version} are not known here`)
       const isBased = reader.u8() > 0
-      const ground = version === groundVersion ? readFloor(reader.blob()) : undefined
-      const floor = isBased ? readBase(reader.blob(), undefined, ground?.counts).version : nothing
-      ledger.begin(ground, floor, readSpans(reader))
+      const snapshot = version === snapshotVersion ? readFrontier(reader.blob()) : undefined
+      const frontier = isBased ? readBase(reader.blob(), undefined, snapshot?.counts).version : nothing
+      ledger.begin(snapshot, frontier, readSpans(reader))
     })
     ledger.bytes = document.length
     return ledger
   }
 
-  private begin(ground: FloorRecord | undefined, floor: VersionVector, spans: readonly WireSpan[]): void {
-    const version = new Map(floor)
+  private begin(snapshot: FrontierRecord | undefined, frontier: VersionVector, spans: readonly WireSpan[]): void {
+    const version = new Map(frontier)
     const graph = new CausalGraph()
-    if (ground !== undefined) graph.begin({ ...ground, names: new NameTable(), length: 1 })
+    if (snapshot !== undefined) graph.begin({ ...snapshot, names: new IdTable(), length: 1 })
     for (const { rid, seq, length, parents } of spans) {
       version.set(rid, seq + length)
       this.held += length
       // The graph is needed only to find the heads of the compaction frontier.
-      if (floor.size === 0) continue
+      if (frontier.size === 0) continue
       const lvs = parents.map((dot) => graph.lvOf(dot.rid, dot.seq)).filter((lv) => lv >= graph.base)
       const all = lvs.length === 0 && graph.base > 0 ? [graph.base - 1] : lvs.sort((a, b) => a - b)
       graph.add(rid, seq, length, all)
     }
-    this.counts = Counts.of(version, floor)
-    this.forgets = ground !== undefined
-    this.floored = floor.size > 0
-    this.heads = dotsOf(graph, graph.frontierOf(floor))
+    this.counts = EventCounts.of(version, frontier)
+    this.forgets = snapshot !== undefined
+    this.isCompacted = frontier.size > 0
+    this.heads = dotsOf(graph, graph.frontierOf(frontier))
   }
 
   /** The number of events in the history, without those that `Doc.settle` has discarded. */
@@ -160,15 +160,16 @@ export class Ledger {
    *   writers or spans.
    */
   judge(update: Uint8Array): Judged {
-    const typed = this.judgeTyped(update)
+    const typed = this.validateTyping(update)
     if (typed !== undefined) return typed
     const prepared = decoding(() => check(update))
     const { spans } = prepared.update
-    const without = this.floored ? withoutFloor(spans, this.heads, this.counts) : undefined
+    const without = this.isCompacted ? firstConcurrentEvent(spans, this.heads, this.counts) : undefined
     if (without !== undefined)
-      throw refused(without, 'was made without all that the document has forgotten: make it again')
-    const taker = this.forgets ? this.takerOfForgotten(prepared.update) : undefined
-    if (taker !== undefined) throw refused(taker, 'takes back an event that is forgotten: make the change again')
+      throw compactedEventError(without, 'was made without all that the document has forgotten: make it again')
+    const undo = this.forgets ? this.undoOfCompacted(prepared.update) : undefined
+    if (undo !== undefined)
+      throw compactedEventError(undo, 'takes back an event that is forgotten: make the change again')
     const verdict = this.count(prepared.update)
     if (beyondEnd(prepared) > Math.min(maxBeyondEnd, this.bytes))
       throw notCanonical('a deletion of more than there can be')
@@ -179,12 +180,12 @@ export class Ledger {
   }
 
   /** Fast path for a single text edit. Returns undefined if the full check is needed. */
-  private judgeTyped(update: Uint8Array): Verdict | undefined {
+  private validateTyping(update: Uint8Array): Verdict | undefined {
     const { counts } = this
     const reach = typing.readAlone(update, counts)
     if (reach < 0 || reach > Math.min(maxBeyondEnd, this.bytes)) return undefined
     const { rid, seq, length } = typing
-    if (this.floored && (seq === 0 || seq <= counts.floorOf(rid))) return undefined
+    if (this.isCompacted && (seq === 0 || seq <= counts.floorOf(rid))) return undefined
     if (length > ledgerEventsMax - this.held) return undefined
     return new Verdict(length, length, 0, update.length, undefined, rid, seq + length)
   }
@@ -258,13 +259,16 @@ export class Ledger {
       if (parent.seq >= (ahead?.get(parent.rid) ?? this.counts.nextSeq(parent.rid))) throw pastMissing(parent)
     }
     if (seq > next)
-      throw refused({ rid, seq }, 'is of a writer whose earlier events are forgotten: write on under a new replica id')
+      throw compactedEventError(
+        { rid, seq },
+        'is of a writer whose earlier events are forgotten: write on under a new replica id',
+      )
   }
 
-  private takerOfForgotten(update: Update): Dot | undefined {
+  private undoOfCompacted(update: Update): Dot | undefined {
     const { counts } = this
     const floors = { get: (rid: number) => counts.floorOf(rid) }
-    return takesBackForgotten(update, floors, (rid) => counts.nextSeq(rid))
+    return findUndoOfCompacted(update, floors, (rid) => counts.nextSeq(rid))
   }
 }
 
@@ -278,7 +282,7 @@ let places = new DocState()
 const placesMax = 256
 
 /** Runs the checks that depend only on the update itself, as an empty document would. */
-function check(bytes: Uint8Array): Prepared {
+function check(bytes: Uint8Array): PreparedUpdate {
   if (!ArrayBuffer.isView(bytes)) throw new NitroError('InvalidArgument', 'an update is a Uint8Array')
   if (places.forest.all.length > placesMax) places = new DocState()
   const update = readUpdate(new ByteReader(bytes), shapesOf, ledgerSpansMax)
@@ -288,7 +292,7 @@ function check(bytes: Uint8Array): Prepared {
 }
 
 /** How far a deletion reaches beyond the content that the update itself inserts. */
-function beyondEnd({ parsed, segments }: Prepared): number {
+function beyondEnd({ parsed, segments }: PreparedUpdate): number {
   let most = 0
   let ends: readonly number[] | undefined
   const spanEnds = (): readonly number[] => (ends ??= segments.map(({ span, event }) => event + span.length))

@@ -7,7 +7,7 @@ import { CausalGraph } from '../graph/graph.ts'
 import type { Past } from '../kernel/dot.ts'
 
 /** The version vector at the start of a span, which is valid for each event of the span. */
-interface Known {
+interface CachedVector {
   readonly rid: number
   readonly from: number
   readonly to: number
@@ -24,9 +24,9 @@ export class RowPast implements Past {
   private readonly graph: CausalGraph
   private readonly keptCounts: number
   /** The kept vectors by replica, oldest first. */
-  private readonly known = new Map<number, Known[]>()
+  private readonly known = new Map<number, CachedVector[]>()
   /** All of them, oldest first. */
-  private readonly spans: Known[] = []
+  private readonly spans: CachedVector[] = []
   private counts = 0
   /** The span that holds the present operation. */
   entered: WireSpan | undefined
@@ -83,14 +83,14 @@ export class RowPast implements Past {
     return vector
   }
 
-  private keep(known: Known): void {
+  private keep(known: CachedVector): void {
     const own = this.known.get(known.rid)
     if (own === undefined) this.known.set(known.rid, [known])
     else own.push(known)
     this.spans.push(known)
     this.counts += known.vector.size
     while (this.counts > this.keptCounts && this.spans.length > 1) {
-      const { rid, vector } = this.spans.shift() as Known
+      const { rid, vector } = this.spans.shift() as CachedVector
       this.known.get(rid)?.shift()
       this.counts -= vector.size
     }

@@ -3,21 +3,21 @@ import { NitroError } from '../../base/index.ts'
 import type { Update } from '../codec/update.ts'
 import type { Dot } from '../kernel/dot.ts'
 import type { PendingLimits } from './core.ts'
-import type { Breach, Floor } from './floor.ts'
-import type { Prepared } from './receive.ts'
+import type { ConcurrentEvent, CompactionFrontier } from './floor.ts'
+import type { PreparedUpdate } from './receive.ts'
 import type { DocState } from './state.ts'
 
-interface Waiting {
-  readonly prepared: Prepared
+interface PendingUpdate {
+  readonly prepared: PreparedUpdate
   /** Its length as it arrived. */
   readonly bytes: number
   readonly missing: Dot
 }
 
-export class Pending {
+export class PendingUpdates {
   private readonly limits: PendingLimits
   /** By the replica that made the missing event. */
-  private readonly waiting = new Map<number, Waiting[]>()
+  private readonly waiting = new Map<number, PendingUpdate[]>()
   private bytes = 0
   private count = 0
 
@@ -30,7 +30,7 @@ export class Pending {
   }
 
   /** Keeps an update. Throws `Overloaded` when there is no room: fetch the missing events and give the update again. */
-  add(prepared: Prepared, bytes: number, missing: Dot): void {
+  add(prepared: PreparedUpdate, bytes: number, missing: Dot): void {
     if (this.bytes + bytes > this.limits.bytes || this.count >= this.limits.updates) {
       const { rid, seq } = missing
       throw new NitroError('Overloaded', `no room for an update that builds on ${rid}:${seq}, which has not come`, {
@@ -45,17 +45,17 @@ export class Pending {
   }
 
   /** Revalidates the buffered updates for a new state of the document. Nothing changes if `check` throws. */
-  renew(check: (update: Update) => Prepared): void {
+  renew(check: (update: Update) => PreparedUpdate): void {
     const lists = [...this.waiting.values()]
     const renewed = lists.map((list) => list.map((one) => ({ ...one, prepared: check(one.prepared.update) })))
-    for (const [i, list] of lists.entries()) list.splice(0, list.length, ...(renewed[i] as Waiting[]))
+    for (const [i, list] of lists.entries()) list.splice(0, list.length, ...(renewed[i] as PendingUpdate[]))
   }
 
   /** A waiting event that was made without all of a version, or undefined. */
-  breach(floor: Floor): Breach | undefined {
+  breach(frontier: CompactionFrontier): ConcurrentEvent | undefined {
     for (const list of this.waiting.values()) {
       for (const { prepared } of list) {
-        const found = floor.without(prepared.update.spans)
+        const found = frontier.without(prepared.update.spans)
         if (found !== undefined) return found
       }
     }
@@ -63,11 +63,11 @@ export class Pending {
   }
 
   /** Takes out the updates whose missing event has arrived, one after the other; each may still lack other events. */
-  *ready(state: DocState): Generator<Waiting> {
+  *ready(state: DocState): Generator<PendingUpdate> {
     for (let next = this.takeReady(state); next !== undefined; next = this.takeReady(state)) yield next
   }
 
-  private takeReady({ graph }: DocState): Waiting | undefined {
+  private takeReady({ graph }: DocState): PendingUpdate | undefined {
     for (const [rid, list] of this.waiting) {
       const next = graph.nextSeq(rid)
       const at = list.findIndex(({ missing }) => missing.seq < next)

@@ -12,10 +12,10 @@ import type { CausalGraph } from '../graph/graph.ts'
 import { parentsFor } from '../graph/seen.ts'
 import { sameFrontier } from '../graph/walk.ts'
 import type { Dot } from '../kernel/dot.ts'
-import type { Forgotten } from '../text/erasure.ts'
+import type { ErasureCheck } from '../text/erasure.ts'
 import { maxForgotten, nothingForgotten } from '../text/erasure.ts'
 import { readBase } from './base.ts'
-import { refused, takesBackForgotten } from './below.ts'
+import { compactedEventError, findUndoOfCompacted } from './below.ts'
 import { RowPast } from './past.ts'
 import type { Patcher } from './patches.ts'
 import type { DocState, Place } from './state.ts'
@@ -41,10 +41,10 @@ export interface Segment {
 }
 
 /** Sequences that got operations. */
-export type Touched = Map<Place, SequenceContent>
+export type TouchedSequences = Map<Place, SequenceContent>
 
 /** The operations of a sequence, checked. */
-export interface Parsed {
+export interface ParsedSection {
   readonly place: Place
   readonly epoch: number
   readonly operations: ReturnType<SequenceContent['readOperations']>
@@ -83,15 +83,18 @@ function missingForSpan(
   if (seq === next || missing !== undefined) return missing
   // Having all parents implies having the author's previous event. It is unknown, so it was discarded together with the
   // author's count.
-  throw refused({ rid, seq }, 'is of a writer whose earlier events are forgotten: write on under a new replica id')
+  throw compactedEventError(
+    { rid, seq },
+    'is of a writer whose earlier events are forgotten: write on under a new replica id',
+  )
 }
 
 /** A validated update. */
-export interface Prepared {
+export interface PreparedUpdate {
   readonly update: Update
   readonly segments: readonly Segment[]
   readonly places: readonly Place[]
-  readonly parsed: readonly Parsed[]
+  readonly parsed: readonly ParsedSection[]
 }
 
 /**
@@ -99,19 +102,19 @@ export interface Prepared {
  * that has not seen the whole compaction frontier. `isAnonymous` ignores the names of places, since validation without
  * a document needs only one place of each type.
  */
-export function prepare(state: DocState, update: Update, isAnonymous = false): Prepared {
+export function prepare(state: DocState, update: Update, isAnonymous = false): PreparedUpdate {
   const without = state.floor?.without(update.spans)
   if (without !== undefined)
-    throw refused(without, 'was made without all of the version that the document was compacted at')
-  const { ground } = state.graph
-  const taker = ground && takesBackForgotten(update, ground.counts, (rid) => state.graph.nextSeq(rid))
-  if (taker !== undefined) throw refused(taker, 'takes back an event that is forgotten')
+    throw compactedEventError(without, 'was made without all of the version that the document was compacted at')
+  const { ground: snapshot } = state.graph
+  const undo = snapshot && findUndoOfCompacted(update, snapshot.counts, (rid) => state.graph.nextSeq(rid))
+  if (undo !== undefined) throw compactedEventError(undo, 'takes back an event that is forgotten')
   const segments = segmentsOf(update.spans)
   const places = placesOf(state, update, isAnonymous)
   checkRows(places, update, segments)
   const forgotten = forgottenOf(state, update, segments)
   const parsed = parseSections(places, update, segments, forgotten)
-  checkTakeBacks(update, parsed, segments)
+  checkUndos(update, parsed, segments)
   checkEpochs(state, update, parsed)
   return { update, segments, places, parsed }
 }
@@ -120,7 +123,7 @@ export function prepare(state: DocState, update: Update, isAnonymous = false): P
  * Sequences keep only the operations of their last epoch. So an update has no sequence operations of an epoch below another epoch of the
  * same root, and a document has none of an epoch below the one in its base.
  */
-function checkEpochs({ graph }: DocState, { base, places, sections }: Update, parsed: readonly Parsed[]): void {
+function checkEpochs({ graph }: DocState, { base, places, sections }: Update, parsed: readonly ParsedSection[]): void {
   for (const { place, start, end } of sections) {
     if (start === end) continue
     let root = place
@@ -139,7 +142,12 @@ function checkEpochs({ graph }: DocState, { base, places, sections }: Update, pa
  * operations are added to `touched`, so that {@link integrate} can merge many updates at once. Throws `LimitExceeded`,
  * before any change, for deletions far beyond the content; this cannot be checked earlier.
  */
-export function receive(state: DocState, prepared: Prepared, patcher: Patcher | undefined, touched: Touched): boolean {
+export function receive(
+  state: DocState,
+  prepared: PreparedUpdate,
+  patcher: Patcher | undefined,
+  touched: TouchedSequences,
+): boolean {
   const { update, segments, places, parsed } = prepared
   if (parsed.length > 0) checkDeletions(parsed, segments)
   const before = state.graph.length
@@ -163,7 +171,7 @@ export function receive(state: DocState, prepared: Prepared, patcher: Patcher | 
  * The units that a deletion removes are recorded one by one, so one author's run must not be much longer than the content can be. It may be
  * somewhat longer: units that it deletes may be missing here because of a fence that the sender knew and that has yet to arrive.
  */
-function checkDeletions(parsed: readonly Parsed[], segments: readonly Segment[]): void {
+function checkDeletions(parsed: readonly ParsedSection[], segments: readonly Segment[]): void {
   let ends: readonly number[] | undefined
   const spanEnds = (): readonly number[] => (ends ??= segments.map(endOf))
   for (const { place, epoch, operations } of parsed) {
@@ -177,7 +185,7 @@ function checkDeletions(parsed: readonly Parsed[], segments: readonly Segment[])
  * An update with undo operations must have the matching format version, and must not undo events before its authors'
  * first.
  */
-function checkTakeBacks({ takesBack }: Update, parsed: readonly Parsed[], segments: readonly Segment[]): void {
+function checkUndos({ takesBack }: Update, parsed: readonly ParsedSection[], segments: readonly Segment[]): void {
   const found = parsed.filter(({ operations }) => operations.runs.takesBack)
   if (found.length > 0 !== takesBack) throw notCanonical('the version of an update')
   for (const { operations } of found) {
@@ -193,7 +201,7 @@ function checkTakeBacks({ takesBack }: Update, parsed: readonly Parsed[], segmen
 }
 
 /** Brings the operations that sequences have received into their contents. */
-export function integrate(state: DocState, touched: Touched, patcher: Patcher | undefined): void {
+export function integrate(state: DocState, touched: TouchedSequences, patcher: Patcher | undefined): void {
   for (const [place, content] of touched) {
     // Another epoch may have begun since.
     if (place.content === content) content.integrate(state.graph.length, patcher?.editsOf(place))
@@ -234,11 +242,11 @@ function parseSections(
   places: readonly Place[],
   update: Update,
   segments: readonly Segment[],
-  forgotten: Forgotten,
-): Parsed[] {
+  forgotten: ErasureCheck,
+): ParsedSection[] {
   const last = segments.at(-1)
   const events = last === undefined ? 0 : endOf(last)
-  const parsed: Parsed[] = []
+  const parsed: ParsedSection[] = []
   for (const { place, start, end } of update.sections) {
     if (start === end) continue
     const at = places[place] as Place
@@ -251,7 +259,7 @@ function parseSections(
 }
 
 /** Events without content must be covered by the update's base. New ones take room, so their number is limited. */
-function forgottenOf({ graph }: DocState, { base }: Update, segments: readonly Segment[]): Forgotten {
+function forgottenOf({ graph }: DocState, { base }: Update, segments: readonly Segment[]): ErasureCheck {
   if (base === undefined) return nothingForgotten
   const { version } = readBase(base)
   let count = 0
@@ -280,7 +288,7 @@ function addSpan(state: DocState, segment: Segment): void {
   if (known === length) return
   const lvs = known > 0 ? [graph.lvOf(rid, seq + known - 1)] : parents.map((dot) => graph.lvOf(dot.rid, dot.seq))
   if (lvs.length > 1) lvs.sort((a, b) => a - b)
-  const named = (lvs[0] as number) < graph.base ? withoutGround(lvs, graph.base) : lvs
+  const named = (lvs[0] as number) < graph.base ? collapseSnapshotParents(lvs, graph.base) : lvs
   segment.parents = parentsFor(graph, rid, seq + known, named)
   if (segment.parents !== named && !sameFrontier(segment.parents, named)) state.amended = true
   segment.whole = graph.isFrontier(segment.parents)
@@ -288,7 +296,7 @@ function addSpan(state: DocState, segment: Segment): void {
 }
 
 /** All discarded events count as one parent, and only if there is no other. */
-function withoutGround(parents: readonly number[], base: number): readonly number[] {
+function collapseSnapshotParents(parents: readonly number[], base: number): readonly number[] {
   const above = parents.filter((lv) => lv >= base)
   return above.length > 0 ? above : [base - 1]
 }

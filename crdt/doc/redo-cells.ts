@@ -14,9 +14,9 @@ import { BoundedCounter, boundedOps } from '../types/bounded-counter.ts'
 import { RegisterMap } from '../types/map.ts'
 import { MultiValue } from '../types/multi-value.ts'
 import { Register } from '../types/register.ts'
-import { show, showKey } from './cell-undo.ts'
+import { assignCell, assignKey } from './cell-undo.ts'
 import type { DocCore } from './core.ts'
-import type { Names } from './redo-names.ts'
+import type { IdMap } from './redo-names.ts'
 import { isSequence } from './sequence.ts'
 import type { Place } from './state.ts'
 
@@ -24,8 +24,8 @@ import type { Place } from './state.ts'
  * Fills the empty `cell` with the state of `target`, applies the writer's operations on `place` through `translated`,
  * and returns it.
  */
-export function merged<C extends Cell>(
-  names: Names,
+export function mergedCell<C extends Cell>(
+  ids: IdMap,
   place: Place,
   target: Place,
   ranges: Ranges,
@@ -35,7 +35,7 @@ export function merged<C extends Cell>(
   const writer = new ByteWriter()
   target.content.write(writer)
   cell.read(new ByteReader(writer.take()))
-  const { state } = names.from
+  const { state } = ids.from
   const { graph } = state
   for (let i = 0; i < ranges.length; i += 2) {
     for (const row of state.journal.read(ranges[i] as number, ranges[i + 1] as number)) {
@@ -44,7 +44,7 @@ export function merged<C extends Cell>(
       cell.apply(translated(state.opOf(row)), {
         covers: (rid, seq) => {
           // A value that the operation overwrote has a new id if it was rebased, too.
-          const lv = Math.max(graph.lvOf(rid, seq), names.original({ rid, seq }))
+          const lv = Math.max(graph.lvOf(rid, seq), ids.original({ rid, seq }))
           return graph.isForgotten(rid, seq) ? lv >= 0 : lv >= 0 && graph.includes([row.position], lv)
         },
       })
@@ -54,8 +54,8 @@ export function merged<C extends Cell>(
 }
 
 /** Rebases the writer's operations on a cell. */
-export function redoCell(names: Names, place: Place, target: Place, ranges: Ranges): void {
-  const { from, into } = names
+export function rebaseCell(ids: IdMap, place: Place, target: Place, ranges: Ranges): void {
+  const { from, into } = ids
   const { content } = target
   if (isSequence(content)) return
   const keys = new Set<string>()
@@ -66,32 +66,37 @@ export function redoCell(names: Names, place: Place, target: Place, ranges: Rang
     else keys.add(key)
     return op
   }
-  const wanted = merged(names, place, target, ranges, noted, content.type.create())
+  const wanted = mergedCell(ids, place, target, ranges, noted, content.type.create())
   if (content instanceof KeyedCell) {
     const other = wanted as KeyedCell<unknown>
     if (all) for (const key of [...content.allKeys(), ...other.allKeys()]) keys.add(key)
     for (const key of keys) {
-      if (content instanceof RegisterMap && isOthers(from, content['keys'].get(key), other['keys'].get(key))) continue
-      showKey(into, target, content, key, other.shown(key))
+      if (content instanceof RegisterMap && isSetConcurrently(from, content['keys'].get(key), other['keys'].get(key)))
+        continue
+      assignKey(into, target, content, key, other.shown(key))
     }
-  } else if (content instanceof BoundedCounter) redoRights(into, target, content, (wanted as BoundedCounter).sum())
-  else if (content instanceof Register && isOthers(from, content['entries'], (wanted as Register)['entries'])) return
-  else if (content instanceof MultiValue && isOthers(from, content['entries'], (wanted as MultiValue)['entries']))
+  } else if (content instanceof BoundedCounter) rebaseRights(into, target, content, (wanted as BoundedCounter).sum())
+  else if (content instanceof Register && isSetConcurrently(from, content['entries'], (wanted as Register)['entries']))
     return
-  else show(into, target, content, wanted)
+  else if (
+    content instanceof MultiValue &&
+    isSetConcurrently(from, content['entries'], (wanted as MultiValue)['entries'])
+  )
+    return
+  else assignCell(into, target, content, wanted)
 }
 
 /** Whether the visible value was set concurrently by another replica. Such a value is kept. */
-function isOthers({ replica }: DocCore, now: DotEntries<unknown>, merged: DotEntries<unknown>): boolean {
+function isSetConcurrently({ replica }: DocCore, now: DotEntries<unknown>, mergedCell: DotEntries<unknown>): boolean {
   const shown = latestEntry(now)
   if (shown === undefined || shown.rid === replica) return false
-  for (let entry = merged; entry !== undefined; entry = entry.next)
+  for (let entry = mergedCell; entry !== undefined; entry = entry.next)
     if (entry.rid === shown.rid && entry.seq === shown.seq) return true
   return false
 }
 
 /** Brings a bounded counter as near to a sum as the rights of this writer allow. */
-function redoRights(core: DocCore, place: Place, counter: BoundedCounter, wanted: bigint): void {
+function rebaseRights(core: DocCore, place: Place, counter: BoundedCounter, wanted: bigint): void {
   const change = wanted - counter.sum()
   if (change > 0n) core.perform(place, boundedOps.grant, '', canonical(change))
   const rights = counter.rightsOf(core.replica)

@@ -5,13 +5,13 @@ import type { Ranges } from '../graph/walk.ts'
 import type { Dot } from '../kernel/dot.ts'
 import type { DocMovableList } from './movable-handle.ts'
 import { handleAt } from './places.ts'
-import type { Names } from './redo-names.ts'
+import type { IdMap } from './redo-names.ts'
 import { placeBeside } from './redo-names.ts'
 import type { MovableContent } from './sequence-types.ts'
 import type { Place } from './state.ts'
 
 /** What a writer did to an element. */
-interface Changed {
+interface ElementChange {
   readonly element: Dot
   put: boolean
   /** The writer deleted it and then undid the deletion. */
@@ -21,17 +21,17 @@ interface Changed {
 }
 
 /** Rebases the writer's operations on a movable list. */
-export function redoMovable(names: Names, place: Place, target: Place, ranges: Ranges): void {
+export function rebaseMovable(ids: IdMap, place: Place, target: Place, ranges: Ranges): void {
   const source = place.content as MovableContent
-  const into = handleAt(names.into, target.parent, 'movableList', target.name) as DocMovableList
-  const changes = new Map<string, Changed>()
+  const into = handleAt(ids.into, target.parent, 'movableList', target.name) as DocMovableList
+  const changes = new Map<string, ElementChange>()
   for (let i = 0; i < ranges.length; i += 2) {
     eachEffect(source, ranges[i] as number, ranges[i + 1] as number, (element, what, lv, back) => {
       const key = keyOf(element)
       const change = changes.get(key) ?? { element, put: false, back: false, set: false, taken: false }
       changes.set(key, change)
       if (what !== 'returned') change[what] = true
-      else if (names.isWanted(element, lv, back)) {
+      else if (ids.isWanted(element, lv, back)) {
         change.put = true
         change.back = true
       }
@@ -44,39 +44,39 @@ export function redoMovable(names: Names, place: Place, target: Place, ranges: R
     if (change === undefined) continue
     changes.delete(keyOf(element))
     const value = source.get(at) as Value
-    const now = into.indexOf(names.of(element))
+    const now = into.indexOf(ids.of(element))
     if (change.put) {
       const find = (other: number, after: boolean): number | undefined => {
         const neighbour = elements[other] as Dot
         // A neighbour that has yet to be positioned cannot serve as a reference.
         if (changes.get(keyOf(neighbour))?.put === true) return undefined
-        const there = into.indexOf(names.of(neighbour))
+        const there = into.indexOf(ids.of(neighbour))
         return there < 0 ? undefined : there + (after ? 1 : 0)
       }
       const gap = placeBeside(at, at + 1, elements.length, find) ?? Math.min(at, into.length)
       // The writer only moved this element, and its deletion by another replica has been compacted. Skip it, or every
       // writer that moved it would insert a copy.
-      const isForgotten = names.isThere(element) && names.into.state.graph.isForgotten(element.rid, element.seq)
-      if (now < 0 && !change.back && (isForgotten || names.isAwaited(element))) continue
-      if (now < 0 && !names.bringBack(element)) {
-        names.give([element])
+      const isForgotten = ids.isThere(element) && ids.into.state.graph.isForgotten(element.rid, element.seq)
+      if (now < 0 && !change.back && (isForgotten || ids.isAwaited(element))) continue
+      if (now < 0 && !ids.restore(element)) {
+        ids.recordCreated([element])
         into.insert(gap, [value])
         continue
       }
       if (now >= 0) into.move(now, gap > now ? gap - 1 : gap)
     }
-    const there = into.indexOf(names.of(element))
+    const there = into.indexOf(ids.of(element))
     if (!change.set || there < 0) continue
     const set = setBy(target.content as MovableContent, there)
     // A value that another replica has set concurrently is kept.
-    if (set === undefined || names.isKnown(set)) into.set(there, value)
+    if (set === undefined || ids.isKnown(set)) into.set(there, value)
   }
   // The remaining elements are no longer in the writer's list.
   for (const { element, taken } of changes.values()) {
-    const there = taken ? into.indexOf(names.of(element)) : -1
+    const there = taken ? into.indexOf(ids.of(element)) : -1
     // As in a merge, an element that others have moved in the meantime stays.
-    if (there < 0 || !movedBy(target.content as MovableContent, there).every((by) => names.isKnown(by))) continue
-    names.take(element, target)
+    if (there < 0 || !movedBy(target.content as MovableContent, there).every((by) => ids.isKnown(by))) continue
+    ids.recordDeleted(element, target)
     into.delete(there)
   }
 }

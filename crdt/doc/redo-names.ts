@@ -6,19 +6,19 @@ import type { Dot, ReplicaId } from '../kernel/dot.ts'
 import { maxSeq } from '../kernel/dot.ts'
 import { nodeId } from '../types/tree-move.ts'
 import type { DocCore, LocalEdit } from './core.ts'
-import { takeBack } from './sequence.ts'
+import { undoEdit } from './sequence.ts'
 import type { SequenceContent } from './sequence.ts'
 import type { Place } from './state.ts'
 
 /** The target's events from `start` on are the rebased form of writer `rid`'s changes up to `last`. */
-interface Again {
+interface RebasedRange {
   readonly start: number
   readonly rid: ReplicaId
   readonly last: number
 }
 
 /** The id mapping from the source (`from`) to the target (`into`). */
-export class Names {
+export class IdMap {
   /** The source document, as it was right after the changes that are being rebased. */
   from: DocCore
   readonly into: DocCore
@@ -27,32 +27,36 @@ export class Names {
   /** The items that the rebase has deleted from `into`, with the edit that did so. */
   private readonly taken: Map<string, LocalEdit>
   /** In the order of their events. */
-  private readonly again: Again[]
+  private readonly rebased: RebasedRange[]
   private readonly takenFrom: number
 
   /**
    * From `takenFrom` on, events with the writer's id in the target belong to another process. `others` is the mapping
    * of another writer's rebase onto the same target, on whose changes this writer may depend.
    */
-  constructor(from: DocCore, into: DocCore, takenFrom: number, others?: Names) {
+  constructor(from: DocCore, into: DocCore, takenFrom: number, others?: IdMap) {
     this.from = from
     this.into = into
     this.takenFrom = takenFrom
     this.made = others?.made ?? new Map<number, Map<number, number>>()
     this.taken = others?.taken ?? new Map<string, LocalEdit>()
-    this.again = others?.again ?? []
+    this.rebased = others?.rebased ?? []
   }
 
   /** Call this before rebasing the writer's changes up to the event `end`, exclusive. */
   begin(end: number): void {
-    this.again.push({ start: this.into.state.graph.nextSeq(this.into.replica), rid: this.from.replica, last: end - 1 })
+    this.rebased.push({
+      start: this.into.state.graph.nextSeq(this.into.replica),
+      rid: this.from.replica,
+      last: end - 1,
+    })
   }
 
   /** Returns the local version in `from` of the changes that a target event repeats; -1 if there are none. */
   original({ rid, seq }: Dot): number {
     if (rid !== this.into.replica) return -1
-    const again = this.again.findLast(({ start }) => start <= seq)
-    return again === undefined ? -1 : this.from.state.graph.lvOf(again.rid, again.last)
+    const rebased = this.rebased.findLast(({ start }) => start <= seq)
+    return rebased === undefined ? -1 : this.from.state.graph.lvOf(rebased.rid, rebased.last)
   }
 
   /** Returns the id that an item has in the target, if it exists there. */
@@ -69,7 +73,7 @@ export class Names {
   }
 
   /** Records that the target's next events recreate `things`, in order. */
-  give(things: readonly Dot[]): void {
+  recordCreated(things: readonly Dot[]): void {
     const { state, replica } = this.into
     let next = state.graph.nextSeq(replica)
     for (const { rid, seq } of things) {
@@ -83,7 +87,7 @@ export class Names {
   }
 
   /** Records that an item is about to be deleted from the target, by the event that follows `after` others. */
-  take({ rid, seq }: Dot, place: Place, after = 0): void {
+  recordDeleted({ rid, seq }: Dot, place: Place, after = 0): void {
     const lv = this.into.state.graph.length + after
     this.taken.set(nodeId(rid, seq), { place, sequence: place.content as SequenceContent, lv, length: 1 })
   }
@@ -92,11 +96,11 @@ export class Names {
    * Restores an item that a rebased change deleted, by undoing the deletion. A copy would be a duplicate if another
    * replica restored it too. Returns false if there is no such deletion.
    */
-  bringBack({ rid, seq }: Dot): boolean {
+  restore({ rid, seq }: Dot): boolean {
     const edit = this.taken.get(nodeId(rid, seq))
     if (edit === undefined || edit.place.content !== edit.sequence) return false
     this.taken.delete(nodeId(rid, seq))
-    takeBack(this.into, edit)
+    undoEdit(this.into, edit)
     return true
   }
 

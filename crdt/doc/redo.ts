@@ -28,11 +28,11 @@ import { fenceKind } from '../codec/rows.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { DocCore } from './core.ts'
 import type { Doc, Version } from './doc.ts'
-import { redoCell } from './redo-cells.ts'
-import { redoMovable } from './redo-movable.ts'
-import { Names } from './redo-names.ts'
-import { redoSequence } from './redo-sequence.ts'
-import { redoTree } from './redo-tree.ts'
+import { rebaseCell } from './redo-cells.ts'
+import { rebaseMovable } from './redo-movable.ts'
+import { IdMap } from './redo-names.ts'
+import { rebaseSequence } from './redo-sequence.ts'
+import { rebaseTree } from './redo-tree.ts'
 import { MovableContent } from './sequence-types.ts'
 import { isSequence } from './sequence.ts'
 import type { Place } from './state.ts'
@@ -57,7 +57,7 @@ export function redo(from: Doc, before: Version, into: Doc): void {
 export class Redoer {
   private readonly from: Doc
   private readonly into: DocCore
-  private readonly names: Names
+  private readonly ids: IdMap
 
   /**
    * Takes the source and the target. From `takenFrom` on, events with the writer's id in the target belong to another
@@ -72,20 +72,20 @@ export class Redoer {
       )
     this.from = from
     this.into = into['core']
-    this.names = new Names(from['core'], this.into, takenFrom, others?.names)
+    this.ids = new IdMap(from['core'], this.into, takenFrom, others?.ids)
   }
 
   /** Rebases the writer's events `[start, end)`, except those that the target has. */
   redo(start: number, end: number): void {
-    const { into, names } = this
-    const first = Math.max(start, names.countOf(this.from.replica))
+    const { into, ids } = this
+    const first = Math.max(start, ids.countOf(this.from.replica))
     const from = this.after(end)
-    names.from = from
+    ids.from = from
     const { graph, forest } = from.state
     const stop = Math.min(end, graph.nextSeq(from.replica))
     const ranges = lvsOf(from, first, stop)
     if (ranges.length === 0) return
-    names.begin(stop)
+    ids.begin(stop)
     const cells = this.changedCells(ranges)
     // Places are made on the way, so the list is copied.
     for (const place of [...forest.all]) {
@@ -96,10 +96,10 @@ export class Redoer {
       if (!changed) continue
       const target = into.state.forest.at(place.path())
       if (target.epoch > place.epoch) continue
-      if (content instanceof MovableContent) redoMovable(names, place, target, ranges)
-      else if (isSequence(content)) redoSequence(names, place, target, ranges)
-      else if (content instanceof Tree) redoTree(names, place, target, ranges)
-      else redoCell(names, place, target, ranges)
+      if (content instanceof MovableContent) rebaseMovable(ids, place, target, ranges)
+      else if (isSequence(content)) rebaseSequence(ids, place, target, ranges)
+      else if (content instanceof Tree) rebaseTree(ids, place, target, ranges)
+      else rebaseCell(ids, place, target, ranges)
     }
   }
 
@@ -117,7 +117,7 @@ export class Redoer {
   /** Repeats fences, and returns the cells that were changed in their current epoch. */
   private changedCells(ranges: Ranges): ReadonlySet<Place> {
     const { into } = this
-    const { from } = this.names
+    const { from } = this.ids
     const cells = new Set<Place>()
     for (let i = 0; i < ranges.length; i += 2) {
       for (const { place: address, kind } of from.state.journal.read(ranges[i] as number, ranges[i + 1] as number)) {

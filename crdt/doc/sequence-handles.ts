@@ -8,7 +8,7 @@ import type { MarkedSpan } from '../text/marks.ts'
 import type { MarkOptions, RichSpan } from '../text/rich-text.ts'
 import { Handle } from './handle.ts'
 import type { ListContent, TextContent } from './sequence-types.ts'
-import { putIn, takeOut } from './sequence.ts'
+import { insertLocal, deleteLocal } from './sequence.ts'
 
 const markRules = new OptionRules<MarkOptions>({ expand: 'string', many: 'truthy' })
 
@@ -22,12 +22,12 @@ export class DocText extends Handle {
   /** Inserts text before a position. Throws `InvalidArgument` beyond the end, and for anything that is not a string. */
   insert(position: number, text: string): void {
     if (typeof text !== 'string') throw new NitroError('InvalidArgument', 'a text takes strings')
-    putIn(this.core, this.place, this.content, position, text, text.length)
+    insertLocal(this.core, this.place, this.content, position, text, text.length)
   }
 
   /** Deletes code units. Throws `InvalidArgument` beyond the end. */
   delete(position: number, count: number): void {
-    takeOut(this.core, this.place, this.content, position, count)
+    deleteLocal(this.core, this.place, this.content, position, count)
   }
 
   /** The text of [start, end). */
@@ -112,7 +112,7 @@ export class DocList extends Handle {
   /** Inserts elements before a position. Throws `InvalidArgument` beyond the end, `NotCanonical`. */
   insert(position: number, values: readonly Value[]): void {
     const { core } = this
-    putIn(
+    insertLocal(
       core,
       this.place,
       this.content,
@@ -129,7 +129,7 @@ export class DocList extends Handle {
 
   /** Deletes elements. Throws `InvalidArgument` beyond the end. */
   delete(position: number, count: number = 1): void {
-    takeOut(this.core, this.place, this.content, position, count)
+    deleteLocal(this.core, this.place, this.content, position, count)
   }
 
   /**

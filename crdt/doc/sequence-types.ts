@@ -7,7 +7,7 @@ import { MovableSequence } from '../list/movable.ts'
 import { RichText } from '../text/rich-text.ts'
 import type { DocCore } from './core.ts'
 import type { SequenceContent, UnitSequence } from './sequence.ts'
-import { takeOut } from './sequence.ts'
+import { deleteLocal } from './sequence.ts'
 import type { Place } from './state.ts'
 
 export const movableListTag = 11
@@ -35,7 +35,7 @@ export class TextContent extends RichText implements UnitSequence {
   }
 
   takeAll(core: DocCore, place: Place): void {
-    takeOut(core, place, this, 0, this.length)
+    deleteLocal(core, place, this, 0, this.length)
   }
 
   isEmpty(): boolean {
@@ -78,7 +78,7 @@ export class ListContent extends ListSequence implements UnitSequence {
   }
 
   takeAll(core: DocCore, place: Place): void {
-    takeOut(core, place, this, 0, this.length)
+    deleteLocal(core, place, this, 0, this.length)
   }
 
   isEmpty(): boolean {

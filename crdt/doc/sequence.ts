@@ -3,9 +3,9 @@ import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { firstSequenceTag } from '../codec/update.ts'
 import type { Cell } from '../kernel/cell.ts'
 import type { Content, ContentType } from '../kernel/container.ts'
-import type { GroundLvs, NameRun } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
 import type { Ranges } from '../graph/walk.ts'
-import type { Forgotten } from '../text/erasure.ts'
+import type { ErasureCheck } from '../text/erasure.ts'
 import type { LvOf } from '../text/exchange.ts'
 import type { DocCore, LocalEdit } from './core.ts'
 import type { Place } from './state.ts'
@@ -31,11 +31,11 @@ export interface SequenceContent extends Content {
   hasOperations(from: number, to: number): boolean
   readonly log: OpLog
   /** The ids of all units or elements, in order. */
-  names(): readonly NameRun[]
+  names(): readonly IdRun[]
   /** Appends the sequence's snapshot, apart from the ids. */
   writeGround(writer: ByteWriter): void
   /** Loads a snapshot into an empty sequence. Throws `NotCanonical` or `MalformedFrame`. */
-  readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void
+  readGround(reader: ByteReader, names: readonly IdRun[], lvs: SnapshotLvs): void
   /** Whether the ranges of LVs contain undo operations. */
   takesBack(ranges: Ranges): boolean
   /** Appends the operations with LVs in the ranges; the n-th event of the ranges, in order, is called n. */
@@ -45,7 +45,7 @@ export interface SequenceContent extends Content {
    * document. `events` is the number of events; `forgotten` checks the events without content. Throws `NotCanonical` or `MalformedFrame`,
    * and what `forgotten` throws.
    */
-  readOperations(reader: ByteReader, events: number, forgotten: Forgotten): { readonly runs: RunColumns }
+  readOperations(reader: ByteReader, events: number, forgotten: ErasureCheck): { readonly runs: RunColumns }
   /**
    * By how many units a deletion in these operations reaches beyond all units ever inserted; 0 when none does. If the sequence is not
    * `known`, only units that the operations themselves insert count. `spanEnds` gives the ends of the spans of their events.
@@ -88,7 +88,7 @@ export interface UnitSequence extends SequenceContent {
 }
 
 /** Inserts content of `length` units, as a local edit. Throws `InvalidArgument` beyond the end. */
-export function putIn(
+export function insertLocal(
   core: DocCore,
   place: Place,
   sequence: UnitSequence,
@@ -104,7 +104,13 @@ export function putIn(
 }
 
 /** Deletes units, as a local edit. Throws `InvalidArgument` beyond the end. */
-export function takeOut(core: DocCore, place: Place, sequence: UnitSequence, position: number, count: number): void {
+export function deleteLocal(
+  core: DocCore,
+  place: Place,
+  sequence: UnitSequence,
+  position: number,
+  count: number,
+): void {
   sequence.check(position, count)
   if (count === 0) return
   const lv = core.startEdit(place, sequence, count)
@@ -116,7 +122,7 @@ export function takeOut(core: DocCore, place: Place, sequence: UnitSequence, pos
  * Undoes a local edit. If that edit was itself an undo, the original events take effect again. `saved` is the result of
  * `save`, if compaction has dropped content since.
  */
-export function takeBack(core: DocCore, edit: LocalEdit, saved?: string | readonly Value[]): void {
+export function undoEdit(core: DocCore, edit: LocalEdit, saved?: string | readonly Value[]): void {
   const { place, sequence, lv, length } = edit
   // The root has been fenced since.
   if (place.content !== sequence) return

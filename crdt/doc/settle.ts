@@ -11,29 +11,29 @@ import { baseAt, readBase, writeBase } from './base.ts'
 import { collectSpans } from './collect.ts'
 import { encodeSpans } from './encode.ts'
 import { stableWithin } from './floor.ts'
-import { checkAbove, readFloor, readGround, writeGround } from './ground.ts'
-import type { Pending } from './pending.ts'
+import { checkAbove, readFrontier, readSnapshot, writeSnapshot } from './ground.ts'
+import type { PendingUpdates } from './pending.ts'
 import type { DocState } from './state.ts'
 
 /**
  * Returns the greatest version within `stable` that can be the compaction frontier. No event after it may undo an event
  * before it, since an undo needs its target.
  */
-export function floorWithin(state: DocState, pending: Pending, stable: VersionVector): VersionVector {
+export function frontierWithin(state: DocState, pending: PendingUpdates, stable: VersionVector): VersionVector {
   const { graph } = state
-  let floor = stable
+  let frontier = stable
   for (;;) {
     let first = graph.length
     for (const [, { log }] of state.sequences())
-      if (log.takesBack) first = Math.min(first, takenBelow(graph, log, floor))
-    if (first === graph.length) return floor
+      if (log.takesBack) first = Math.min(first, firstUndoneWithin(graph, log, frontier))
+    if (first === graph.length) return frontier
     const before = graph.versionVector(graph.parentsOf(first))
-    floor = stableWithin(graph, pending, [floor, before])
+    frontier = stableWithin(graph, pending, [frontier, before])
   }
 }
 
 /** Returns the first event of a version that an event outside it undoes; the length of the graph if there is none. */
-function takenBelow(graph: CausalGraph, log: OpLog, version: VersionVector): number {
+function firstUndoneWithin(graph: CausalGraph, log: OpLog, version: VersionVector): number {
   let first = graph.length
   for (let run = 0; run < log.runs; run++) {
     if (log.kinds.at(run) < opKind.hide) continue
@@ -41,9 +41,9 @@ function takenBelow(graph: CausalGraph, log: OpLog, version: VersionVector): num
     for (let lv = log.lvs.at(run); lv < end; lv = graph.endOfRun(graph.runAt(lv))) {
       const { rid, seq } = graph.dotOf(lv)
       const count = version.get(rid) ?? 0
-      const taker = Math.max(seq, count)
-      const isHere = taker - seq < Math.min(end, graph.endOfRun(graph.runAt(lv))) - lv
-      const named = taker - log.positions.at(run)
+      const undo = Math.max(seq, count)
+      const isHere = undo - seq < Math.min(end, graph.endOfRun(graph.runAt(lv))) - lv
+      const named = undo - log.positions.at(run)
       if (isHere && named < count) first = Math.min(first, graph.lvOf(rid, named))
     }
   }
@@ -51,44 +51,44 @@ function takenBelow(graph: CausalGraph, log: OpLog, version: VersionVector): num
 }
 
 /** Encodes the document without its events before the compaction frontier. `then` is the document at the frontier. */
-export function settledUpdate(state: DocState, then: DocState, floor: VersionVector): Uint8Array {
-  const ground = writeGround(then)
-  const { counts, heads } = readFloor(ground)
+export function settledUpdate(state: DocState, then: DocState, frontier: VersionVector): Uint8Array {
+  const snapshot = writeSnapshot(then)
+  const { counts, heads } = readFrontier(snapshot)
   const base = writeBase(baseAt(then, counts, heads[0]), counts)
-  return encodeSpans(state, collectSpans(state.graph, spansAbove(state.graph, floor)), base, ground)
+  return encodeSpans(state, collectSpans(state.graph, spansAbove(state.graph, frontier)), base, snapshot)
 }
 
 /**
  * Yields the spans after the frontier. Their authors had seen all of it, so each keeps only its parents after the
  * frontier, or gets the frontier's heads if it has none.
  */
-function* spansAbove(graph: CausalGraph, floor: VersionVector): Generator<Span> {
-  const heads = graph.frontierOf(floor)
-  for (const span of graph.spansSince(floor)) {
-    const above = span.parents.filter((lv) => !isWithin(graph, floor, lv))
+function* spansAbove(graph: CausalGraph, frontier: VersionVector): Generator<Span> {
+  const heads = graph.frontierOf(frontier)
+  for (const span of graph.spansSince(frontier)) {
+    const above = span.parents.filter((lv) => !isWithin(graph, frontier, lv))
     yield { ...span, parents: above.length > 0 ? above : heads }
   }
 }
 
-function isWithin(graph: CausalGraph, floor: VersionVector, lv: number): boolean {
+function isWithin(graph: CausalGraph, frontier: VersionVector, lv: number): boolean {
   if (lv < graph.base) return true
   const { rid, seq } = graph.dotOf(lv)
-  return seq < (floor.get(rid) ?? 0)
+  return seq < (frontier.get(rid) ?? 0)
 }
 
 /** Loads an update's base, and its snapshot if it has one, into an empty document. Throws `NotCanonical`. */
-export function beginWith({ base, ground, spans }: Update, state: DocState): Base {
+export function beginWith({ base, ground: snapshot, spans }: Update, state: DocState): Base {
   const bytes = base as Uint8Array
-  if (ground === undefined) return readBase(bytes, state)
-  const floor = readFloor(ground)
-  const read = readBase(bytes, state, floor.counts)
-  readGround(ground, state)
-  checkAbove(spans, floor)
-  return { ...read, ground: ground.slice() }
+  if (snapshot === undefined) return readBase(bytes, state)
+  const frontier = readFrontier(snapshot)
+  const read = readBase(bytes, state, frontier.counts)
+  readSnapshot(snapshot, state)
+  checkAbove(spans, frontier)
+  return { ...read, ground: snapshot.slice() }
 }
 
 /** The version at which the base of an update begins. */
-export function baseVersion({ base, ground }: Update): VersionVector {
-  const known = ground === undefined ? undefined : readFloor(ground).counts
+export function baseVersion({ base, ground: snapshot }: Update): VersionVector {
+  const known = snapshot === undefined ? undefined : readFrontier(snapshot).counts
   return readBase(base as Uint8Array, undefined, known).version
 }

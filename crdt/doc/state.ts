@@ -17,7 +17,7 @@ import { HybridClock } from '../kernel/hlc.ts'
 import type { Op } from '../kernel/op.ts'
 import { cellTypes } from '../types/index.ts'
 import { Tree, treeType } from '../types/tree.ts'
-import type { Floor } from './floor.ts'
+import type { CompactionFrontier } from './floor.ts'
 import { Journal } from './journal.ts'
 import type { Numbering } from './numbering.ts'
 import { numberPlaces } from './numbering.ts'
@@ -60,7 +60,7 @@ export class DocState {
   readonly forest: Forest<DocContent>
   readonly clock = new HybridClock()
   /** The version at which the document was compacted. */
-  floor: Floor | undefined
+  floor: CompactionFrontier | undefined
   /**
    * Whether the parents of an incoming event had to be normalized. That is allowed in an update, but not in an encoded
    * document.

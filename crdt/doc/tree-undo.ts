@@ -69,7 +69,7 @@ export class TreeChange {
     this.isDone = !this.isDone
     // The root has been fenced since.
     if (place.content !== tree) return
-    const wanted = this.reckon()
+    const wanted = this.recompute()
     const nodes =
       wanted === undefined ? this.before.keys() : new Set([...wanted.log.places.keys(), ...this.before.keys()])
     const [last, next] = this.isDone ? [this.before, this.after] : [this.after, this.before]
@@ -78,11 +78,11 @@ export class TreeChange {
       if (wanted !== undefined) changes.push([node, stateOf(wanted, node)])
       else changes.push([node, unlessChanged(stateOf(tree, node), last.get(node), next.get(node))])
     }
-    this.show(changes)
+    this.assignNodes(changes)
   }
 
   /** The tree as it should be now; undefined unless others have changed it and all operations are still here. */
-  private reckon(): Tree | undefined {
+  private recompute(): Tree | undefined {
     const { core, place, from, end } = this
     const { state, replica } = core
     const rows = state.journal.read(from, state.graph.length)
@@ -96,7 +96,7 @@ export class TreeChange {
   }
 
   /** Moves and sets nodes, higher nodes first, so that no move makes a cycle on the way. */
-  private show(changes: readonly (readonly [string, NodeState])[]): void {
+  private assignNodes(changes: readonly (readonly [string, NodeState])[]): void {
     const { core, place, tree } = this
     const states = new Map(changes)
     const depths = new Map<string, number>([[rootId, 0]])

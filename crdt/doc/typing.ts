@@ -19,9 +19,9 @@ import { parentsFor } from '../graph/seen.ts'
 import type { Dot } from '../kernel/dot.ts'
 import { opKind } from '../text/op-log.ts'
 import type { OpKind } from '../text/op-log.ts'
-import type { Floor } from './floor.ts'
+import type { CompactionFrontier } from './floor.ts'
 import type { Patcher } from './patches.ts'
-import type { Touched } from './receive.ts'
+import type { TouchedSequences } from './receive.ts'
 import { TextContent, textTag } from './sequence-types.ts'
 import type { DocState, Place } from './state.ts'
 
@@ -69,7 +69,12 @@ export class TypingReader {
   }
 
   /** Applies an update, or returns false and changes nothing. */
-  take({ graph, floor }: DocState, bytes: Uint8Array, patcher: Patcher | undefined, touched: Touched): boolean {
+  take(
+    { graph, floor }: DocState,
+    bytes: Uint8Array,
+    patcher: Patcher | undefined,
+    touched: TouchedSequences,
+  ): boolean {
     const { place } = this
     if (place === undefined || bytes[0] !== updateVersion || bytes[1] !== 0) return false
     this.bytes = bytes
@@ -159,7 +164,7 @@ export class TypingReader {
   }
 
   /** Whether the update has seen the whole compaction frontier and has no discarded event as a parent. */
-  private isAbove(graph: CausalGraph, floor: Floor): boolean {
+  private isAbove(graph: CausalGraph, floor: CompactionFrontier): boolean {
     const isBelow = this.follows
       ? graph.isForgotten(this.rid, this.seq - 1)
       : this.parents.some((lv) => lv < graph.base)

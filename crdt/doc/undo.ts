@@ -17,18 +17,18 @@ import { Tree } from '../types/tree.ts'
 import { CellChange } from './cell-undo.ts'
 import type { DocCore, LocalEdit, Recorder } from './core.ts'
 import type { SequenceContent } from './sequence.ts'
-import { isSequence, takeBack } from './sequence.ts'
+import { isSequence, undoEdit } from './sequence.ts'
 import type { DocState, Place } from './state.ts'
 import { TreeChange } from './tree-undo.ts'
 
 /** An undoable edit of a sequence, with the content to restore if compaction has dropped it. */
-interface Noted {
+interface RecordedEdit {
   readonly edit: LocalEdit
   saved: string | readonly Value[] | undefined
 }
 
 /** The changes of one bundle, the last change first. */
-type Step = (Noted | CellChange | TreeChange)[]
+type Step = (RecordedEdit | CellChange | TreeChange)[]
 
 /** Undoes and redoes this replica's changes, one bundle at a time. It records changes from its creation on. */
 export class UndoStack implements Recorder {
@@ -173,7 +173,7 @@ export class UndoStack implements Recorder {
     core.origin = 'undo'
     try {
       for (const one of step) {
-        if ('edit' in one) takeBack(core, one.edit, one.saved)
+        if ('edit' in one) undoEdit(core, one.edit, one.saved)
         else {
           one.toggle()
           this.open.push(one)

@@ -2,8 +2,8 @@
 import { NitroError } from '../../base/index.ts'
 import type { CausalGraph, VersionVector } from '../graph/graph.ts'
 import { maxReplicaId } from '../kernel/dot.ts'
-import { Floor } from './floor.ts'
-import type { Pending } from './pending.ts'
+import { CompactionFrontier } from './floor.ts'
+import type { PendingUpdates } from './pending.ts'
 
 /** Throws `InvalidArgument` for anything that is not a version. */
 export function checkIsVersion(version: VersionVector): void {
@@ -42,10 +42,14 @@ export function includes(version: VersionVector, other: VersionVector): boolean 
  * Returns the compaction frontier for a version. Throws `InvalidArgument` if an applied or buffered event outside it
  * has not seen all of it.
  */
-export function stableFloor(graph: CausalGraph, pending: Pending, version: VersionVector): Floor {
-  const floor = new Floor(graph, version)
-  const found = floor.breach() ?? pending.breach(floor)
-  if (found === undefined) return floor
+export function stableFrontier(
+  graph: CausalGraph,
+  pending: PendingUpdates,
+  version: VersionVector,
+): CompactionFrontier {
+  const frontier = new CompactionFrontier(graph, version)
+  const found = frontier.breach() ?? pending.breach(frontier)
+  if (found === undefined) return frontier
   const { rid, seq } = found
   throw new NitroError('InvalidArgument', `the version is not stable: event ${rid}:${seq} was made without all of it`)
 }

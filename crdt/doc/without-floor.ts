@@ -4,13 +4,13 @@
  */
 import type { WireSpan } from '../codec/spans.ts'
 import type { Dot } from '../kernel/dot.ts'
-import type { Counts } from './ledger-counts.ts'
+import type { EventCounts } from './ledger-counts.ts'
 
 /** Returns the first new event that has not seen the whole frontier with these `heads`; see `CompactionFrontier`. */
-export function withoutFloor(
+export function firstConcurrentEvent(
   spans: readonly WireSpan[],
   heads: readonly Dot[],
-  counts: Pick<Counts, 'floorOf' | 'nextSeq'>,
+  counts: Pick<EventCounts, 'floorOf' | 'nextSeq'>,
 ): Dot | undefined {
   for (const { rid, seq, length, parents } of spans) {
     // Skip the known events, which include all before the frontier.

@@ -17,7 +17,7 @@
  */
 import { NitroError, assert } from '../../base/index.ts'
 import { IntColumn, rangeAt } from './columns.ts'
-import type { Ground } from './ground.ts'
+import type { GraphSnapshot } from './ground.ts'
 import { includedOf, spansLacking, spansOf, versionAt } from './versions.ts'
 import { dominators, includes, sameFrontier } from './walk.ts'
 
@@ -50,7 +50,7 @@ interface Author {
 }
 
 /** The pseudo-replica that owns the snapshot's run. No real replica has this id. */
-const groundRid = -1
+const snapshotRid = -1
 
 /** The events of a document and their parents. Append-only: nothing is ever removed or renumbered. */
 export class CausalGraph {
@@ -73,7 +73,7 @@ export class CausalGraph {
   /** How many operations there are; the next LV. */
   length = 0
   /** The snapshot that replaces discarded operations. `base` is the LV of the first operation after it. */
-  ground: Ground | undefined
+  ground: GraphSnapshot | undefined
   base = 0
 
   /** The LVs that nothing follows yet, ascending. */
@@ -300,7 +300,7 @@ export class CausalGraph {
   /** The dot of an LV. */
   dotOf(lv: number): Dot {
     const run = this.runAt(lv)
-    if (lv < this.base) return (this.ground as Ground).names.dotOf(lv) ?? { rid: -1, seq: lv }
+    if (lv < this.base) return (this.ground as GraphSnapshot).names.dotOf(lv) ?? { rid: -1, seq: lv }
     return { rid: this.ridOfRun(run), seq: this.seqOfRun(run) + lv - this.startOfRun(run) }
   }
 
@@ -322,7 +322,7 @@ export class CausalGraph {
 
   /** The LV of an item by its id, including items in the snapshot; -1 if it is unknown or was discarded. */
   itemOf(rid: number, seq: number): number {
-    return this.isForgotten(rid, seq) ? (this.ground as Ground).names.lvOf(rid, seq) : this.lvOf(rid, seq)
+    return this.isForgotten(rid, seq) ? (this.ground as GraphSnapshot).names.lvOf(rid, seq) : this.lvOf(rid, seq)
   }
 
   /** Whether an operation that is known to have arrived was forgotten since. */
@@ -333,12 +333,12 @@ export class CausalGraph {
   }
 
   /** Starts an empty graph from a snapshot. */
-  begin(ground: Ground): void {
-    this.add(groundRid, 0, ground.length, [])
+  begin(snapshot: GraphSnapshot): void {
+    this.add(snapshotRid, 0, snapshot.length, [])
     this.authors.clear()
-    for (const [rid, next] of ground.counts) this.authors.set(rid, { runs: [], next })
-    this.ground = ground
-    this.base = ground.length
+    for (const [rid, next] of snapshot.counts) this.authors.set(rid, { runs: [], next })
+    this.ground = snapshot
+    this.base = snapshot.length
   }
 
   /** The first seq of a replica that was not forgotten. */

@@ -11,7 +11,7 @@ import { IntColumn } from './columns.ts'
 import type { CausalGraph, Dot } from './graph.ts'
 
 /** Maps the snapshot's LVs to ids and back. It stores runs in which both LVs and sequence numbers are consecutive. */
-export class NameTable {
+export class IdTable {
   private readonly starts = new IntColumn()
   private readonly lengths = new IntColumn()
   private readonly seqs = new IntColumn()
@@ -82,13 +82,13 @@ export class NameTable {
 }
 
 /** Consecutive ids of one replica. */
-export interface NameRun extends Dot {
+export interface IdRun extends Dot {
   readonly length: number
 }
 
 /** Allocates LVs while a snapshot is read. */
-export class GroundLvs {
-  readonly names: NameTable = new NameTable()
+export class SnapshotLvs {
+  readonly names: IdTable = new IdTable()
   /** How many LVs have been allocated. */
   length = 0
 
@@ -99,7 +99,7 @@ export class GroundLvs {
   }
 
   /** Allocates LVs for items with these ids, and returns the first. */
-  takeNamed(runs: readonly NameRun[]): number {
+  takeNamed(runs: readonly IdRun[]): number {
     const first = this.length
     for (const { rid, seq, length } of runs) this.names.add(this.take(length), rid, seq, length)
     return first
@@ -107,10 +107,11 @@ export class GroundLvs {
 }
 
 /** Appends the ids of the LVs `[lv, lv + count)` to `runs`. */
-export function addNames(runs: NameRun[], graph: CausalGraph, lv: number, count: number): void {
+export function appendIds(runs: IdRun[], graph: CausalGraph, lv: number, count: number): void {
   for (let at = lv; at < lv + count;) {
     const { rid, seq } = graph.dotOf(at)
-    const rest = at < graph.base ? (graph.ground as Ground).names.restAt(at) : graph.endOfRun(graph.runAt(at)) - at
+    const rest =
+      at < graph.base ? (graph.ground as GraphSnapshot).names.restAt(at) : graph.endOfRun(graph.runAt(at)) - at
     const length = Math.min(rest, lv + count - at)
     const last = runs.at(-1)
     if (last !== undefined && last.rid === rid && last.seq + last.length === seq)
@@ -121,10 +122,10 @@ export function addNames(runs: NameRun[], graph: CausalGraph, lv: number, count:
 }
 
 /** The graph's summary of the discarded events. */
-export interface Ground {
+export interface GraphSnapshot {
   /** Its number of LVs. There is at least one, so that later events have a parent. */
   readonly length: number
-  readonly names: NameTable
+  readonly names: IdTable
   /** The event counts of the writers that are still known, earliest writer first. */
   readonly counts: ReadonlyMap<number, number>
   /**

@@ -14,9 +14,9 @@ const inB = 2
 const shared = 3
 
 /** A small max-heap of versions, each with flags. The caller joins equal versions as it takes them out. */
-class Frontline {
+class VersionHeap {
   /** Never used: keeps the shape of these objects alive, see {@link ByteReader.kept}. */
-  static readonly kept: Frontline = new Frontline()
+  static readonly kept: VersionHeap = new VersionHeap()
   private readonly versions: number[] = []
   private readonly flags: number[] = []
   /** How many entries are not yet known to be included by both sides. */
@@ -82,23 +82,23 @@ export interface Difference {
 /** The versions that only `a` and only `b` include. */
 export function diff(graph: CausalGraph, a: readonly number[], b: readonly number[]): Difference {
   if (sameFrontier(a, b)) return { aOnly: [], bOnly: [] }
-  const line = new Frontline()
-  for (const version of a) line.push(version, inA)
-  for (const version of b) line.push(version, inB)
+  const heap = new VersionHeap()
+  for (const version of a) heap.push(version, inA)
+  for (const version of b) heap.push(version, inB)
   const aOnly: Ranges = []
   const bOnly: Ranges = []
-  while (line.open > 0) {
-    const top = line.peek()
-    let flag = line.pop()
-    while (line.peek() === top) flag |= line.pop()
+  while (heap.open > 0) {
+    const top = heap.peek()
+    let flag = heap.pop()
+    while (heap.peek() === top) flag |= heap.pop()
     const run = graph.runAt(top)
     const start = graph.startOfRun(run)
-    const next = line.peek()
+    const next = heap.peek()
     const from = next >= start ? next + 1 : start
     if (flag !== shared) prepend(flag === inA ? aOnly : bOnly, from, top + 1)
     if (from === start) {
-      for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) line.push(graph.parentAt(i), flag)
-    } else line.push(from - 1, flag)
+      for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) heap.push(graph.parentAt(i), flag)
+    } else heap.push(from - 1, flag)
   }
   flip(aOnly)
   flip(bOnly)
@@ -120,23 +120,23 @@ function flip(ranges: Ranges): void {
 export function includes(graph: CausalGraph, frontier: readonly number[], target: number): boolean {
   // Everything up to the last critical version is an ancestor of every later operation.
   if (target <= graph.criticalBefore(Math.max(...frontier, -1))) return true
-  const line = new Frontline()
+  const heap = new VersionHeap()
   for (const version of frontier) {
     if (version === target) return true
-    if (version > target) line.push(version, inA)
+    if (version > target) heap.push(version, inA)
   }
-  while (line.size > 0) {
-    const top = line.peek()
-    line.pop()
-    while (line.peek() === top) line.pop()
+  while (heap.size > 0) {
+    const top = heap.peek()
+    heap.pop()
+    while (heap.peek() === top) heap.pop()
     const run = graph.runAt(top)
     const start = graph.startOfRun(run)
     if (start <= target) return true
-    while (line.peek() >= start) line.pop()
+    while (heap.peek() >= start) heap.pop()
     for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) {
       const parent = graph.parentAt(i)
       if (parent === target) return true
-      if (parent > target) line.push(parent, inA)
+      if (parent > target) heap.push(parent, inA)
     }
   }
   return false
@@ -145,24 +145,24 @@ export function includes(graph: CausalGraph, frontier: readonly number[], target
 /** The members of `versions` that no other member includes, ascending: the frontier of their union. */
 export function dominators(graph: CausalGraph, versions: readonly number[]): number[] {
   if (versions.length <= 1) return [...versions]
-  const line = new Frontline()
-  for (const version of versions) line.push(version, inA)
+  const heap = new VersionHeap()
+  for (const version of versions) heap.push(version, inA)
   const oldest = Math.min(...versions)
   const heads: number[] = []
   // `inA` marks a member that nothing newer covers; everything reached through a parent is `shared`.
-  while (line.open > 0) {
-    const top = line.peek()
-    let flag = line.pop()
-    while (line.peek() === top) flag |= line.pop() === shared ? shared : 0
+  while (heap.open > 0) {
+    const top = heap.peek()
+    let flag = heap.pop()
+    while (heap.peek() === top) flag |= heap.pop() === shared ? shared : 0
     if (flag === inA) heads.push(top)
     const run = graph.runAt(top)
     const start = graph.startOfRun(run)
-    const next = line.peek()
-    if (next >= start) line.push(next, shared)
+    const next = heap.peek()
+    if (next >= start) heap.push(next, shared)
     else {
       for (let i = graph.parentsStart(run); i < graph.parentsEnd(run); i++) {
         const parent = graph.parentAt(i)
-        if (parent >= oldest) line.push(parent, shared)
+        if (parent >= oldest) heap.push(parent, shared)
       }
     }
   }

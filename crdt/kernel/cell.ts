@@ -16,19 +16,19 @@ export interface CellType extends ContentType<Cell> {
   /** Its operations; the place in this list is the kind of an {@link Op}. Only append. */
   readonly ops: readonly OpShape[]
   /** The operations that remove everything that the cell holds now; undefined for a type that can't be emptied. */
-  emptying(cell: Cell): readonly Emptying[] | undefined
+  emptying(cell: Cell): readonly ResetOp[] | undefined
   /** Throws `NotCanonical` when the key or the value of an operation does not have the shape that its kind requires. */
   check(op: Op): void
 }
 
 /** An operation that takes part in emptying a value. */
-export interface Emptying {
+export interface ResetOp {
   readonly kind: number
   readonly key: string
 }
 
 /** Emptying for a type whose operation `kind` is a reset: that operation, or none when there is nothing to reset. */
-export function emptyingBy(kind: number): (cell: Cell) => readonly Emptying[] {
+export function emptyingBy(kind: number): (cell: Cell) => readonly ResetOp[] {
   const all = [{ kind, key: '' }]
   return (cell) => (cell.isEmpty() ? [] : all)
 }

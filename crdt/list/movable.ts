@@ -19,8 +19,8 @@ import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { NitroError } from '../../base/index.ts'
 import { readValue, writeValue } from '../codec/values.ts'
 import type { CausalGraph, Dot } from '../graph/graph.ts'
-import type { GroundLvs, NameRun } from '../graph/ground.ts'
-import { addNames } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
+import { appendIds } from '../graph/ground.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { LvOf } from '../text/exchange.ts'
 import type { OpLog } from '../text/op-log.ts'
@@ -205,7 +205,7 @@ export class MovableSequence {
     const before = patches === undefined ? undefined : this.shown()
     this.slots.integrate(end)
     this.refresh()
-    if (patches !== undefined && before !== undefined) this.tell(before, patches)
+    if (patches !== undefined && before !== undefined) this.appendPatch(before, patches)
   }
 
   // --- undo ---
@@ -221,7 +221,7 @@ export class MovableSequence {
     this.slots.reverse(reversal, lv)
     this.setsArrived = true
     this.refresh()
-    if (patches !== undefined) this.tell(before, patches)
+    if (patches !== undefined) this.appendPatch(before, patches)
   }
 
   /** Computes the values and the hidden slots anew from all sets and slots. */
@@ -237,7 +237,7 @@ export class MovableSequence {
     this.values.clear()
     for (const [index, { element, value }] of this.sets.items.entries()) {
       const lv = this.sets.lvs.at(index)
-      if (this.slots.isTakenBack(lv)) continue
+      if (this.slots.isUndone(lv)) continue
       const made = this.slots.named(lv, element)
       const had = this.values.get(made)
       if (made >= 0 && (had === undefined || this.graph.compareWriters(had.lv, lv) < 0))
@@ -270,7 +270,7 @@ export class MovableSequence {
     const values = new Map<number, { lv: number; value: Value }>()
     for (const [index, { element, value }] of this.sets.items.entries()) {
       const lv = this.sets.lvs.at(index)
-      if (!this.graph.includes(version, lv) || this.slots.isTakenBack(lv, version)) continue
+      if (!this.graph.includes(version, lv) || this.slots.isUndone(lv, version)) continue
       const made = this.slots.named(lv, element)
       const had = values.get(made)
       if (had === undefined || this.graph.compareWriters(had.lv, lv) < 0) values.set(made, { lv, value })
@@ -285,9 +285,9 @@ export class MovableSequence {
   // --- snapshots ---
 
   /** The names of all elements, in order. */
-  names(): NameRun[] {
-    const names: NameRun[] = []
-    for (const element of this.elements()) addNames(names, this.graph, element, 1)
+  names(): IdRun[] {
+    const names: IdRun[] = []
+    for (const element of this.elements()) appendIds(names, this.graph, element, 1)
     return names
   }
 
@@ -298,7 +298,7 @@ export class MovableSequence {
   }
 
   /** Loads a snapshot into an empty list. Throws `NotCanonical` or `MalformedFrame`. */
-  readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void {
+  readGround(reader: ByteReader, names: readonly IdRun[], lvs: SnapshotLvs): void {
     this.slots.readGround(reader, names, lvs)
   }
 
@@ -371,7 +371,10 @@ export class MovableSequence {
   }
 
   /** Appends what changed to `patches`, as one edit. */
-  private tell(before: readonly { element: number; value: Value }[], patches: SequencePatch<readonly Value[]>[]): void {
+  private appendPatch(
+    before: readonly { element: number; value: Value }[],
+    patches: SequencePatch<readonly Value[]>[],
+  ): void {
     const after = this.shown()
     const same = (x: number, y: number): boolean =>
       before[x]?.element === after[y]?.element && before[x]?.value === after[y]?.value

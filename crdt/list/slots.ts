@@ -9,7 +9,7 @@ import type { ByteReader, ByteWriter, Value } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import { writeValue } from '../codec/values.ts'
 import type { Dot } from '../graph/graph.ts'
-import type { GroundLvs, NameRun } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
 import { hasSeen } from '../graph/seen.ts'
 import { opKind } from '../text/op-log.ts'
 import { ListSequence } from './list.ts'
@@ -114,7 +114,7 @@ export class SlotSequence extends ListSequence {
   }
 
   /** Begins an empty list with what {@link writeSlots} wrote. Throws `NotCanonical` or `MalformedFrame`. */
-  override readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void {
+  override readGround(reader: ByteReader, names: readonly IdRun[], lvs: SnapshotLvs): void {
     const count = names.reduce((sum, { length }) => sum + length, 0)
     const values = super.readStored(reader, count).map((value): Value => [value])
     const hidden = readHidden(reader, count)

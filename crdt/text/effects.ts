@@ -41,8 +41,8 @@ export function allInserts(log: OpLog, { tree }: Walker): number[] {
 }
 
 /** Whether the last undo or redo of the event `lv`, or the event itself if there is none, is in `[start, end)`. */
-export function isDecidedIn(log: OpLog, { takeBacks }: Walker, lv: number, start: number, end: number): boolean {
-  const last = log.takesBack ? takeBacks.latest(lv) : lv
+export function isDecidedIn(log: OpLog, { undoIndex }: Walker, lv: number, start: number, end: number): boolean {
+  const last = log.takesBack ? undoIndex.latest(lv) : lv
   return last >= start && last < end
 }
 

@@ -20,10 +20,10 @@ import type { RunColumns } from './run-codec.ts'
 export const maxForgotten = 2 ** 24
 
 /** Is called with events `[from, to)`, ascending, whose content is not in the bytes. Throws `NotCanonical` where it must be there. */
-export type Forgotten = (from: number, to: number) => void
+export type ErasureCheck = (from: number, to: number) => void
 
 /** For bytes in which no content may be missing. */
-export const nothingForgotten: Forgotten = () => {
+export const nothingForgotten: ErasureCheck = () => {
   throw notCanonical('content is missing')
 }
 
@@ -153,7 +153,7 @@ const nothingErased = new RangeSet()
 export function readErased(
   reader: ByteReader,
   runs: RunColumns,
-  forgotten: Forgotten,
+  forgotten: ErasureCheck,
 ): { erased: RangeSet; kept: number } {
   const units = runs.inserted
   const count = reader.uint()

@@ -3,8 +3,8 @@
  * update, which numbers them by their position in it.
  */
 import type { CausalGraph } from '../graph/graph.ts'
-import type { NameRun } from '../graph/ground.ts'
-import { addNames } from '../graph/ground.ts'
+import type { IdRun } from '../graph/ground.ts'
+import { appendIds } from '../graph/ground.ts'
 import type { Ranges } from '../graph/walk.ts'
 import { hasContent, opKind } from './op-log.ts'
 import type { OpKind, OpLog } from './op-log.ts'
@@ -45,12 +45,12 @@ export function collectRuns(log: OpLog, ranges: Ranges, runs: RunColumns): Range
 }
 
 /** The names of the inserts with ordinals in some ranges, in the order of the ranges. */
-export function namesOf(graph: CausalGraph, log: OpLog, ranges: readonly (readonly [number, number])[]): NameRun[] {
-  const names: NameRun[] = []
+export function namesOf(graph: CausalGraph, log: OpLog, ranges: readonly (readonly [number, number])[]): IdRun[] {
+  const names: IdRun[] = []
   for (const [start, end] of ranges) {
     for (let at = start; at < end;) {
       const count = Math.min(end - at, log.restAt(at))
-      addNames(names, graph, log.lvOf(at), count)
+      appendIds(names, graph, log.lvOf(at), count)
       at += count
     }
   }

@@ -10,7 +10,7 @@ import type { SequencePatch } from './live-sequence.ts'
 import type { MarkedSpan, PlacedMark } from './marks.ts'
 import { sameMarks } from './marks.ts'
 
-export interface Marked {
+export interface MarkedText {
   /** Grows with every operation on the text; `markings` grows with every operation that can change marks. */
   readonly made: number
   readonly markings: number
@@ -22,7 +22,7 @@ export interface Marked {
 /** Beyond this many steps, reporting the marks is cheaper than checking whether that is needed. */
 const stepsMax = 100_000
 
-export class FollowedMarks {
+export class MarkTracker {
   private made = 0
   private markings = 0
   private spans: readonly MarkedSpan[] = []
@@ -31,12 +31,12 @@ export class FollowedMarks {
   private edges = new Int32Array(0)
 
   /** Must be called before a text is changed. */
-  begin(text: Marked): void {
-    if (text.made !== this.made) this.look(text)
+  begin(text: MarkedText): void {
+    if (text.made !== this.made) this.capture(text)
   }
 
   /** The marks, if they do not follow from the edits since {@link begin}. */
-  tell(text: Marked, edits: readonly SequencePatch<unknown>[]): readonly MarkedSpan[] | undefined {
+  changedSpans(text: MarkedText, edits: readonly SequencePatch<unknown>[]): readonly MarkedSpan[] | undefined {
     this.made = text.made
     const places = this.places.slice()
     if (text.markings === this.markings && edits.every((edit) => this.move(edit))) return undefined
@@ -44,11 +44,11 @@ export class FollowedMarks {
     this.spans.forEach((span, i) => {
       add(before, { ...span, start: places[2 * i] as number, end: places[2 * i + 1] as number })
     })
-    this.look(text)
+    this.capture(text)
     return areExpected(before, edits, this.spans) ? undefined : this.spans
   }
 
-  private look(text: Marked): void {
+  private capture(text: MarkedText): void {
     this.made = text.made
     this.markings = text.markings
     const placed = text.placed()

@@ -28,7 +28,7 @@ export interface GapMark {
 }
 
 /** Returns the marks that survive. Input and result are in last-writer-wins order, the winner last. */
-export function lastingMarks(marks: readonly GapMark[]): GapMark[] {
+export function survivingMarks(marks: readonly GapMark[]): GapMark[] {
   const slots = new Map<string, GapMark[]>()
   for (const mark of marks) {
     if (mark.start >= mark.end) continue
@@ -37,9 +37,9 @@ export function lastingMarks(marks: readonly GapMark[]): GapMark[] {
     if (there === undefined) slots.set(slot, [mark])
     else there.push(mark)
   }
-  const lasting = new Set<GapMark>()
-  for (const slot of slots.values()) for (const mark of lastingOf(slot)) lasting.add(mark)
-  return marks.filter((mark) => lasting.has(mark))
+  const surviving = new Set<GapMark>()
+  for (const slot of slots.values()) for (const mark of survivorsOf(slot)) surviving.add(mark)
+  return marks.filter((mark) => surviving.has(mark))
 }
 
 export function writeGapMarks(writer: ByteWriter, marks: readonly GapMark[]): void {
@@ -71,12 +71,12 @@ export function readGapMarks(reader: ByteReader, last: number): GapMark[] {
     if (end > last || named > 1) throw notCanonical('a mark in a ground')
     marks.push({ key, value, start, end, name: named === 0 ? undefined : readDot(reader) })
   }
-  if (lastingMarks(marks).length < marks.length) throw notCanonical('a mark that nobody can see')
+  if (survivingMarks(marks).length < marks.length) throw notCanonical('a mark that nobody can see')
   return marks
 }
 
 /** Returns the survivors among competing marks, in O(n log n). */
-function lastingOf(marks: readonly GapMark[]): GapMark[] {
+function survivorsOf(marks: readonly GapMark[]): GapMark[] {
   const [only] = marks
   if (only !== undefined && marks.length === 1) return only.value === null ? [] : [only]
   const edges = [...new Set(marks.flatMap(({ start, end }) => [start, end]))].sort((a, b) => a - b)

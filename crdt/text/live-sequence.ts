@@ -95,7 +95,7 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
    * Logs `count` local undo events from `lv` on. Each undoes its author's event `back` events earlier. The content for
    * a restore must already be in the store. The edits are appended to `patches`.
    */
-  protected takeBack(
+  protected logUndo(
     kind: OpKind,
     back: number,
     count: number,
@@ -129,7 +129,7 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
       const stop = this.sequentialUntil(start, end)
       const takesBack = this.log.takeBackFrom(start, stop)
       if (takesBack > start) this.follow(start, takesBack)
-      else this.merge(start, stop > start ? this.endOfTakeBack(start, stop) : this.concurrentUntil(start, end))
+      else this.merge(start, stop > start ? this.endOfUndo(start, stop) : this.concurrentUntil(start, end))
     }
     assert(graph.length >= end, 'the graph has what is integrated')
     this.patches = undefined
@@ -146,7 +146,7 @@ export abstract class LiveSequence<Content, U extends Units> implements EditSink
   }
 
   /** Where a run of hides or restores ends, or the graph's run in which it begins, whichever ends first. */
-  private endOfTakeBack(start: number, end: number): number {
+  private endOfUndo(start: number, end: number): number {
     const { log, graph } = this
     const run = log.firstRunFrom(start)
     return Math.min(end, log.lvs.at(run) + log.lengthOf(run), graph.endOfRun(graph.runAt(start)))

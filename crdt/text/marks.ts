@@ -69,7 +69,7 @@ export function slotOf({ key, name }: Pick<Mark, 'key' | 'name'>): string {
  * The most marks that a span reports in a text with this many marks. The first keys are preferred, and within a key the
  * oldest marks. The limit is 500 for up to 1,000 marks, and never less than 16.
  */
-export function toldMax(marks: number): number {
+export function reportedMarksMax(marks: number): number {
   return Math.max(16, Math.floor(500_000 / Math.max(1_000, marks)))
 }
 
@@ -102,7 +102,7 @@ export function spansOf(
   /** Many stretches share these. */
   const shown = new Map<Mark, NamedMark>()
   const spans: MarkedSpan[] = []
-  const told = toldMax(placed.length)
+  const limit = reportedMarksMax(placed.length)
   const positions = [...edges.keys()].sort((a, b) => a - b)
   for (const [i, at] of positions.entries()) {
     for (const { mark, end } of edges.get(at) ?? []) {
@@ -119,7 +119,7 @@ export function spansOf(
       if (after !== undefined && after.value !== null) winners.splice(placeAmong(winners, after, byKey), 0, after)
     }
     const next = positions[i + 1] ?? length
-    if (next > at && winners.length > 0) addSpan(spans, at, next, winners.slice(0, told), shown)
+    if (next > at && winners.length > 0) addSpan(spans, at, next, winners.slice(0, limit), shown)
   }
   return spans
 }

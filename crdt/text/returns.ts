@@ -7,21 +7,21 @@ import { IntColumn } from '../graph/columns.ts'
 import { opKind } from './op-log.ts'
 import type { OpLog } from './op-log.ts'
 import type { SpanTree } from './span-tree.ts'
-import type { TakeBacks } from './take-backs.ts'
+import type { UndoIndex } from './take-backs.ts'
 import type { EditSink } from './walker.ts'
 
 /** The tree must cover the whole history. */
-export class Returns {
+export class DeletionCounts {
   private readonly tree: SpanTree
   private readonly log: OpLog
-  private readonly takeBacks: TakeBacks
+  private readonly undoIndex: UndoIndex
   /** By ordinal: -1 for an operation that is not in the tree yet, otherwise how many deletions of an insert are left in the end. */
   private readonly deletions = new IntColumn()
 
-  constructor(tree: SpanTree, log: OpLog, takeBacks: TakeBacks) {
+  constructor(tree: SpanTree, log: OpLog, undoIndex: UndoIndex) {
     this.tree = tree
     this.log = log
-    this.takeBacks = takeBacks
+    this.undoIndex = undoIndex
   }
 
   /** Makes room for operations up to an ordinal. */
@@ -34,27 +34,27 @@ export class Returns {
   }
 
   /** Must be called when operations are brought into the tree. */
-  come(ordinal: number, count: number): void {
+  added(ordinal: number, count: number): void {
     this.deletions.data.fill(0, ordinal, ordinal + count)
   }
 
   /** Must be called when items have been deleted. */
-  gone(id: number, count: number): void {
+  deleted(id: number, count: number): void {
     const { data } = this.deletions
     for (let i = id; i < id + count; i++) data[i] = (data[i] as number) + 1
   }
 
   /** Carries out hides or restores. `lv` and `ordinal` are those of the first one, and `content` is where its content is, if any. */
-  take(lv: number, count: number, ordinal: number, content: number, sink: EditSink): void {
+  applyUndo(lv: number, count: number, ordinal: number, content: number, sink: EditSink): void {
     const { tree, log } = this
     const hides = log.kindOf(lv) === opKind.hide
     tree.recordNothing(ordinal, count)
-    this.takeBacks.visit(lv, lv + count, (taker, named, length) => {
+    this.undoIndex.visit(lv, lv + count, (undo, named, length) => {
       const kind = log.kindOf(named)
       if (kind < 0) return
       const first = log.ordinalOf(named)
       for (let i = 0; i < length;) {
-        const offset = taker - lv + i
+        const offset = undo - lv + i
         const known = (this.deletions.data[first + i] as number) >= 0
         const target = !known ? -1 : kind === opKind.insert ? first + i : tree.targetOf(first + i)
         const left = length - i
@@ -80,7 +80,7 @@ export class Returns {
       const { endPosition } = tree
       const wasThere = !tree.deleted
       const size = tree.change(count - done, 1, 1)
-      this.gone(id + done, size)
+      this.deleted(id + done, size)
       if (wasThere) sink.deleted(endPosition, size)
       done += size
     }

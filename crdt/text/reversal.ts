@@ -3,7 +3,7 @@ import type { CausalGraph } from '../graph/graph.ts'
 import { opKind } from './op-log.ts'
 import type { OpKind, OpLog } from './op-log.ts'
 import type { SpanTree } from './span-tree.ts'
-import type { TakeBacks } from './take-backs.ts'
+import type { UndoIndex } from './take-backs.ts'
 
 /** Events that one run of operations undoes. */
 export interface Reversal {
@@ -24,15 +24,15 @@ export function reversalsOf(
   graph: CausalGraph,
   log: OpLog,
   tree: SpanTree,
-  takeBacks: TakeBacks,
+  undoIndex: UndoIndex,
   start: number,
   end: number,
 ): Reversal[] {
   const found: { kind: OpKind; start: number; length: number; offset: number }[] = []
   for (let lv = start; lv < end; lv++) {
-    if (takeBacks.isTakenBack(lv)) continue
-    const named = takeBacks.latest(lv)
-    const kind = isShown(log, tree, named) ? opKind.delete : takeBacks.kindFor(named)
+    if (undoIndex.isUndone(lv)) continue
+    const named = undoIndex.latest(lv)
+    const kind = isShown(log, tree, named) ? opKind.delete : undoIndex.kindFor(named)
     const last = found.at(-1)
     const goesOn =
       last !== undefined &&

@@ -6,16 +6,16 @@ import { NitroError } from '../../base/index.ts'
 import { checkText } from '../codec/text.ts'
 import { ownValue } from '../codec/values.ts'
 import type { Dot } from '../graph/graph.ts'
-import type { GroundLvs, NameRun } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Anchor } from './anchors.ts'
 import { endAnchor, startAnchor } from './anchors.ts'
-import type { Forgotten } from './erasure.ts'
+import type { ErasureCheck } from './erasure.ts'
 import type { LvOf } from './exchange.ts'
-import type { Marked } from './followed.ts'
-import { FollowedMarks } from './followed.ts'
+import type { MarkedText } from './followed.ts'
+import { MarkTracker } from './followed.ts'
 import type { GapMark } from './lasting.ts'
-import { lastingMarks, readGapMarks, writeGapMarks } from './lasting.ts'
+import { survivingMarks, readGapMarks, writeGapMarks } from './lasting.ts'
 import type { Expand, Mark, MarkBody, MarkedSpan, PlacedMark } from './marks.ts'
 import { readMark, spansOf, writeMark } from './marks.ts'
 import type { ReadOperations, SequencePatch } from './sequence.ts'
@@ -43,10 +43,10 @@ export interface ReadRichText extends ReadOperations<Uint8Array | Uint16Array> {
 
 const nothing = { marks: new Map<string, Value>(), many: new Map<string, never[]>() }
 
-export class RichText extends TextSequence implements Marked {
+export class RichText extends TextSequence implements MarkedText {
   readonly marks: SideLog<Mark> = new SideLog()
   /** Created when marks are first followed. */
-  private followed: FollowedMarks | undefined
+  private tracker: MarkTracker | undefined
 
   /**
    * Marks `[start, end)` by one operation with this `lv`, which follows all known operations. The value null takes a mark away. Returns the
@@ -105,7 +105,7 @@ export class RichText extends TextSequence implements Marked {
   placed(): PlacedMark[] {
     const placed: PlacedMark[] = []
     for (const mark of this.marks.items) {
-      if (this.isTakenBack(mark.lv)) continue
+      if (this.isUndone(mark.lv)) continue
       const range = this.rangeOf(mark)
       const start = this.positionOf(range.start)
       const end = this.positionOf(range.end)
@@ -129,16 +129,16 @@ export class RichText extends TextSequence implements Marked {
   /** Must be called before the text is changed, if {@link marksAfter} is to be called afterwards. */
   followMarks(): void {
     if (this.markings > 0) {
-      this.followed ??= new FollowedMarks()
-      this.followed.begin(this)
+      this.tracker ??= new MarkTracker()
+      this.tracker.begin(this)
     }
   }
 
   /** The marks, if they do not follow from these edits. */
   marksAfter(edits: readonly SequencePatch<unknown>[]): readonly MarkedSpan[] | undefined {
     if (this.markings <= 0) return undefined
-    this.followed ??= new FollowedMarks()
-    return this.followed.tell(this, edits)
+    this.tracker ??= new MarkTracker()
+    return this.tracker.changedSpans(this, edits)
   }
 
   /** The whole text in stretches with the same marks; stretches without marks are included. */
@@ -156,10 +156,10 @@ export class RichText extends TextSequence implements Marked {
 
   override writeGround(writer: ByteWriter): void {
     super.writeGround(writer)
-    writeGapMarks(writer, lastingMarks(this.gapMarks()))
+    writeGapMarks(writer, survivingMarks(this.gapMarks()))
   }
 
-  override readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void {
+  override readGround(reader: ByteReader, names: readonly IdRun[], lvs: SnapshotLvs): void {
     const first = lvs.length
     super.readGround(reader, names, lvs)
     const units = lvs.length - first
@@ -176,7 +176,7 @@ export class RichText extends TextSequence implements Marked {
 
   /** All marks that are not undone, in last-writer-wins order. */
   private gapMarks(): GapMark[] {
-    const counting = this.marks.items.filter(({ lv }) => !this.isTakenBack(lv))
+    const counting = this.marks.items.filter(({ lv }) => !this.isUndone(lv))
     counting.sort((a, b) => this.graph.compareWriters(a.lv, b.lv))
     return counting.flatMap((mark) => {
       const { key, value, name } = mark
@@ -217,7 +217,7 @@ export class RichText extends TextSequence implements Marked {
     this.marks.write(writer, ranges, (mark) => writeMark(writer, mark))
   }
 
-  override readOperations(reader: ByteReader, events: number, forgotten?: Forgotten): ReadRichText {
+  override readOperations(reader: ByteReader, events: number, forgotten?: ErasureCheck): ReadRichText {
     const { runs, erased, stored } = super.readOperations(reader, events, forgotten)
     return { runs, erased, stored, marks: readSide(reader, events, readMark) }
   }

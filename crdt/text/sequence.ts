@@ -4,12 +4,12 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { assert } from '../../base/index.ts'
-import type { GroundLvs, NameRun } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
 import type { Ranges } from '../graph/walk.ts'
 import { diff } from '../graph/walk.ts'
 import type { Anchor, Side } from './anchors.ts'
 import { endAnchor, startAnchor } from './anchors.ts'
-import type { Forgotten } from './erasure.ts'
+import type { ErasureCheck } from './erasure.ts'
 import { RangeSet, nothingForgotten, rangesOf, readErased, writeErased } from './erasure.ts'
 import { collectRuns, namesOf, positionAfter, takeRuns } from './exchange.ts'
 import type { LvOf } from './exchange.ts'
@@ -79,7 +79,11 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
    * Reads what {@link writeOperations} wrote for so many events; `forgotten` checks the events without content. Changes nothing. Throws
    * `NotCanonical` or `MalformedFrame`, and what `forgotten` throws.
    */
-  readOperations(reader: ByteReader, events: number, forgotten: Forgotten = nothingForgotten): ReadOperations<Stored> {
+  readOperations(
+    reader: ByteReader,
+    events: number,
+    forgotten: ErasureCheck = nothingForgotten,
+  ): ReadOperations<Stored> {
     const runs = readRuns(reader, events)
     const { erased, kept } = readErased(reader, runs, forgotten)
     return { runs, erased, stored: this.readStored(reader, kept) }
@@ -285,7 +289,7 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
   }
 
   /** The names of all units, in order. */
-  names(): NameRun[] {
+  names(): IdRun[] {
     return namesOf(this.graph, this.log, this.shown())
   }
 
@@ -297,7 +301,7 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
   }
 
   /** Loads a snapshot into an empty sequence. Throws `NotCanonical` or `MalformedFrame`. */
-  readGround(reader: ByteReader, names: readonly NameRun[], lvs: GroundLvs): void {
+  readGround(reader: ByteReader, names: readonly IdRun[], lvs: SnapshotLvs): void {
     const count = names.reduce((sum, { length }) => sum + length, 0)
     const stored = this.readStored(reader, count)
     const lv = lvs.takeNamed(names)
@@ -310,8 +314,8 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
 
   /** The runs that undo the local events `[start, end)`. Pass each to {@link reverse} with as many new events. */
   reversals(start: number, end: number): Reversal[] {
-    const { tree, takeBacks } = this.wholeTree()
-    return reversalsOf(this.graph, this.log, tree, takeBacks, start, end)
+    const { tree, undoIndex } = this.wholeTree()
+    return reversalsOf(this.graph, this.log, tree, undoIndex, start, end)
   }
 
   /**
@@ -330,17 +334,17 @@ export abstract class Sequence<Content, Stored, U extends Units> extends LiveSeq
       return
     }
     if (kind === opKind.restore) this.appendContent(saved ?? this.taken(start, start + length))
-    this.takeBack(kind, this.graph.dotOf(lv).seq - this.graph.dotOf(start).seq, length, lv, patches)
+    this.logUndo(kind, this.graph.dotOf(lv).seq - this.graph.dotOf(start).seq, length, lv, patches)
   }
 
   /** Whether an event of this sequence is undone: now, or at a version that includes it. */
-  isTakenBack(lv: number, version?: readonly number[]): boolean {
-    return this.log.takesBack && this.wholeTree().takeBacks.isTakenBack(lv, version)
+  isUndone(lv: number, version?: readonly number[]): boolean {
+    return this.log.takesBack && this.wholeTree().undoIndex.isUndone(lv, version)
   }
 
   /** The content that undoing the local events `[start, end)`, all of one kind, would restore; undefined for none. */
   save(start: number, end: number): Content | undefined {
-    return this.wholeTree().takeBacks.kindFor(start) === opKind.restore ? this.taken(start, end) : undefined
+    return this.wholeTree().undoIndex.kindFor(start) === opKind.restore ? this.taken(start, end) : undefined
   }
 
   /** The content that the deletions and hides `[start, end)` removed, in the order of those operations. */

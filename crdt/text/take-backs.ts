@@ -19,15 +19,15 @@ import { opKind } from './op-log.ts'
 import type { OpLog } from './op-log.ts'
 
 /** Called for the events `[undo, undo + length)`, which undo the events from `named` on. */
-export type TakeBackVisit = (taker: number, named: number, length: number) => void
+export type UndoVisit = (undo: number, named: number, length: number) => void
 
-export class TakeBacks {
+export class UndoIndex {
   private readonly graph: CausalGraph
   private readonly log: OpLog
   /** All operations of the log with smaller LVs have been looked at. */
   private seen = 0
   /** Ranges in order of the undo events: the LV of the first undo, the LV of its target, and the length. */
-  private readonly takers = new IntColumn()
+  private readonly undos = new IntColumn()
   private readonly named = new IntColumn()
   private readonly lengths = new IntColumn()
   /** 1 for ranges that undo neither inserts nor deletions. */
@@ -42,31 +42,31 @@ export class TakeBacks {
   }
 
   /** Calls `visit` for the valid hides and restores with LVs in `[start, end)`, in order. */
-  visit(start: number, end: number, visit: TakeBackVisit): void {
+  visit(start: number, end: number, visit: UndoVisit): void {
     this.catchUp()
-    const { takers, named, lengths } = this
-    for (let i = Math.max(0, takers.floor(start)); i < takers.length && takers.at(i) < end; i++) {
-      const from = Math.max(start, takers.at(i))
-      const length = Math.min(end, takers.at(i) + lengths.at(i)) - from
-      if (length > 0) visit(from, named.at(i) + from - takers.at(i), length)
+    const { undos, named, lengths } = this
+    for (let i = Math.max(0, undos.floor(start)); i < undos.length && undos.at(i) < end; i++) {
+      const from = Math.max(start, undos.at(i))
+      const length = Math.min(end, undos.at(i) + lengths.at(i)) - from
+      if (length > 0) visit(from, named.at(i) + from - undos.at(i), length)
     }
   }
 
   /** The event that undid this one; -1 for none. */
-  takerOf(lv: number): number {
+  undoOf(lv: number): number {
     const index = this.names.floor(lv)
     if (index < 0) return -1
     const place = this.places.at(index)
     const offset = lv - this.names.at(index)
-    return offset < this.lengths.at(place) ? this.takers.at(place) + offset : -1
+    return offset < this.lengths.at(place) ? this.undos.at(place) + offset : -1
   }
 
   /** Whether an event is undone: now, or at a version that includes it. */
-  isTakenBack(lv: number, version?: readonly number[]): boolean {
+  isUndone(lv: number, version?: readonly number[]): boolean {
     this.catchUp()
     let taken = false
-    for (let taker = this.takerOf(lv); taker >= 0; taker = this.takerOf(taker)) {
-      if (version !== undefined && !this.graph.includes(version, taker)) break
+    for (let undo = this.undoOf(lv); undo >= 0; undo = this.undoOf(undo)) {
+      if (version !== undefined && !this.graph.includes(version, undo)) break
       taken = !taken
     }
     return taken
@@ -76,7 +76,7 @@ export class TakeBacks {
   latest(lv: number): number {
     this.catchUp()
     let last = lv
-    for (let taker = this.takerOf(lv); taker >= 0; taker = this.takerOf(taker)) last = taker
+    for (let undo = this.undoOf(lv); undo >= 0; undo = this.undoOf(undo)) last = undo
     return last
   }
 
@@ -89,8 +89,8 @@ export class TakeBacks {
 
   /** Whether a hide undoes only marks and the like. */
   private isAside(lv: number): boolean {
-    const index = this.takers.floor(lv)
-    return index >= 0 && lv < this.takers.at(index) + this.lengths.at(index) && this.aside.at(index) === 1
+    const index = this.undos.floor(lv)
+    return index >= 0 && lv < this.undos.at(index) + this.lengths.at(index) && this.aside.at(index) === 1
   }
 
   private catchUp(): void {
@@ -124,7 +124,7 @@ export class TakeBacks {
       let length = Math.min(count - done, this.endOfKind(from) - from)
       const next = names.floor(from) + 1
       if (next < names.length) length = Math.min(length, names.at(next) - from)
-      if (this.takerOf(from) >= 0) {
+      if (this.undoOf(from) >= 0) {
         const place = this.places.at(next - 1)
         length = Math.min(length, names.at(next - 1) + this.lengths.at(place) - from)
       } else if (this.kindFor(from) === kind) this.add(lv + done, from, length, next)
@@ -134,24 +134,24 @@ export class TakeBacks {
 
   /** The end of the range of events that are undone in the same way as this one. */
   private endOfKind(lv: number): number {
-    const { log, takers } = this
+    const { log, undos } = this
     const run = log.firstRunFrom(lv)
     if (run === log.runs) return this.graph.length
     if (log.lvs.at(run) > lv) return log.lvs.at(run)
     const end = log.lvs.at(run) + log.lengthOf(run)
     if (log.kinds.at(run) !== opKind.hide) return end
-    const index = takers.floor(lv)
-    const stretchEnd = index < 0 ? 0 : takers.at(index) + this.lengths.at(index)
+    const index = undos.floor(lv)
+    const stretchEnd = index < 0 ? 0 : undos.at(index) + this.lengths.at(index)
     if (lv < stretchEnd) return stretchEnd
-    return index + 1 < takers.length ? Math.min(end, takers.at(index + 1)) : end
+    return index + 1 < undos.length ? Math.min(end, undos.at(index + 1)) : end
   }
 
   private add(lv: number, named: number, length: number, index: number): void {
     const kind = this.log.kindOf(named)
     const aside = kind === -1 || (kind === opKind.hide && this.isAside(named))
     this.names.insert(index, named)
-    this.places.insert(index, this.takers.length)
-    this.takers.push(lv)
+    this.places.insert(index, this.undos.length)
+    this.undos.push(lv)
     this.named.push(named)
     this.lengths.push(length)
     this.aside.push(aside ? 1 : 0)

@@ -39,9 +39,9 @@ import type { Ranges } from '../graph/walk.ts'
 import { diff, sameFrontier } from '../graph/walk.ts'
 import { walkOrder } from '../graph/walk-order.ts'
 import { OpLog, opKind } from './op-log.ts'
-import { Returns } from './returns.ts'
+import { DeletionCounts } from './returns.ts'
 import { SpanTree } from './span-tree.ts'
-import { TakeBacks } from './take-backs.ts'
+import { UndoIndex } from './take-backs.ts'
 
 /** Receives the edits that operations result in. */
 export interface EditSink {
@@ -67,9 +67,9 @@ export class Walker {
   private readonly graph: CausalGraph
   private readonly log: OpLog
   readonly tree: SpanTree
-  private known: TakeBacks | undefined
+  private known: UndoIndex | undefined
   /** Only there while the tree includes hides and restores. */
-  private returns: Returns | undefined
+  private deletionCounts: DeletionCounts | undefined
   /** The critical version before everything in the tree; -2 when there is no tree. */
   private base = -2
   /** All operations with smaller LVs are in the tree, or before its base. */
@@ -92,8 +92,8 @@ export class Walker {
   }
 
   /** The index of undone events. Created on demand, since most sequences have none. */
-  get takeBacks(): TakeBacks {
-    return (this.known ??= new TakeBacks(this.graph, this.log))
+  get undoIndex(): UndoIndex {
+    return (this.known ??= new UndoIndex(this.graph, this.log))
   }
 
   /**
@@ -107,7 +107,7 @@ export class Walker {
     const base = whole ? -1 : this.graph.criticalBefore(oldest)
     // Reuse the tree if no operation reaches back before its base, and catching up is cheaper than rebuilding.
     const stands = this.base === -1 || (this.base >= 0 && this.graph.criticalBefore(this.base) === this.base)
-    const counts = this.returns !== undefined || !this.log.takesBack
+    const counts = this.deletionCounts !== undefined || !this.log.takesBack
     if (!stands || !counts || base < this.base || this.applied <= base) this.begin(base)
     if (this.applied < end) this.catchUp(end)
     this.surplus = this.tree.endLength - documentLength
@@ -124,7 +124,7 @@ export class Walker {
   private begin(base: number): void {
     this.base = base
     this.tree.reset(this.log.ordinalOf(base + 1))
-    this.returns = this.log.takesBack ? new Returns(this.tree, this.log, this.takeBacks) : undefined
+    this.deletionCounts = this.log.takesBack ? new DeletionCounts(this.tree, this.log, this.undoIndex) : undefined
     this.applied = base + 1
     this.version = base < 0 ? [] : [base]
     this.sought = nothingSought
@@ -143,7 +143,7 @@ export class Walker {
     let run = log.firstRunFrom(start)
     if (run === log.runs || log.lvs.at(run) >= end) return
     this.tree.reserve(log.units)
-    this.returns?.reserve(log.units)
+    this.deletionCounts?.reserve(log.units)
     this.moveToParents(start)
     this.atVersion = true
     for (; run < log.runs; run++) {
@@ -154,11 +154,11 @@ export class Walker {
       const ordinal = log.ordinals.at(run) + skip
       const position = log.positions.at(run)
       const kind = log.kinds.at(run)
-      this.returns?.come(ordinal, count)
+      this.deletionCounts?.added(ordinal, count)
       if (kind === opKind.insert) this.insert(position + skip, ordinal, count, log.contents.at(run) + skip, sink)
       else if (kind === opKind.delete) this.remove(position, count, ordinal, false, sink)
       else if (kind === opKind.deleteBack) this.remove(position - skip - count + 1, count, ordinal, true, sink)
-      else this.returns?.take(first + skip, count, ordinal, log.contents.at(run) + skip, sink)
+      else this.deletionCounts?.applyUndo(first + skip, count, ordinal, log.contents.at(run) + skip, sink)
       this.atVersion = false
     }
     this.version = [end - 1]
@@ -322,7 +322,7 @@ export class Walker {
       const end = tree.endPosition
       const wasThere = !tree.deleted
       const size = tree.change(left - done, 1, 1)
-      this.returns?.gone(id, size)
+      this.deletionCounts?.deleted(id, size)
       tree.recordTargets(back ? first - done : first + done, id, size, back)
       if (wasThere) sink.deleted(end, size)
       done += size

@@ -17,10 +17,10 @@ const siblingsAround = 18
 /** How many of the siblings found there are used, the latest ones. */
 const latestSeen = 22
 /** How many consecutive directions are matched, and how many past predictions are checked. */
-const turnsAlike = 8
-const turnsChecked = 16
+const directionsMatched = 8
+const predictionsChecked = 16
 /** After this many predictions without a miss, the next one is treated as certain. */
-const turnsSure = 4
+const predictionsSure = 4
 
 /** The share of its gap to leave before a new sibling that a replica puts in at an index. */
 export function shareAt(log: TreeLog, parent: string, index: number, rid: number): number {
@@ -30,7 +30,7 @@ export function shareAt(log: TreeLog, parent: string, index: number, rid: number
   if (index >= siblings.size) return little
   if (index <= 0) return 1 - little
   const left = siblings.at(index - 1)?.position ?? ''
-  return shareBefore(turnsOf(positionsNear(siblings, index, rid), left), little)
+  return shareBefore(directionsOf(positionsNear(siblings, index, rid), left), little)
 }
 
 /** The positions of the siblings that a replica made latest around a place, in the order in which it made them. */
@@ -46,37 +46,38 @@ function positionsNear(siblings: Siblings, index: number, rid: number): string[]
 }
 
 /** For each position whether it is behind the one made before it; the last entry is for the new sibling, which comes after `left`. */
-function turnsOf(positions: readonly string[], left: string): boolean[] {
-  const turns: boolean[] = []
-  for (let i = 1; i < positions.length; i++) turns.push((positions[i] as string) > (positions[i - 1] as string))
+function directionsOf(positions: readonly string[], left: string): boolean[] {
+  const directions: boolean[] = []
+  for (let i = 1; i < positions.length; i++) directions.push((positions[i] as string) > (positions[i - 1] as string))
   const newest = positions.at(-1)
-  if (newest !== undefined) turns.push(left >= newest)
-  return turns
+  if (newest !== undefined) directions.push(left >= newest)
+  return directions
 }
 
-function shareBefore(turns: readonly boolean[], little: number): number {
+function shareBefore(directions: readonly boolean[], little: number): number {
   let checked = 0
   let missed = 0
-  for (let end = turns.length - 1; end > 0 && checked < turnsChecked; end--) {
+  for (let end = directions.length - 1; end > 0 && checked < predictionsChecked; end--) {
     checked++
-    if (nextTurn(turns, end) !== turns[end]) missed++
+    if (nextDirection(directions, end) !== directions[end]) missed++
   }
   if (checked === 0) return 0.5
-  const sure = missed === 0 && checked >= turnsSure
+  const sure = missed === 0 && checked >= predictionsSure
   const against = sure ? little : Math.min(0.5, (missed + 0.5) / (checked + 1))
-  return nextTurn(turns, turns.length) ? against : 1 - against
+  return nextDirection(directions, directions.length) ? against : 1 - against
 }
 
 /** Predicts the direction after the first `end` ones: the direction that last followed the longest matching run. */
-function nextTurn(turns: readonly boolean[], end: number): boolean {
+function nextDirection(directions: readonly boolean[], end: number): boolean {
   let longest = 0
-  let next = turns[end - 1] as boolean
-  for (let at = end - 1; at > 0 && longest < turnsAlike; at--) {
+  let next = directions[end - 1] as boolean
+  for (let at = end - 1; at > 0 && longest < directionsMatched; at--) {
     let alike = 0
-    while (alike < Math.min(turnsAlike, at) && turns[at - 1 - alike] === turns[end - 1 - alike]) alike++
+    while (alike < Math.min(directionsMatched, at) && directions[at - 1 - alike] === directions[end - 1 - alike])
+      alike++
     if (alike <= longest) continue
     longest = alike
-    next = turns[at] as boolean
+    next = directions[at] as boolean
   }
   return next
 }

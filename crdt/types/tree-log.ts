@@ -11,7 +11,7 @@ import { compareMoves, isNodeId, readMove, readPlace, rootId, writeMove, writePl
 import { Siblings } from './tree-siblings.ts'
 
 /** A move that was carried out: the place of the node before; 'skipped' when the move would have made a cycle. */
-interface Done {
+interface AppliedMove {
   readonly move: Move
   before: TreePlace | undefined | 'skipped'
 }
@@ -23,7 +23,7 @@ export class TreeLog {
   private readonly placed = new Map<string, TreePlace>()
   /** Only nodes with children are here. */
   private readonly childrenOf = new Map<string, Siblings>()
-  private log: Done[] = []
+  private log: AppliedMove[] = []
   /** Moves that arrived after moves later in the order. They wait for the next read, so that the later moves are redone only once. */
   private late: Move[] = []
   /** The places of the nodes after the folded moves: the state that the log starts from. */
@@ -98,7 +98,7 @@ export class TreeLog {
   add(move: Move): void {
     const last = this.log.at(-1)
     if (this.late.length === 0 && (last === undefined || compareMoves(last.move, move) < 0)) {
-      this.log.push({ move, before: this.carryOut(move) })
+      this.log.push({ move, before: this.applyMove(move) })
     } else this.late.push(move)
   }
 
@@ -108,9 +108,9 @@ export class TreeLog {
     if (late.length === 0) return
     this.late = []
     const at = this.search(late.sort(compareMoves)[0] as Move)
-    for (let i = log.length - 1; i >= at; i--) this.takeBack(log[i] as Done)
+    for (let i = log.length - 1; i >= at; i--) this.undoMove(log[i] as AppliedMove)
     const again = [...log.splice(at).map(({ move }) => move), ...late].sort(compareMoves)
-    for (const move of again) log.push({ move, before: this.carryOut(move) })
+    for (const move of again) log.push({ move, before: this.applyMove(move) })
   }
 
   join(other: TreeLog): void {
@@ -140,8 +140,8 @@ export class TreeLog {
     }
     if (count === 0) return
     const left = this.log.slice(count).map(({ move }) => move)
-    for (let i = this.log.length - 1; i >= count; i--) this.takeBack(this.log[i] as Done)
-    this.folded = (this.log[count - 1] as Done).move
+    for (let i = this.log.length - 1; i >= count; i--) this.undoMove(this.log[i] as AppliedMove)
+    this.folded = (this.log[count - 1] as AppliedMove).move
     this.base = new Map(this.placed)
     this.restart(left)
   }
@@ -190,7 +190,7 @@ export class TreeLog {
     let high = this.log.length
     while (low < high) {
       const middle = (low + high) >> 1
-      if (compareMoves((this.log[middle] as Done).move, move) < 0) low = middle + 1
+      if (compareMoves((this.log[middle] as AppliedMove).move, move) < 0) low = middle + 1
       else high = middle
     }
     return low
@@ -201,10 +201,10 @@ export class TreeLog {
     this.rooted = undefined
     this.childrenOf.clear()
     for (const [node, place] of this.base) this.put(node, place)
-    this.log = moves.map((move) => ({ move, before: this.carryOut(move) }))
+    this.log = moves.map((move) => ({ move, before: this.applyMove(move) }))
   }
 
-  private carryOut({ node, place }: Move): TreePlace | undefined | 'skipped' {
+  private applyMove({ node, place }: Move): TreePlace | undefined | 'skipped' {
     if (this.isBelow(place.parent, node)) return 'skipped'
     const before = this.placed.get(node)
     this.put(node, place)
@@ -219,7 +219,7 @@ export class TreeLog {
     return at === above
   }
 
-  private takeBack({ move, before }: Done): void {
+  private undoMove({ move, before }: AppliedMove): void {
     if (before !== 'skipped') this.put(move.node, before)
   }
 

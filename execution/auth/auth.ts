@@ -18,12 +18,12 @@ import type { AuthRecord, StoredRole, StoredUser } from './record.ts'
 export const root = 'root'
 
 /** Converts a latin1 name to readable text. */
-export function shownName(name: string): string {
+export function displayName(name: string): string {
   return text(fromLatin1(name))
 }
 
 /** The part of the auth state that is kept in the metadata. */
-export interface AuthStanding {
+export interface AuthMetadata {
   readonly enabled: boolean
   readonly revision: number
   /**
@@ -47,7 +47,7 @@ export class Auth {
   private readonly access = new Map<string, UserAccess>()
 
   /** Undefined until the first change, so that a cluster that never used auth stores and hashes no auth metadata. */
-  get standing(): AuthStanding | undefined {
+  get standing(): AuthMetadata | undefined {
     const { enabled, revision, signingKey, records } = this
     if (revision === 1) return undefined
     return { enabled, revision, signingKey, recordCount: records.count, recordSum: records.sum }
@@ -75,7 +75,7 @@ export class Auth {
   addUser(name: string, credential: Uint8Array): void {
     if (name === '') throw new NitroError('UserEmpty', 'the user name is empty')
     checkLength(name)
-    if (this.users.has(name)) throw new NitroError('UserExists', 'there is such a user', named(name))
+    if (this.users.has(name)) throw new NitroError('UserExists', 'there is such a user', nameDetails(name))
     checkCount('authUsers', this.users.size + 1, authLimits.users)
     this.putUser({ name, credential: credential.slice(), credentialRevision: this.revision + 1, roles: [] })
     this.changed()
@@ -127,7 +127,8 @@ export class Auth {
     if (this.enabled && name === root && role === root)
       throw lockout('root cannot lose the role root while authentication is enabled')
     const user = this.user(name)
-    if (!user.roles.includes(role)) throw new NitroError('RoleNotGranted', 'the user does not have it', named(role))
+    if (!user.roles.includes(role))
+      throw new NitroError('RoleNotGranted', 'the user does not have it', nameDetails(role))
     this.putUser({ ...user, roles: user.roles.filter((one) => one !== role) })
     this.changed()
   }
@@ -136,7 +137,7 @@ export class Auth {
   addRole(name: string): void {
     if (name === '') throw new NitroError('RoleEmpty', 'the role name is empty')
     checkLength(name)
-    if (this.roles.has(name)) throw new NitroError('RoleExists', 'there is such a role', named(name))
+    if (this.roles.has(name)) throw new NitroError('RoleExists', 'there is such a role', nameDetails(name))
     checkCount('authRoles', this.roles.size + 1, authLimits.roles)
     this.putRole({ name, permissions: [] })
     this.changed()
@@ -169,7 +170,7 @@ export class Auth {
     const role = this.role(name)
     const others = role.permissions.filter((one) => !isSameRange(one, range))
     if (others.length === role.permissions.length) {
-      throw new NitroError('PermissionNotGranted', 'the role does not have it', named(name))
+      throw new NitroError('PermissionNotGranted', 'the role does not have it', nameDetails(name))
     }
     this.putRole({ name, permissions: others })
     this.changed()
@@ -178,14 +179,14 @@ export class Auth {
   /** Throws `UserNotFound`. */
   user(name: string): StoredUser {
     const user = this.users.get(name)
-    if (user === undefined) throw new NitroError('UserNotFound', 'there is no such user', named(name))
+    if (user === undefined) throw new NitroError('UserNotFound', 'there is no such user', nameDetails(name))
     return user
   }
 
   /** Throws `RoleNotFound`. */
   role(name: string): StoredRole {
     const role = this.roles.get(name)
-    if (role === undefined) throw new NitroError('RoleNotFound', 'there is no such role', named(name))
+    if (role === undefined) throw new NitroError('RoleNotFound', 'there is no such role', nameDetails(name))
     return role
   }
 
@@ -216,12 +217,12 @@ export class Auth {
   }
 
   /** Verifies the loaded records against the metadata and restores its fields. Throws `StateDamaged`. */
-  finishLoad(standing: AuthStanding | undefined): void {
-    this.records.check(standing?.recordCount ?? 0, standing?.recordSum)
-    if (standing === undefined) return
-    this.enabled = standing.enabled
-    this.revision = standing.revision
-    this.signingKey = standing.signingKey
+  finishLoad(metadata: AuthMetadata | undefined): void {
+    this.records.check(metadata?.recordCount ?? 0, metadata?.recordSum)
+    if (metadata === undefined) return
+    this.enabled = metadata.enabled
+    this.revision = metadata.revision
+    this.signingKey = metadata.signingKey
   }
 
   private changed(): void {
@@ -268,8 +269,8 @@ function checkCount(name: string, count: number, limit: number): void {
   if (count > limit) throw new NitroError('LimitExceeded', `${name}: at most ${limit}`, { details: { name, limit } })
 }
 
-function named(name: string): { readonly details: { readonly name: string } } {
-  return { details: { name: shownName(name) } }
+function nameDetails(name: string): { readonly details: { readonly name: string } } {
+  return { details: { name: displayName(name) } }
 }
 
 function lockout(why: string): NitroError {

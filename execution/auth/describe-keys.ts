@@ -12,26 +12,26 @@ export function describeKeys(start: string, end: string | undefined): string {
   const documents = documentNames(start, end)
   if (documents !== undefined) return describeRange('document', ...documents)
   const resource = reservedPermissionKey(start, end)
-  if (resource !== undefined) return `the key ${shown(resource)}`
+  if (resource !== undefined) return `the key ${quoteKey(resource)}`
   const isSingle = end === `${start}\0`
   const programs = programPermissionKey('')
-  if (isSingle && start.startsWith(programs)) return `the program ${shown(start.slice(programs.length))}`
+  if (isSingle && start.startsWith(programs)) return `the program ${quoteKey(start.slice(programs.length))}`
   const stream = streamOfPermissionKey(start)
-  if (stream !== undefined && isSingle) return `the stream ${shown(stream)}`
-  if (stream !== undefined && end === prefixEnd(start)) return `the streams with the prefix ${shown(stream)}`
+  if (stream !== undefined && isSingle) return `the stream ${quoteKey(stream)}`
+  if (stream !== undefined && end === prefixEnd(start)) return `the streams with the prefix ${quoteKey(stream)}`
   const [, namespace, kind, name] =
     (isProductKey(start) && /^([^/]+)\/(records|settings)\/([^/]+)\//.exec(start.slice(2))) || []
-  if (kind !== undefined) return `the ${kind} ${shown(`${namespace}/${name}`)}`
+  if (kind !== undefined) return `the ${kind} ${quoteKey(`${namespace}/${name}`)}`
   return describeRange('key', start, end)
 }
 
 function describeRange(noun: string, start: string, end: string | undefined): string {
-  if (end === undefined) return start <= firstUserKey ? `all ${noun}s` : `the range from ${noun} ${shown(start)} on`
-  if (end === `${start}\0`) return `the ${noun} ${shown(start)}`
-  if (end === prefixEnd(start)) return `the ${noun}s with the prefix ${shown(start)}`
-  return `the range from ${noun} ${shown(start)} up to ${noun} ${shown(end)}`
+  if (end === undefined) return start <= firstUserKey ? `all ${noun}s` : `the range from ${noun} ${quoteKey(start)} on`
+  if (end === `${start}\0`) return `the ${noun} ${quoteKey(start)}`
+  if (end === prefixEnd(start)) return `the ${noun}s with the prefix ${quoteKey(start)}`
+  return `the range from ${noun} ${quoteKey(start)} up to ${noun} ${quoteKey(end)}`
 }
 
-function shown(key: string): string {
+function quoteKey(key: string): string {
   return quoted(fromLatin1(key))
 }

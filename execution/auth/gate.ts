@@ -8,7 +8,7 @@
 import { NitroError, fromLatin1, prefixEnd } from '../../base/index.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { State } from '../keys/state.ts'
-import { shownName } from './auth.ts'
+import { displayName } from './auth.ts'
 import type { Auth } from './auth.ts'
 import { describeKeys } from './describe-keys.ts'
 import { deniedMessage } from '../format/error-messages.ts'
@@ -19,10 +19,10 @@ import { isMark } from '../format/sync-key.ts'
 import type { TxnParts } from '../format/txn-codec.ts'
 import type { UserAccess } from '../format/permission.ts'
 import { knownCaller } from '../format/principal.ts'
-import type { Caller, KnownCaller } from '../format/principal.ts'
+import type { Caller, NormalizedCaller } from '../format/principal.ts'
 
 /** The kind of access that is asked for. */
-export type Wish = 'read' | 'write'
+export type AccessMode = 'read' | 'write'
 
 /** Checks permissions against the state of one machine. */
 export class Gate {
@@ -47,30 +47,30 @@ export class Gate {
   }
 
   /** Checks access to all keys in [`start`, `end`). Throws `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
-  range(caller: KnownCaller, wish: Wish, start: string, end: string | undefined): void {
-    if (!this.allows(caller, wish, start, end)) throw denied(caller, wish, start, describeKeys(start, end))
+  range(caller: NormalizedCaller, mode: AccessMode, start: string, end: string | undefined): void {
+    if (!this.allows(caller, mode, start, end)) throw denied(caller, mode, start, describeKeys(start, end))
   }
 
   /** Like {@link range}, for one key. */
-  key(caller: KnownCaller, wish: Wish, key: string): void {
-    this.range(caller, wish, key, `${key}\0`)
+  key(caller: NormalizedCaller, mode: AccessMode, key: string): void {
+    this.range(caller, mode, key, `${key}\0`)
   }
 
   /** Throws unless every key of a lease may be read, or written. If the lease does not exist, nothing is refused. */
-  lease(caller: KnownCaller, wish: Wish, id: number): void {
+  lease(caller: NormalizedCaller, mode: AccessMode, id: number): void {
     if (id === 0 || this.leases.find(id) === undefined) return
     if (this.isRoot(caller)) return
     for (const key of this.state.leaseKeys.sorted(id)) {
       // Marks (`format/sync-key.ts`) are internal keys that the sync program attaches to a lease. They need no
       // permission.
-      if (isMark(key) || this.allows(caller, wish, key, `${key}\0`)) continue
+      if (isMark(key) || this.allows(caller, mode, key, `${key}\0`)) continue
       // The message omits the key: it may belong to another user, and messages end up in logs and on screens.
-      throw denied(caller, wish, key, `all keys of lease ${id}`)
+      throw denied(caller, mode, key, `all keys of lease ${id}`)
     }
   }
 
   /** Throws unless the keys of all leases may be read: `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
-  allLeases(caller: KnownCaller): void {
+  allLeases(caller: NormalizedCaller): void {
     this.user(caller)
     for (const id of this.state.leaseKeys.leases()) this.lease(caller, 'read', id)
   }
@@ -78,13 +78,13 @@ export class Gate {
   /**
    * Throws unless the caller may change this deployed program, and may read and write all keys in its folder (`name/`).
    */
-  program(caller: KnownCaller, name: string): void {
+  program(caller: NormalizedCaller, name: string): void {
     this.key(caller, 'write', programPermissionKey(name))
-    for (const wish of ['read', 'write'] as const) this.range(caller, wish, `${name}/`, prefixEnd(`${name}/`))
+    for (const mode of ['read', 'write'] as const) this.range(caller, mode, `${name}/`, prefixEnd(`${name}/`))
   }
 
   /** Checks that the caller is an authenticated user. Throws `UserEmpty`, `AuthOldRevision`, `PermissionDenied`. */
-  user(caller: KnownCaller): void {
+  user(caller: NormalizedCaller): void {
     this.accessOf(caller)
   }
 
@@ -92,11 +92,11 @@ export class Gate {
    * Checks that the caller has the role root. As in etcd, an old auth revision is accepted. Throws `UserEmpty`,
    * `PermissionDenied`.
    */
-  root(caller: KnownCaller): void {
+  root(caller: NormalizedCaller): void {
     const { enabled, users } = this.auth
     if (!enabled || this.isRoot(caller)) return
     if (caller.name === '') throw userEmpty()
-    const details = { user: shownName(caller.name), known: users.has(caller.name) }
+    const details = { user: displayName(caller.name), known: users.has(caller.name) }
     throw new NitroError('PermissionDenied', 'only root may do this', { details })
   }
 
@@ -117,40 +117,40 @@ export class Gate {
   }
 
   /** Whether the caller may do everything. */
-  isRoot({ isOwner, name }: KnownCaller): boolean {
+  isRoot({ isOwner, name }: NormalizedCaller): boolean {
     return isOwner || !this.auth.enabled || this.auth.accessOf(name)?.root === true
   }
 
-  private allows(caller: KnownCaller, wish: Wish, start: string, end: string | undefined): boolean {
+  private allows(caller: NormalizedCaller, mode: AccessMode, start: string, end: string | undefined): boolean {
     const access = this.accessOf(caller)
-    return access === undefined || this.covers(access, wish, start, end)
+    return access === undefined || this.covers(access, mode, start, end)
   }
 
   /** Returns the caller's permissions, or undefined if no check applies. */
-  private accessOf({ isOwner, name, authRevision }: KnownCaller): UserAccess | undefined {
+  private accessOf({ isOwner, name, authRevision }: NormalizedCaller): UserAccess | undefined {
     const { auth } = this
     if (isOwner || !auth.enabled) return undefined
     if (name === '') throw userEmpty()
     if (authRevision < auth.revision) throw oldRevision(auth.revision)
     const access = auth.accessOf(name)
     if (access !== undefined) return access
-    throw new NitroError('PermissionDenied', 'there is no such user', { details: { user: shownName(name) } })
+    throw new NitroError('PermissionDenied', 'there is no such user', { details: { user: displayName(name) } })
   }
 
-  private covers(access: UserAccess, wish: Wish, start: string, end: string | undefined): boolean {
+  private covers(access: UserAccess, mode: AccessMode, start: string, end: string | undefined): boolean {
     if (access.root) return true
-    if (isProductKey(start) && this.state.takesProductKeys()) return access.product[wish].covers(start, end)
-    if (access[wish].covers(start, end)) return true
+    if (isProductKey(start) && this.state.takesProductKeys()) return access.product[mode].covers(start, end)
+    if (access[mode].covers(start, end)) return true
     const names = documentNames(start, end)
-    if (names !== undefined) return access[wish].covers(...names)
+    if (names !== undefined) return access[mode].covers(...names)
     const key = reservedPermissionKey(start, end)
-    return key !== undefined && access[wish].covers(key, `${key}\0`)
+    return key !== undefined && access[mode].covers(key, `${key}\0`)
   }
 }
 
 /** The details are replicated and must stay as they are; only the message names the `target`. */
-function denied(caller: KnownCaller, access: Wish, key: string, target: string): NitroError {
-  const user = shownName(caller.name)
+function denied(caller: NormalizedCaller, access: AccessMode, key: string, target: string): NitroError {
+  const user = displayName(caller.name)
   const details = { user, access, key: fromLatin1(key) }
   return new NitroError('PermissionDenied', deniedMessage(user, access, target), { details })
 }

@@ -11,7 +11,7 @@ import type { Auth } from './auth.ts'
 export const runner = 'nitro/runner'
 
 /** Returns the key prefix of the registry entries of a service, given as `NAMESPACE/NAME`. */
-export function entriesOf(service: string): string {
+export function registryPrefixOf(service: string): string {
   return `\0${keyTags.product}${service.replace('/', '/services/')}/`
 }
 
@@ -24,7 +24,7 @@ export function mayRunnerInvite(auth: Auth, { kind, name, role }: InviteArgs): b
   if (auth.accessOf(name)?.root === true) return false
   // An invited service gets the role with its own name, which root may have created for a different user.
   if (auth.users.get(name)?.roles.includes(name) === true) return true
-  const own = entriesOf(name)
+  const own = registryPrefixOf(name)
   return (auth.roles.get(name)?.permissions ?? []).every(
     ({ key, rangeEnd }) => key === own && rangeEnd === prefixEnd(own),
   )

@@ -23,15 +23,15 @@ import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { StateFlush } from '../keys/flush.ts'
 import { KeyEntry } from '../keys/key-index.ts'
-import { KeptRevisions } from '../keys/kept-revisions.ts'
+import { RevisionWindow } from '../keys/kept-revisions.ts'
 import type { CountMark } from '../keys/kept-revisions.ts'
 import type { LeaseKeys } from '../keys/lease-keys.ts'
 import { recordHeaderBytes } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
 import type { RecordId, Records } from '../keys/records.ts'
-import type { RecordFacts, State } from '../keys/state.ts'
-import { Ledgers } from './ledgers.ts'
-import type { DocumentsPlace, DocumentsStanding } from './standing.ts'
+import type { RecordFields, State } from '../keys/state.ts'
+import { LedgerCache } from './ledgers.ts'
+import type { DocumentsLayout, DocumentsMetadata } from './standing.ts'
 
 /** The first block id of documents. The blocks of ordinary keys start at 1. */
 export const firstDocumentBlock: number = 2 ** 31
@@ -69,74 +69,74 @@ export class Documents {
   /** The latest timestamp of any merged change, in ms since 1970. New changes may always use it. */
   latestMs = 0
   /** Tracks which document revisions can still be watched. */
-  readonly kept: KeptRevisions = new KeptRevisions(documentLimits.historyRevisions)
+  readonly kept: RevisionWindow = new RevisionWindow(documentLimits.historyRevisions)
   /** By the key of the base. */
   readonly tails = new Map<string, Tail>()
   /** The create revisions of Yjs documents (kind 2). Kept in memory to avoid reading the kind from the base on disk. */
   readonly opaque = new Set<number>()
-  readonly ledgers: Ledgers = new Ledgers()
-  private made: State | undefined
-  private readonly make: () => State
+  readonly ledgers: LedgerCache = new LedgerCache()
+  private keySpace: State | undefined
+  private readonly createKeySpace: () => State
   private readonly leaseKeys: LeaseKeys
   private revision = 0
   private position = 0
   /** Events before this revision are compacted at the end of the current entry. */
-  private untold = 0
+  private forcedCompactRevision = 0
   private flush: StateFlush | undefined
 
   /** `createKeySpace` returns an empty key space. `leaseKeys` is shared with the rest of the machine. */
-  constructor(make: () => State, leaseKeys: LeaseKeys) {
-    this.make = make
+  constructor(createKeySpace: () => State, leaseKeys: LeaseKeys) {
+    this.createKeySpace = createKeySpace
     this.leaseKeys = leaseKeys
   }
 
   /** The key space, or undefined until the first document is created. */
   get state(): State | undefined {
-    return this.made
+    return this.keySpace
   }
 
   get count(): number {
-    return this.made?.index.size ?? 0
+    return this.keySpace?.index.size ?? 0
   }
 
   /**
    * Undefined until the first document is created, so that the state is stored and hashed as in releases without
    * documents.
    */
-  standing(strongMarks: readonly CountMark[]): DocumentsStanding | undefined {
-    if (this.made === undefined) return undefined
+  standing(strongMarks: readonly CountMark[]): DocumentsMetadata | undefined {
+    if (this.keySpace === undefined) return undefined
     const { revisions, latestMs, count, kept } = this
-    const { history, sum, chain } = this.made
+    const { history, sum, chain } = this.keySpace
     const { compactRevision } = history
     return { revisions, latestMs, compactRevision, marks: kept.marks, strongMarks, count, recordSum: sum, chain }
   }
 
   /** This node's block range and history size as of the flush in progress. */
-  get place(): DocumentsPlace | undefined {
-    if (this.made === undefined || this.flush === undefined) return undefined
+  get place(): DocumentsLayout | undefined {
+    if (this.keySpace === undefined || this.flush === undefined) return undefined
     const { oldestBlock, nextBlock } = this.flush
-    const { freedRevision, count: historyCount } = this.made.history
+    const { freedRevision, count: historyCount } = this.keySpace.history
     return { oldestBlock, nextBlock, freedRevision, historyCount }
   }
 
   /** Roughly what the next flush would write, in bytes. */
   get overlayBytes(): number {
-    return this.made?.overlay.bytes ?? 0
+    return this.keySpace?.overlay.bytes ?? 0
   }
 
   /** Returns the key space, creating it on first use. */
   open(): State {
-    if (this.made !== undefined) return this.made
-    const state = this.make()
+    if (this.keySpace !== undefined) return this.keySpace
+    const state = this.createKeySpace()
     state.history.isFlat = true
     state.blocks.oldest = firstDocumentBlock
     state.blocks.next = firstDocumentBlock
-    this.made = state
+    this.keySpace = state
     return state
   }
 
   find(name: string): DocumentHead | undefined {
-    const state = this.made
+    const state = this.keySpace
     const base = state?.index.get(baseKey(name))
     return state === undefined || base === undefined ? undefined : this.headOf(state.records, name, base)
   }
@@ -199,13 +199,13 @@ export class Documents {
     const value = encodeDocumentBase({ kind: head.kind, upTo: version, document })
     const before = base.record
     base.record = this.add(base, value, { create, version, lease }, revision)
-    state.retire(before, revision, isTold(records, before))
+    state.retire(before, revision, isWatchable(records, before))
     if (tail === undefined) return
     for (const update of updates.splice(0, folded)) {
       tail.bytes -= valueBytes(records, update)
       this.retire(update, revision)
     }
-    this.rest(base.key, tail)
+    this.dropEmptyTail(base.key, tail)
   }
 
   /** The revision of a document's hold; 0 for none. */
@@ -218,18 +218,18 @@ export class Documents {
     if (tail?.hold === undefined) return
     this.end(tail.hold, revision)
     tail.hold = undefined
-    this.rest(base.key, tail)
+    this.dropEmptyTail(base.key, tail)
   }
 
   /** Deletes the document with this base key, including its updates and hold. Returns whether it existed. */
   remove(key: string, revision: number): boolean {
-    const base = this.made?.index.get(key)
-    if (this.made === undefined || base === undefined) return false
+    const base = this.keySpace?.index.get(key)
+    if (this.keySpace === undefined || base === undefined) return false
     const tail = this.tails.get(key)
-    const lease = this.made.records.lease(base.record)
+    const lease = this.keySpace.records.lease(base.record)
     if (lease !== 0) this.leaseKeys.move(key, lease, 0)
-    this.made.index.remove(base)
-    this.opaque.delete(this.made.records.create(base.record))
+    this.keySpace.index.remove(base)
+    this.opaque.delete(this.keySpace.records.create(base.record))
     this.end(base, revision)
     for (const update of tail?.updates ?? []) this.retire(update, revision)
     if (tail?.hold !== undefined) this.retire(tail.hold, revision)
@@ -255,7 +255,7 @@ export class Documents {
 
   /** Returns the database writes for all changes since the last flush. Throws `StateDamaged`. */
   seal(garbageBytes: number): readonly KvChange[] {
-    this.flush = this.made === undefined ? undefined : new StateFlush(this.made, garbageBytes)
+    this.flush = this.keySpace === undefined ? undefined : new StateFlush(this.keySpace, garbageBytes)
     return this.flush?.changes ?? []
   }
 
@@ -266,13 +266,15 @@ export class Documents {
 
   /** Drops events that are too old to be watched. Call it at the end of each entry. */
   compact(revision: number): void {
-    this.made?.history.compact(Math.max(this.untold, this.kept.compactable(this.revisions, revision)))
-    this.untold = 0
+    this.keySpace?.history.compact(
+      Math.max(this.forcedCompactRevision, this.kept.compactable(this.revisions, revision)),
+    )
+    this.forcedCompactRevision = 0
   }
 
   /** Drops the watch events of all documents before this revision, at the end of the current entry. */
   forgetBefore(revision: number): void {
-    this.untold = revision
+    this.forcedCompactRevision = revision
   }
 
   /**
@@ -280,10 +282,10 @@ export class Documents {
    * `Compacted`, `StateDamaged`.
    */
   visitEvents(fromRevision: number, visit: EventVisitor): void {
-    if (this.made === undefined) return
-    visitEvents(this.made, fromRevision, (event) => {
-      const isUntold = event.kind === 'put' && event.createRevision !== event.revision
-      return isUntold || visit(event)
+    if (this.keySpace === undefined) return
+    visitEvents(this.keySpace, fromRevision, (event) => {
+      const isHidden = event.kind === 'put' && event.createRevision !== event.revision
+      return isHidden || visit(event)
     })
   }
 
@@ -297,15 +299,15 @@ export class Documents {
     const state = this.open()
     const { record } = entry
     entry.record = 0
-    state.retire(record, revision, isTold(state.records, record))
+    state.retire(record, revision, isWatchable(state.records, record))
   }
 
   private add(
     entry: KeyEntry,
     value: Uint8Array,
-    facts: Pick<RecordFacts, 'create' | 'version' | 'lease'>,
+    fields: Pick<RecordFields, 'create' | 'version' | 'lease'>,
     revision: number,
-    kind: RecordFacts['kind'] = recordKinds.put,
+    kind: RecordFields['kind'] = recordKinds.put,
   ): RecordId {
     if (revision !== this.revision) {
       this.revision = revision
@@ -313,7 +315,7 @@ export class Documents {
       this.revisions++
     }
     const state = this.open()
-    const { create, version, lease } = facts
+    const { create, version, lease } = fields
     const position = this.position++
     const record = state.append(entry, value, { kind, create, mod: revision, version, lease, position })
     if (kind === recordKinds.put) state.records.sum(record, state.sum, 1)
@@ -330,7 +332,7 @@ export class Documents {
     return tail
   }
 
-  private rest(key: string, tail: Tail): void {
+  private dropEmptyTail(key: string, tail: Tail): void {
     if (tail.updates.length === 0 && tail.hold === undefined) this.tails.delete(key)
   }
 }
@@ -341,6 +343,6 @@ export function valueBytes(records: Records, { key, record }: KeyEntry): number 
 }
 
 /** Whether a record is reported to watchers. Folds and new holds are not. */
-export function isTold(records: Records, record: RecordId): boolean {
+export function isWatchable(records: Records, record: RecordId): boolean {
   return records.kind(record) !== recordKinds.put || records.create(record) === records.mod(record)
 }

@@ -24,7 +24,7 @@ export function ledgerOf(document: Uint8Array): Ledger {
   return document.length === 0 ? new Ledger() : Ledger.of(document)
 }
 
-interface Known {
+interface CachedLedger {
   readonly ledger: Ledger
   /** The size charged against `bytesMax`. */
   bytes: number
@@ -32,9 +32,9 @@ interface Known {
   isUsed: boolean
 }
 
-export class Ledgers {
+export class LedgerCache {
   /** By base key, in second-chance order: the first entry is evicted next, or moved to the end if `isUsed` is set. */
-  private readonly known = new Map<string, Known>()
+  private readonly cached = new Map<string, CachedLedger>()
   private bytes = 0
   private readonly bytesMax: number
 
@@ -44,8 +44,8 @@ export class Ledgers {
 
   /** The ledger of a document. Throws `StateDamaged`. */
   of(state: State, { base, tail }: DocumentHead): Ledger {
-    const known = this.known.get(base.key)
-    if (known !== undefined) return known.ledger
+    const cached = this.cached.get(base.key)
+    if (cached !== undefined) return cached.ledger
     const { document } = decodeDocumentBase(state.readValue(base))
     const ledger = ledgerOf(document)
     for (const update of tail?.updates ?? []) ledger.readmit(state.readValue(update))
@@ -55,35 +55,35 @@ export class Ledgers {
   /** Caches a new or grown ledger, and evicts ledgers if the cache is too large. */
   keep(key: string, ledger: Ledger): void {
     const bytes = ledger.sizeBytes + 2 * key.length
-    const known = this.known.get(key)
-    if (known?.ledger === ledger) {
-      this.bytes += bytes - known.bytes
-      known.bytes = bytes
-      known.isUsed = true
+    const cached = this.cached.get(key)
+    if (cached?.ledger === ledger) {
+      this.bytes += bytes - cached.bytes
+      cached.bytes = bytes
+      cached.isUsed = true
     } else {
       this.forget(key)
-      this.known.set(key, { ledger, bytes, isUsed: false })
+      this.cached.set(key, { ledger, bytes, isUsed: false })
       this.bytes += bytes
     }
-    if (this.bytes > this.bytesMax) this.giveUp()
+    if (this.bytes > this.bytesMax) this.evict()
   }
 
-  private giveUp(): void {
-    for (const [key, known] of this.known) {
+  private evict(): void {
+    for (const [key, cached] of this.cached) {
       if (this.bytes <= this.bytesMax) return
-      if (known.isUsed) {
-        known.isUsed = false
-        this.known.delete(key)
-        this.known.set(key, known)
+      if (cached.isUsed) {
+        cached.isUsed = false
+        this.cached.delete(key)
+        this.cached.set(key, cached)
       } else this.forget(key)
     }
   }
 
   /** Drops the ledger of a document that was folded or deleted. */
   forget(key: string): void {
-    const known = this.known.get(key)
-    if (known === undefined) return
-    this.known.delete(key)
-    this.bytes -= known.bytes
+    const cached = this.cached.get(key)
+    if (cached === undefined) return
+    this.cached.delete(key)
+    this.bytes -= cached.bytes
   }
 }

@@ -16,9 +16,9 @@ import type { RecordHeader } from '../keys/record.ts'
 import { recordKinds } from '../keys/records.ts'
 import type { RecordId, Records } from '../keys/records.ts'
 import type { State } from '../keys/state.ts'
-import { isTold, valueBytes } from './documents.ts'
+import { isWatchable, valueBytes } from './documents.ts'
 import type { Documents } from './documents.ts'
-import type { DocumentsPlace, DocumentsStanding } from './standing.ts'
+import type { DocumentsLayout, DocumentsMetadata } from './standing.ts'
 
 export class DocumentLoader {
   private readonly documents: Documents
@@ -56,28 +56,28 @@ export class DocumentLoader {
   /**
    * Verifies the loaded documents against the metadata. `revision` is the machine's revision. Throws `StateDamaged`.
    */
-  finish(standing: DocumentsStanding | undefined, place: DocumentsPlace | undefined, revision: number): void {
-    if (standing === undefined || place === undefined) {
+  finish(metadata: DocumentsMetadata | undefined, layout: DocumentsLayout | undefined, revision: number): void {
+    if (metadata === undefined || layout === undefined) {
       if (this.lastBlock !== 0) throw damaged('documents without metadata')
       return
     }
     const state = this.documents.open()
     const { blocks, history } = state
-    const count = place.nextBlock - place.oldestBlock
-    const isWhole = this.lastBlock === 0 ? count === 0 : blocks.oldest === place.oldestBlock
-    if (!isWhole || (count > 0 && this.lastBlock + 1 !== place.nextBlock)) throw damaged('blocks are missing')
-    blocks.oldest = place.oldestBlock
-    blocks.next = place.nextBlock
-    history.freedRevision = place.freedRevision
-    history.compactRevision = standing.compactRevision
+    const count = layout.nextBlock - layout.oldestBlock
+    const isWhole = this.lastBlock === 0 ? count === 0 : blocks.oldest === layout.oldestBlock
+    if (!isWhole || (count > 0 && this.lastBlock + 1 !== layout.nextBlock)) throw damaged('blocks are missing')
+    blocks.oldest = layout.oldestBlock
+    blocks.next = layout.nextBlock
+    history.freedRevision = layout.freedRevision
+    history.compactRevision = metadata.compactRevision
     this.fill(state, revision)
-    if (state.index.size !== standing.count) throw damaged(`${state.index.size} of ${standing.count} documents`)
-    if (history.count !== place.historyCount) throw damaged(`${history.count} of ${place.historyCount} events`)
-    if (state.sum.some((lane, i) => lane !== standing.recordSum[i])) throw damaged('documents have a wrong hash')
-    state.chain.set(standing.chain)
-    this.documents.revisions = standing.revisions
-    this.documents.latestMs = standing.latestMs
-    this.documents.kept.marks = [...standing.marks]
+    if (state.index.size !== metadata.count) throw damaged(`${state.index.size} of ${metadata.count} documents`)
+    if (history.count !== layout.historyCount) throw damaged(`${history.count} of ${layout.historyCount} events`)
+    if (state.sum.some((lane, i) => lane !== metadata.recordSum[i])) throw damaged('documents have a wrong hash')
+    state.chain.set(metadata.chain)
+    this.documents.revisions = metadata.revisions
+    this.documents.latestMs = metadata.latestMs
+    this.documents.kept.marks = [...metadata.marks]
   }
 
   private recordOf(entry: KeyEntry, header: RecordHeader): RecordId {
@@ -101,7 +101,7 @@ export class DocumentLoader {
       blocks.hold(record)
     }
     const retire = (record: RecordId): void => {
-      if (records.mod(record) < history.freedRevision || !isTold(records, record)) return records.drop(record)
+      if (records.mod(record) < history.freedRevision || !isWatchable(records, record)) return records.drop(record)
       if (records.kind(record) === recordKinds.put) records.retire(record, revision, true)
       history.count++
       keep(record)
@@ -112,7 +112,7 @@ export class DocumentLoader {
     entries.sort((a, b) => (a.key < b.key ? -1 : 1))
     for (const entry of entries) {
       const { record } = entry
-      if (!counts(records, entry, bases.at(-1))) {
+      if (!isLive(records, entry, bases.at(-1))) {
         entry.record = 0
         retire(record)
         continue
@@ -143,7 +143,7 @@ export class DocumentLoader {
 }
 
 /** Whether the newest record of a key is live. `base` is the last live base before it in key order. */
-function counts(records: Records, entry: KeyEntry, base: KeyEntry | undefined): boolean {
+function isLive(records: Records, entry: KeyEntry, base: KeyEntry | undefined): boolean {
   const { record, key } = entry
   if (records.kind(record) !== recordKinds.put || records.until(record) !== 0) return false
   const end = documentMarkAt(key)

@@ -6,7 +6,7 @@ import type { ByteReader, ByteWriter, Hash128 } from '../../base/index.ts'
 import type { CountMark } from '../keys/kept-revisions.ts'
 
 /** The replicated metadata of documents, identical on every node. */
-export interface DocumentsStanding {
+export interface DocumentsMetadata {
   /** How many revisions have changed documents. */
   readonly revisions: number
   /** The latest timestamp of any merged change, in ms since 1970. */
@@ -21,29 +21,29 @@ export interface DocumentsStanding {
 }
 
 /** The node-local metadata of documents: the range of stored blocks, and how much history they contain. */
-export interface DocumentsPlace {
+export interface DocumentsLayout {
   readonly oldestBlock: number
   readonly nextBlock: number
   readonly freedRevision: number
   readonly historyCount: number
 }
 
-export function writeDocumentsStanding(writer: ByteWriter, standing: DocumentsStanding): void {
-  writer.u64(standing.revisions)
-  writer.u64(standing.latestMs)
-  writer.u64(standing.compactRevision)
-  for (const marks of [standing.marks, standing.strongMarks]) {
+export function writeDocumentsMetadata(writer: ByteWriter, metadata: DocumentsMetadata): void {
+  writer.u64(metadata.revisions)
+  writer.u64(metadata.latestMs)
+  writer.u64(metadata.compactRevision)
+  for (const marks of [metadata.marks, metadata.strongMarks]) {
     writer.uint(marks.length)
     for (const { count, revision } of marks) {
       writer.u64(count)
       writer.u64(revision)
     }
   }
-  writer.u64(standing.count)
-  for (const hash of [standing.recordSum, standing.chain]) for (const lane of hash) writer.u32(lane)
+  writer.u64(metadata.count)
+  for (const hash of [metadata.recordSum, metadata.chain]) for (const lane of hash) writer.u32(lane)
 }
 
-export function readDocumentsStanding(reader: ByteReader): DocumentsStanding {
+export function readDocumentsMetadata(reader: ByteReader): DocumentsMetadata {
   const readHash = (): Hash128 => Uint32Array.of(reader.u32(), reader.u32(), reader.u32(), reader.u32())
   return {
     revisions: reader.u64(),
@@ -63,12 +63,12 @@ function readMarks(reader: ByteReader): CountMark[] {
   return marks
 }
 
-export function writeDocumentsPlace(writer: ByteWriter, place: DocumentsPlace): void {
-  const { oldestBlock, nextBlock, freedRevision, historyCount } = place
+export function writeDocumentsLayout(writer: ByteWriter, layout: DocumentsLayout): void {
+  const { oldestBlock, nextBlock, freedRevision, historyCount } = layout
   for (const number of [oldestBlock, nextBlock, freedRevision, historyCount]) writer.u64(number)
 }
 
-export function readDocumentsPlace(reader: ByteReader): DocumentsPlace {
+export function readDocumentsLayout(reader: ByteReader): DocumentsLayout {
   const oldestBlock = reader.u64()
   const nextBlock = reader.u64()
   return { oldestBlock, nextBlock, freedRevision: reader.u64(), historyCount: reader.u64() }

@@ -3,7 +3,7 @@
  * the key, and the progress of the current round. These are plain values and are stored with their field names.
  */
 import { emptyBytes, equalBytes, sharedKeyBytes } from '../../base/index.ts'
-import type { Entry, Held, Revealed, SealedDealing, Verdict } from '../format/draw-codec.ts'
+import type { EnterStatement, HoldStatement, RevealStatement, SealedDealing, Verdict } from '../format/draw-codec.ts'
 
 /** The current sharing of the key among members. */
 export type Shared = {
@@ -28,13 +28,13 @@ export type Round = {
   /** True if the round generates a new key, false if it reshares the current one. */
   readonly isNew: boolean
   readonly members: readonly number[]
-  readonly entries: readonly Entry[]
+  readonly entries: readonly EnterStatement[]
   /** The dealings that are not disqualified. In the last phase, the dealings that make up the new sharing. */
   readonly dealings: readonly SealedDealing[]
   readonly verdicts: readonly Verdict[]
   readonly accusations: readonly Accusation[]
-  readonly revealed: readonly Revealed[]
-  readonly held: readonly Held[]
+  readonly revealed: readonly RevealStatement[]
+  readonly held: readonly HoldStatement[]
 }
 
 /** The complete replicated state of key generation. */
@@ -50,7 +50,7 @@ export type Ceremony = {
   readonly shared: Shared | null
   readonly round: Round | null
   /** The members that reported in the last finished round that they cannot do the computation. */
-  readonly unable: readonly Pick<Entry, 'by' | 'unable'>[]
+  readonly unable: readonly Pick<EnterStatement, 'by' | 'unable'>[]
 }
 
 export const noCeremony: Ceremony = {

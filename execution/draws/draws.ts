@@ -20,7 +20,7 @@ import {
 } from '../../base/index.ts'
 import { firstDocumentBlock } from '../documents/documents.ts'
 import { drawLimits } from '../format/draw-codec.ts'
-import type { Settle } from '../format/draw-codec.ts'
+import type { SettleStatement } from '../format/draw-codec.ts'
 import { readBlock } from '../keys/blocks.ts'
 import { blockIdOf } from '../keys/flush.ts'
 import { damaged, recordHeaderBytes } from '../keys/record.ts'
@@ -55,7 +55,7 @@ export class Draws {
   version = 0
   private readonly state: State
   private readonly namesMax: number
-  private known: Ceremony | undefined
+  private cachedCeremony: Ceremony | undefined
 
   constructor(state: State, namesMax: number = drawLimits.names) {
     this.state = state
@@ -72,10 +72,10 @@ export class Draws {
   }
 
   get ceremony(): Ceremony {
-    if (this.known !== undefined) return this.known
+    if (this.cachedCeremony !== undefined) return this.cachedCeremony
     const bytes = this.read(ceremonyKey)
-    this.known = bytes === undefined ? noCeremony : (decodeValue(bytes) as Ceremony)
-    return this.known
+    this.cachedCeremony = bytes === undefined ? noCeremony : (decodeValue(bytes) as Ceremony)
+    return this.cachedCeremony
   }
 
   change(next: Ceremony): void {
@@ -83,7 +83,7 @@ export class Draws {
     if (next === before) return
     if (next.keys > before.keys && next.shared !== null) this.write(`${tag}k${next.keys}`, keyOf(next.shared))
     this.write(ceremonyKey, encodeValue(next))
-    this.known = next
+    this.cachedCeremony = next
     this.version++
   }
 
@@ -118,7 +118,7 @@ export class Draws {
   }
 
   /** Stores signatures. The first signature of a name is final. Throws `Conflict` if the key has been replaced. */
-  settle({ key, drawn }: Settle): void {
+  settle({ key, drawn }: SettleStatement): void {
     if (this.ceremony.shared?.key !== key) throw new NitroError('Conflict', '')
     for (const one of drawn) {
       const name = latin1(one.name)

@@ -8,11 +8,11 @@
  * exported function returns the next ceremony, or the same object if nothing changes.
  */
 import { equalBytes, sharedKeyBytes } from '../../base/index.ts'
-import type { Begin, Want } from '../format/draw-codec.ts'
+import type { BeginStatement, WantStatement } from '../format/draw-codec.ts'
 import { awaitedIn, ceremonyOf, dealersOf, keyOf, receiversOf, thresholdOf } from './ceremony.ts'
 import type { Ceremony, Round } from './ceremony.ts'
 
-export function wanted(before: Ceremony, by: number, { cluster, rounds, lost }: Want): Ceremony {
+export function requestRound(before: Ceremony, by: number, { cluster, rounds, lost }: WantStatement): Ceremony {
   let ceremony = ceremonyOf(before, cluster)
   const { shared } = ceremony
   if (shared?.round === lost && shared.holders.includes(by)) {
@@ -22,7 +22,7 @@ export function wanted(before: Ceremony, by: number, { cluster, rounds, lost }: 
   return isNews ? { ...ceremony, isWanted: true } : ceremony
 }
 
-export function begun(before: Ceremony, { cluster, round, members, isNew }: Begin): Ceremony {
+export function startRound(before: Ceremony, { cluster, round, members, isNew }: BeginStatement): Ceremony {
   if (round !== before.rounds + 1) return before
   const ceremony = ceremonyOf(before, cluster)
   const nothing = { entries: [], dealings: [], verdicts: [], accusations: [], revealed: [], held: [] }
@@ -35,27 +35,27 @@ export function begun(before: Ceremony, { cluster, round, members, isNew }: Begi
 }
 
 /** Records a member's message if one is expected from it, and closes the phase after the last message. */
-export function heard(ceremony: Ceremony, by: number, add: (round: Round) => Partial<Round>): Ceremony {
+export function recordMessage(ceremony: Ceremony, by: number, add: (round: Round) => Partial<Round>): Ceremony {
   const { round } = ceremony
   if (round === null || !awaitedIn(ceremony).includes(by)) return ceremony
   const next = { ...ceremony, round: { ...round, ...add(round) } }
-  return awaitedIn(next).length === 0 ? closed(next) : next
+  return awaitedIn(next).length === 0 ? endPhase(next) : next
 }
 
 /**
  * Closes the current phase, even if messages are missing. A round that cannot continue is aborted and leaves the key
  * unchanged.
  */
-export function closed(ceremony: Ceremony): Ceremony {
+export function endPhase(ceremony: Ceremony): Ceremony {
   const { round } = ceremony
   if (round === null) return ceremony
-  const next = round.phase === 'hold' ? undefined : after(ceremony, round)
+  const next = round.phase === 'hold' ? undefined : nextPhase(ceremony, round)
   if (next !== undefined) return { ...ceremony, round: next }
   const unable = round.entries.filter((one) => one.unable !== '').map(({ by, unable }) => ({ by, unable }))
   return { ...ceremony, ...(round.phase === 'hold' && outcomeOf(ceremony, round)), round: null, unable }
 }
 
-function after(ceremony: Ceremony, round: Round): Round | undefined {
+function nextPhase(ceremony: Ceremony, round: Round): Round | undefined {
   const { shared } = ceremony
   // This many dealers include an honest one, and resharing needs this many shares of the old key.
   const needed = thresholdOf(round.isNew || shared === null ? round : shared)
@@ -68,15 +68,17 @@ function after(ceremony: Ceremony, round: Round): Round | undefined {
       return round.dealings.length >= needed ? { ...round, phase: 'judge' } : undefined
     case 'judge': {
       const accused = withAccusations(round)
-      return accused.accusations.length > 0 ? { ...accused, phase: 'reveal' } : qualified(accused, needed)
+      return accused.accusations.length > 0 ? { ...accused, phase: 'reveal' } : selectQualified(accused, needed)
     }
     case 'reveal': {
       const silent = awaitedIn(ceremony)
       const answered = { ...round, dealings: round.dealings.filter(({ by }) => !silent.includes(by)) }
-      return round.revealed.length > 0 ? { ...answered, phase: 'rejudge', verdicts: [] } : qualified(answered, needed)
+      return round.revealed.length > 0
+        ? { ...answered, phase: 'rejudge', verdicts: [] }
+        : selectQualified(answered, needed)
     }
     default:
-      return qualified(round, needed)
+      return selectQualified(round, needed)
   }
 }
 
@@ -97,7 +99,7 @@ function withAccusations(round: Round): Round {
   }
 }
 
-function qualified(round: Round, needed: number): Round | undefined {
+function selectQualified(round: Round, needed: number): Round | undefined {
   const votesFor = (dealer: number): number => round.verdicts.filter(({ good }) => good.includes(dealer)).length
   const dealings = round.dealings.filter(({ by }) => votesFor(by) >= thresholdOf(round))
   if (dealings.length < needed) return undefined

@@ -308,16 +308,16 @@ export function checkCommand(bytes: Uint8Array): CommandHeader {
     const details = { bytes: bytes.length, limit: maxCommandBytes }
     throw new NitroError('RequestTooLarge', `a command of ${bytes.length} bytes`, { details })
   }
-  decodeCommandHeader(bytes, 0, bytes.length, checked)
-  if (checked.program === builtins.system) {
+  decodeCommandHeader(bytes, 0, bytes.length, checkedHeader)
+  if (checkedHeader.program === builtins.system) {
     throw new NitroError('InvalidArgument', 'commands of the system program are proposed by the leader alone')
   }
-  if (checked.program === builtins.documents && checked.method === documentMethods.fold) {
+  if (checkedHeader.program === builtins.documents && checkedHeader.method === documentMethods.fold) {
     throw new NitroError('InvalidArgument', 'documents are folded by the leader alone; ask for it with forgetDoc')
   }
-  return checked
+  return checkedHeader
 }
-const checked = /* @__PURE__ */ new CommandHeader()
+const checkedHeader = /* @__PURE__ */ new CommandHeader()
 
 /** A decoded command, for tools and tests; names of built-ins are resolved. Throws as {@link decodeCommandHeader}. */
 export function decodeCommand(bytes: Uint8Array): Command {

@@ -21,7 +21,7 @@ export const drawLimits = {
 export const statementSignatureBytes = 64
 
 /** A member's request for a round of key generation. */
-export type Want = {
+export type WantStatement = {
   readonly cluster: Uint8Array
   /** The number of rounds that the member knows of. A later round has already satisfied the request. */
   readonly rounds: number
@@ -30,7 +30,7 @@ export type Want = {
 }
 
 /** The leader's statement that starts a round and aborts any round in progress. */
-export type Begin = {
+export type BeginStatement = {
   readonly cluster: Uint8Array
   readonly round: number
   /** The members that are to get a share, in the order of their share indexes. */
@@ -39,7 +39,7 @@ export type Begin = {
 }
 
 /** A member's statement that it joins a round, or why it cannot. */
-export type Entry = {
+export type EnterStatement = {
   readonly by: number
   /** Ephemeral public keys to which the member's shares are encrypted in this round; empty if it gets no share. */
   readonly keys: Uint8Array
@@ -60,13 +60,13 @@ export type SealedDealing = {
 export type Verdict = { readonly by: number; readonly good: readonly number[] }
 
 /** The shares of a dealer's accusers, in the order of the accusation. */
-export type Revealed = { readonly by: number; readonly shares: readonly Uint8Array[] }
+export type RevealStatement = { readonly by: number; readonly shares: readonly Uint8Array[] }
 
 /** A member's statement that it has durably stored its share for these commitments. */
-export type Held = { readonly by: number; readonly commitments: Uint8Array }
+export type HoldStatement = { readonly by: number; readonly commitments: Uint8Array }
 
 /** Signatures of drawn names, made with the key whose number is `key`. */
-export type Settle = {
+export type SettleStatement = {
   readonly key: number
   readonly drawn: readonly { readonly name: Uint8Array; readonly signature: Uint8Array }[]
 }
@@ -94,62 +94,62 @@ const fieldLengthMax = 256
  * `MalformedFrame`.
  */
 export const statements = {
-  want: (fields: Fields): Want => ({
-    cluster: short(fields.bytes('cluster')),
+  want: (fields: Fields): WantStatement => ({
+    cluster: checkLength(fields.bytes('cluster')),
     rounds: fields.count('rounds'),
     lost: fields.count('lost'),
   }),
-  begin(fields: Fields): Begin {
+  begin(fields: Fields): BeginStatement {
     const members = ids(fields, 'members')
     if (members.length === 0) throw malformed()
-    const cluster = short(fields.bytes('cluster'))
+    const cluster = checkLength(fields.bytes('cluster'))
     const round = fields.count('round')
     const isNew = fields.isTrue('isNew')
     return { cluster, round, members, isNew }
   },
-  enter: (fields: Fields): Entry => ({
+  enter: (fields: Fields): EnterStatement => ({
     by: fields.count('by'),
-    keys: short(fields.bytes('keys')),
+    keys: checkLength(fields.bytes('keys')),
     deals: fields.isTrue('deals'),
-    unable: short(fields.text('unable')),
+    unable: checkLength(fields.text('unable')),
   }),
   deal: (fields: Fields): SealedDealing => ({
     by: fields.count('by'),
     commitments: commitments(fields),
-    proof: short(fields.bytes('proof')),
+    proof: checkLength(fields.bytes('proof')),
     sealed: pieces(fields, 'sealed'),
   }),
   judge: (fields: Fields): Verdict => ({ by: fields.count('by'), good: ids(fields, 'good') }),
-  reveal: (fields: Fields): Revealed => ({ by: fields.count('by'), shares: pieces(fields, 'shares') }),
-  hold: (fields: Fields): Held => ({ by: fields.count('by'), commitments: commitments(fields) }),
-  settle(fields: Fields): Settle {
+  reveal: (fields: Fields): RevealStatement => ({ by: fields.count('by'), shares: pieces(fields, 'shares') }),
+  hold: (fields: Fields): HoldStatement => ({ by: fields.count('by'), commitments: commitments(fields) }),
+  settle(fields: Fields): SettleStatement {
     const drawn = fields.list('drawn', (item) => {
       const one = new Fields(item, 'a drawn name')
       const signature = one.bytes('signature')
       if (signature.length !== sharedSignatureBytes) throw malformed()
       return { name: one.bytes('name'), signature }
     })
-    return { key: fields.count('key'), drawn: short(drawn, drawLimits.batch) }
+    return { key: fields.count('key'), drawn: checkLength(drawn, drawLimits.batch) }
   },
 }
 
 function ids(fields: Fields, name: string): readonly number[] {
   const list = fields.list(name, (id) => new Fields({ id }, 'a member').count('id'))
   if (new Set(list).size !== list.length) throw malformed()
-  return short(list, drawLimits.holders)
+  return checkLength(list, drawLimits.holders)
 }
 
 function pieces(fields: Fields, name: string): readonly Uint8Array[] {
-  const list = fields.list(name, (piece) => short(new Fields({ piece }, 'a share').bytes('piece')))
-  return short(list, drawLimits.holders)
+  const list = fields.list(name, (piece) => checkLength(new Fields({ piece }, 'a share').bytes('piece')))
+  return checkLength(list, drawLimits.holders)
 }
 
 function commitments(fields: Fields): Uint8Array {
-  return short(fields.bytes('commitments'), drawLimits.holders * sharedKeyBytes)
+  return checkLength(fields.bytes('commitments'), drawLimits.holders * sharedKeyBytes)
 }
 
-function short<T extends { readonly length: number }>(value: T, most = fieldLengthMax): T {
-  if (value.length > most) throw malformed()
+function checkLength<T extends { readonly length: number }>(value: T, lengthMax = fieldLengthMax): T {
+  if (value.length > lengthMax) throw malformed()
   return value
 }
 

@@ -152,20 +152,20 @@ export function commandLengthAt(bytes: Uint8Array, at: number): number {
  * `UnsupportedFormat` for a command of a later version, and any error that `check` throws. Malformed commands are
  * skipped here and get their error as a result when they are applied.
  */
-export function refuseUnknown(entry: Uint8Array, count: number, look: (header: CommandHeader) => void): void {
+export function refuseUnknown(entry: Uint8Array, count: number, check: (header: CommandHeader) => void): void {
   let at = entryHeaderBytes
   for (let i = 0; i < count; i++) {
     const end = at + 4 + commandLengthAt(entry, at)
     try {
-      decodeCommandHeader(entry, at + 4, end, looked)
-      look(looked)
+      decodeCommandHeader(entry, at + 4, end, scratchHeader)
+      check(scratchHeader)
     } catch (thrown) {
       if (!isNitroError(thrown, 'MalformedFrame')) throw thrown
     }
     at = end
   }
 }
-const looked = new CommandHeader()
+const scratchHeader = new CommandHeader()
 
 /** The header is the seed of the body's hash, so that one pass covers both sides of the checksum field. */
 function entryChecksum(bytes: Uint8Array, end: number): number {

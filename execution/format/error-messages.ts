@@ -93,7 +93,7 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     `${String(program)}.${String(method)} is not deterministic: ${String(what)}`,
   UnknownProgram: withDetail('program', (program) => `no program ${program} is in force`),
   UnknownMethod: ({ program, method }) =>
-    program === undefined ? undefined : `the program ${shown(program)} has no method ${shown(method)}`,
+    program === undefined ? undefined : `the program ${formatDetail(program)} has no method ${formatDetail(method)}`,
   ProtocolMismatch: withDetail('program', notOnBftMessage),
   NotFound: missing,
   Compacted: withDetail('compactRevision', (revision) => `the history before revision ${revision} is compacted`),
@@ -115,10 +115,10 @@ function describe(code: ErrorCode, details: ErrorDetails): string | undefined {
 }
 
 function withDetail(field: string, message: (value: string) => string): Describe {
-  return (details) => (details[field] === undefined ? undefined : message(shown(details[field])))
+  return (details) => (details[field] === undefined ? undefined : message(formatDetail(details[field])))
 }
 
-function shown(value: Value | undefined): string {
+function formatDetail(value: Value | undefined): string {
   return quotedIfNeeded(value instanceof Uint8Array ? value : String(value))
 }
 
@@ -126,7 +126,7 @@ function exceededLimit({ name, limit }: ErrorDetails): string | undefined {
   if (typeof name !== 'string' || typeof limit !== 'number') return undefined
   const counted = countedByLimit.get(name)
   return counted === undefined
-    ? `the limit ${shown(name)} of ${limit} is exceeded`
+    ? `the limit ${formatDetail(name)} of ${limit} is exceeded`
     : `too many ${counted}: the limit ${name} is ${limit}`
 }
 
@@ -145,5 +145,5 @@ function missing(details: ErrorDetails): string | undefined {
 
 function wrongUser({ user, access, known }: ErrorDetails): string | undefined {
   if (user === undefined || access !== undefined) return undefined
-  return known === undefined ? `there is no user ${shown(user)}` : 'only root may do this'
+  return known === undefined ? `there is no user ${formatDetail(user)}` : 'only root may do this'
 }

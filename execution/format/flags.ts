@@ -20,7 +20,7 @@ export interface Flag {
 export const authFlag = flagNumbers.auth
 
 /** Writable product keys (`reserved.ts`), members' public keys, and the owner setting a user's first password. */
-export const groundFlag = flagNumbers.ground
+export const productKeysFlag = flagNumbers.ground
 
 /** The cluster's certificate authority, with invites and certificates. */
 export const trustFlag = flagNumbers.trust
@@ -41,7 +41,7 @@ export const wasmFlag = flagNumbers.wasm
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
   {
-    number: groundFlag,
+    number: productKeysFlag,
     summary: 'Keys of the product, keys of members, and first passwords by the owner have effect.',
   },
   { number: trustFlag, summary: 'The cluster can have an authority, which invites, certifies and revokes.' },

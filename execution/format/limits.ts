@@ -104,7 +104,7 @@ export const defaultLimits: MachineLimits = {
 }
 
 /** The most that the formats can hold: length of a key, length of a part of a key, and a deadline (a log time plus a time to live). */
-const mostOf: Readonly<Record<string, number>> = {
+const formatMaximums: Readonly<Record<string, number>> = {
   keyBytes: 0xffff,
   syncNameBytes: 0x7000,
   leaseTtlMsMax: 2 ** 52,
@@ -113,7 +113,7 @@ const mostOf: Readonly<Record<string, number>> = {
 /** The limits with some overridden. Throws `InvalidArgument` for a bad value or an unknown name: they are positive safe integers. */
 export function limitsWith(given: Partial<MachineLimits> = {}): MachineLimits {
   for (const [name, value] of Object.entries(given)) {
-    const most = mostOf[name] ?? Number.MAX_SAFE_INTEGER
+    const most = formatMaximums[name] ?? Number.MAX_SAFE_INTEGER
     const least = name === 'historyMs' ? 0 : 1
     if (!Object.hasOwn(defaultLimits, name) || !Number.isSafeInteger(value) || value < least || value > most) {
       throw new NitroError('InvalidArgument', `the machine has no limit ${name} = ${value}`, { details: { name } })

@@ -23,14 +23,14 @@ export const anonymous: Principal = /* @__PURE__ */ Object.freeze({ user: '', au
 export type Caller = Principal | 'owner'
 
 /** A caller as the machine compares it: the name is latin1 of its bytes. */
-export interface KnownCaller {
+export interface NormalizedCaller {
   readonly isOwner: boolean
   readonly name: string
   readonly authRevision: number
 }
 
 /** The caller in the machine's form. */
-export function knownCaller(caller: Caller): KnownCaller {
+export function knownCaller(caller: Caller): NormalizedCaller {
   if (caller === 'owner') return { isOwner: true, name: '', authRevision: 0 }
   return { isOwner: false, name: latin1(utf8(caller.user)), authRevision: caller.authRevision }
 }

@@ -51,7 +51,7 @@ export function readProgramSet(reader: ByteReader): ProgramSet {
   const flags: number[] = []
   for (let left = countOf(reader); left > 0; left--) flags.push(reader.uint())
   for (let i = 1; i < programs.length; i++) {
-    if (order(programs[i - 1] as ProgramVersion, programs[i] as ProgramVersion) >= 0) throw unordered()
+    if (compareProgramVersions(programs[i - 1] as ProgramVersion, programs[i] as ProgramVersion) >= 0) throw unordered()
   }
   for (let i = 1; i < flags.length; i++) if ((flags[i - 1] as number) >= (flags[i] as number)) throw unordered()
   return { programs, flags }
@@ -66,7 +66,7 @@ export function decodeProgramSet(bytes: Uint8Array): ProgramSet {
 }
 
 /** By names, then versions. */
-export function order(a: ProgramVersion, b: ProgramVersion): number {
+export function compareProgramVersions(a: ProgramVersion, b: ProgramVersion): number {
   if (a.name !== b.name) return a.name < b.name ? -1 : 1
   return a.version - b.version
 }
@@ -97,7 +97,7 @@ export function afterActivation(active: ProgramSet, changes: ProgramSet): Progra
   const byName = new Map(active.programs.map((one) => [one.name, one]))
   for (const one of added.programs) byName.set(one.name, one)
   return {
-    programs: [...byName.values()].sort(order),
+    programs: [...byName.values()].sort(compareProgramVersions),
     flags: [...active.flags, ...added.flags].sort((a, b) => a - b),
   }
 }

@@ -15,7 +15,7 @@ export class RangePage implements RangeResult {
   readonly length: number
   /** The records as {@link RecordCursor} reads them. */
   readonly bytes: Uint8Array
-  private known: readonly KvEntry[] | undefined
+  private decoded: readonly KvEntry[] | undefined
 
   private constructor(reader: ByteReader, kind: 'get' | 'range') {
     this.revision = reader.uint()
@@ -38,12 +38,12 @@ export class RangePage implements RangeResult {
 
   /** Keys and values are views. */
   get records(): readonly KvEntry[] {
-    if (this.known === undefined) {
+    if (this.decoded === undefined) {
       const reader = new ByteReader(this.bytes)
-      this.known = Array.from({ length: this.length }, () => readKvEntry(reader))
+      this.decoded = Array.from({ length: this.length }, () => readKvEntry(reader))
       reader.finish()
     }
-    return this.known
+    return this.decoded
   }
 }
 

@@ -27,7 +27,7 @@ export function partitionOf(key: Uint8Array | undefined, sequence: number, parti
 }
 
 /** The offsets of the parts of an encoded event. One object is reused for every event. */
-export class EventPlaces {
+export class EventOffsets {
   at = 0
   end = 0
   /** The offset of the key; -1 for an event without one. */

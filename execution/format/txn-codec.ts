@@ -134,17 +134,17 @@ export function decodeTxnArgs(reader: ByteReader, parts: TxnParts = allParts): T
 
 /** The payload of a kv.write's result. The bytes of records are views into it, here and below. */
 export function decodeWriteResult(payload: Uint8Array): Revised<PutAnswer> {
-  return revised(payload, readPutAnswer)
+  return decodeWithRevision(payload, readPutAnswer)
 }
 
 /** The payload of a kv.remove's result. */
 export function decodeRemoveResult(payload: Uint8Array): Revised<DeleteAnswer> {
-  return revised(payload, readDeleteAnswer)
+  return decodeWithRevision(payload, readDeleteAnswer)
 }
 
 /** The payload of a kv.txn's result. */
 export function decodeTxnResult(payload: Uint8Array): Revised<TxnAnswer> {
-  return revised(payload, readTxnAnswer)
+  return decodeWithRevision(payload, readTxnAnswer)
 }
 
 function writePutOperation(writer: ByteWriter, op: Omit<PutOperation, 'kind'>): void {
@@ -276,7 +276,7 @@ function readStreamOperation(reader: ByteReader): StreamOperation {
   return { kind: 'stream', method, args: reader.blob() }
 }
 
-function revised<T extends object>(payload: Uint8Array, read: (reader: ByteReader) => T): Revised<T> {
+function decodeWithRevision<T extends object>(payload: Uint8Array, read: (reader: ByteReader) => T): Revised<T> {
   const reader = new ByteReader(payload)
   const revision = reader.uint()
   const answer = read(reader)

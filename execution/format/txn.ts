@@ -119,7 +119,7 @@ export function pathOf(txn: Txn, holds: (condition: Condition) => boolean): Path
 }
 
 /** Whether a relation holds between two numbers, or between the sign of a comparison and 0. */
-export function related(left: number, relation: Relation, right: number): boolean {
+export function relationHolds(left: number, relation: Relation, right: number): boolean {
   switch (relation) {
     case '=':
       return left === right
@@ -164,21 +164,21 @@ export function checkDelete(range: KeyRange, limits: MachineLimits, withProduct:
 }
 
 /** Keys that the operations of one list may change. */
-class Touched {
+class WriteSet {
   readonly puts = new Set<string>()
   readonly deletes: (readonly [string, string | undefined])[] = []
 
   /** Adds the keys of an operation that runs together with these. Throws `InvalidArgument` for a key in both. */
-  join(other: Touched): void {
+  join(other: WriteSet): void {
     for (const key of other.puts) {
-      if (this.puts.has(key) || this.deletes.some((range) => within(key, range))) throw twice()
+      if (this.puts.has(key) || this.deletes.some((range) => within(key, range))) throw duplicateKeyError()
     }
-    for (const range of other.deletes) for (const key of this.puts) if (within(key, range)) throw twice()
+    for (const range of other.deletes) for (const key of this.puts) if (within(key, range)) throw duplicateKeyError()
     this.merge(other)
   }
 
   /** Adds the keys of a branch that never runs together with these. */
-  merge(other: Touched): void {
+  merge(other: WriteSet): void {
     for (const key of other.puts) this.puts.add(key)
     this.deletes.push(...other.deletes)
   }
@@ -194,7 +194,7 @@ class TxnCheck {
     this.withProduct = withProduct
   }
 
-  txn(txn: Txn, allowed: number, depth: number): Touched {
+  txn(txn: Txn, allowed: number, depth: number): WriteSet {
     const { transactionOps, transactionDepth } = this.limits
     if (depth > transactionDepth) throw tooMany('transactionDepth', transactionDepth)
     const here = Math.max(txn.conditions.length, txn.success.length, txn.failure.length)
@@ -204,29 +204,29 @@ class TxnCheck {
     for (const condition of txn.conditions) {
       if ('range' in condition) checkRange(condition.range, this.limits)
     }
-    const touched = this.list(txn.success, allowed - here, depth)
-    touched.merge(this.list(txn.failure, allowed - here, depth))
-    return touched
+    const writes = this.list(txn.success, allowed - here, depth)
+    writes.merge(this.list(txn.failure, allowed - here, depth))
+    return writes
   }
 
-  private list(ops: readonly Operation[], allowed: number, depth: number): Touched {
-    const touched = new Touched()
-    for (const op of ops) touched.join(this.operation(op, allowed, depth))
-    return touched
+  private list(ops: readonly Operation[], allowed: number, depth: number): WriteSet {
+    const writes = new WriteSet()
+    for (const op of ops) writes.join(this.operation(op, allowed, depth))
+    return writes
   }
 
-  private operation(op: Operation, allowed: number, depth: number): Touched {
+  private operation(op: Operation, allowed: number, depth: number): WriteSet {
     if (op.kind === 'txn') return this.txn(op.txn, allowed, depth + 1)
-    const touched = new Touched()
+    const writes = new WriteSet()
     if (op.kind === 'put') {
       checkPut(op, this.limits, this.withProduct)
-      touched.puts.add(latin1(op.key))
+      writes.puts.add(latin1(op.key))
     } else if (op.kind === 'delete') {
-      touched.deletes.push(checkDelete(op.range, this.limits, this.withProduct))
+      writes.deletes.push(checkDelete(op.range, this.limits, this.withProduct))
     } else if (op.kind === 'range') {
       checkRange(op.request, this.limits)
     }
-    return touched
+    return writes
   }
 }
 
@@ -238,7 +238,7 @@ function checkKey(key: Uint8Array, limits: MachineLimits): void {
   if (key.length === 0 || key.length > limits.keyBytes) throw tooLarge('KeyTooLarge', key.length, limits.keyBytes)
 }
 
-function twice(): NitroError {
+function duplicateKeyError(): NitroError {
   return invalid('two operations of a transaction change the same key')
 }
 

@@ -9,7 +9,7 @@ import { viewOf } from './record.ts'
 import { Slab } from './slab.ts'
 
 /** The number of pieces that are allocated together: a MiB. */
-const togetherCount = 8
+const piecesPerSlab = 8
 
 /** The bytes of a block, with a view of them, made once. */
 export interface Block {
@@ -43,7 +43,7 @@ export class BlockCache {
     this.bytesMax = bytesMax
     this.pieceBytes = pieceBytes
     this.sparePieces = sparePieces
-    this.slab = new Slab(pieceBytes, togetherCount)
+    this.slab = new Slab(pieceBytes, piecesPerSlab)
   }
 
   get(id: number): Block | undefined {
@@ -54,7 +54,7 @@ export class BlockCache {
 
   /** Adds a block that was read. Blocks that a caller got before stay valid. */
   add(id: number, bytes: Uint8Array): Block {
-    const block = cached(bytes, bytes.length, false)
+    const block = newCachedBlock(bytes, bytes.length, false)
     if (bytes.length > this.bytesMax) return block
     this.put(id, block)
     this.makeRoom()
@@ -76,7 +76,7 @@ export class BlockCache {
       this.add(id, bytes)
       return
     }
-    this.put(id, cached(bytes, this.pieceBytes, true))
+    this.put(id, newCachedBlock(bytes, this.pieceBytes, true))
     this.makeRoom()
   }
 
@@ -88,7 +88,7 @@ export class BlockCache {
 
   delete(id: number): void {
     const block = this.blocks.get(id)
-    if (block !== undefined) this.giveUp(id, block)
+    if (block !== undefined) this.evict(id, block)
   }
 
   private isPiece(sizeBytes: number): boolean {
@@ -108,11 +108,11 @@ export class BlockCache {
         block.isUsed = false
         this.blocks.delete(id)
         this.blocks.set(id, block)
-      } else this.giveUp(id, block)
+      } else this.evict(id, block)
     }
   }
 
-  private giveUp(id: number, block: CachedBlock): void {
+  private evict(id: number, block: CachedBlock): void {
     this.blocks.delete(id)
     this.bytes -= block.memoryBytes
     if (block.isOwn && this.spare.length < this.sparePieces) {
@@ -122,6 +122,6 @@ export class BlockCache {
   }
 }
 
-function cached(bytes: Uint8Array, memoryBytes: number, isOwn: boolean): CachedBlock {
+function newCachedBlock(bytes: Uint8Array, memoryBytes: number, isOwn: boolean): CachedBlock {
   return { bytes, view: viewOf(bytes), memoryBytes, isUsed: true, isOwn }
 }

@@ -61,8 +61,8 @@ export class BlockStore {
 
   /** The bytes of a block, not verified. Throws `StateDamaged` when it is missing. */
   read(id: number): Block {
-    const held = this.held(id)
-    if (held !== undefined) return held
+    const inMemory = this.inMemory(id)
+    if (inMemory !== undefined) return inMemory
     const bytes = this.readStored(id)
     if (bytes === undefined || bytes.length !== this.infoOf(id).sizeBytes) {
       throw damaged(`block ${id} is ${bytes === undefined ? 'missing' : 'of a wrong length'}`)
@@ -72,8 +72,8 @@ export class BlockStore {
 
   /** The whole block, if it is in memory or enough single records were read from it; undefined when a record is better read alone. */
   readIfWorth(id: number): Block | undefined {
-    const held = this.held(id)
-    if (held !== undefined) return held
+    const inMemory = this.inMemory(id)
+    if (inMemory !== undefined) return inMemory
     const info = this.infoOf(id)
     if (++info.parts <= this.partReads) return undefined
     info.parts = 0
@@ -87,7 +87,7 @@ export class BlockStore {
     return bytes
   }
 
-  private held(id: number): Block | undefined {
+  private inMemory(id: number): Block | undefined {
     return this.cache.get(id) ?? this.pinned.get(id)
   }
 

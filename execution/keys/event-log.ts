@@ -34,8 +34,8 @@ export class EventLog {
   }
 
   /** Returns the event at an index, counted from the oldest. The index must be in range. */
-  at(place: number): RecordId {
-    const from = this.head + place
+  at(index: number): RecordId {
+    const from = this.head + index
     const chunk = this.chunks[from >> this.chunkBits] as Int32Array
     return chunk[from & (chunk.length - 1)] as number
   }

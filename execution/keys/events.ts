@@ -20,9 +20,9 @@ export function visitEvents(state: State, fromRevision: number, visit: EventVisi
   const { history } = state
   if (fromRevision < history.compactRevision) throw compacted(history.compactRevision)
   const view = new HistoryView(state)
-  for (let place = history.events.placeOf(fromRevision); place < history.events.length; place++) {
-    view.place = place
-    view.record = history.events.at(place)
+  for (let index = history.events.placeOf(fromRevision); index < history.events.length; index++) {
+    view.index = index
+    view.record = history.events.at(index)
     if (!visit(view)) return
   }
 }
@@ -31,7 +31,7 @@ const kindNames: readonly EventKind[] = ['put', 'delete', 'emit']
 
 class HistoryView implements EventView {
   record: RecordId = 0
-  place = 0
+  index = 0
   private readonly state: State
   private readonly records: Records
 
@@ -70,7 +70,7 @@ class HistoryView implements EventView {
 
   get lastOfRevision(): boolean {
     const { events } = this.state.history
-    return this.place + 1 === events.length || this.records.mod(events.at(this.place + 1)) !== this.revision
+    return this.index + 1 === events.length || this.records.mod(events.at(this.index + 1)) !== this.revision
   }
 
   value(): Uint8Array {

@@ -66,7 +66,7 @@ export class History {
   /** Visits the records that are not sealed yet, in the order of their changes, and marks them as sealed. */
   seal(visit: (record: RecordId) => void): void {
     const { events } = this
-    for (let place = this.sealed - events.dropped; place < events.length; place++) visit(events.at(place))
+    for (let index = this.sealed - events.dropped; index < events.length; index++) visit(events.at(index))
     this.loaded()
   }
 

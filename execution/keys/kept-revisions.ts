@@ -22,7 +22,7 @@ const start: CountMark = { count: 0, revision: 0 }
  * Decides how far history can be compacted. The marks are replicated: they are part of the hash, the metadata and
  * snapshots.
  */
-export class KeptRevisions {
+export class RevisionWindow {
   marks: CountMark[] = []
   private readonly keep: number
 
@@ -34,7 +34,7 @@ export class KeptRevisions {
   /** The compact revision when `count` of the revisions up to `revision` have counted; below 1 for none. */
   compactable(count: number, revision: number): number {
     const last = this.marks.at(-1) ?? start
-    if (revision - count !== last.revision - last.count) this.note(last, { count, revision })
+    if (revision - count !== last.revision - last.count) this.addMark(last, { count, revision })
     const { marks } = this
     const gone = count - this.keep
     // The next revision that counts comes after a mark, and it is to be kept.
@@ -44,7 +44,7 @@ export class KeptRevisions {
     return from.revision + gone - from.count
   }
 
-  private note(last: CountMark, mark: CountMark): void {
+  private addMark(last: CountMark, mark: CountMark): void {
     if (mark.count === last.count && this.marks.length > 0) this.marks[this.marks.length - 1] = mark
     else if (mark.count - last.count >= this.keep / marksWanted || this.marks.length === 0) this.marks.push(mark)
   }

@@ -48,8 +48,8 @@ export class KeyMap {
     const slot = hash >>> (32 - this.recentBits)
     const known = this.recent[slot]
     if (known !== undefined && isKey(known.key, bytes, start, end)) return known
-    const beside = this.recent[slot ^ 1]
-    if (beside !== undefined && isKey(beside.key, bytes, start, end)) return beside
+    const neighbour = this.recent[slot ^ 1]
+    if (neighbour !== undefined && isKey(neighbour.key, bytes, start, end)) return neighbour
     const found = this.parts[hash >>> (32 - partBits)]?.get(latin1(bytes, start, end))
     if (found === undefined) return undefined
     // Move the previous entry to the neighbouring slot, so that two alternating keys do not evict each other.

@@ -15,7 +15,7 @@ export class LoadedKeys {
   private readonly hashes: number[] = []
   /** For each slot, the index of its entry in `entries` plus one, or 0 for a free slot. */
   private slots: Int32Array
-  private readonly crowded = new Map<string, KeyEntry>()
+  private readonly overflow = new Map<string, KeyEntry>()
   private readonly triesMax: number
 
   /**
@@ -39,7 +39,7 @@ export class LoadedKeys {
       if (hashes[at] === hash && isKey(entry.key, bytes, start, end)) return entry
     }
     const key = latin1(bytes, start, end)
-    return this.crowded.get(key) ?? this.add(new KeyEntry(key), hash)
+    return this.overflow.get(key) ?? this.add(new KeyEntry(key), hash)
   }
 
   private add(entry: KeyEntry, hash: number): KeyEntry {
@@ -52,7 +52,7 @@ export class LoadedKeys {
 
   private grow(): void {
     this.slots = new Int32Array(this.slots.length * 2)
-    this.crowded.clear()
+    this.overflow.clear()
     for (let at = 0; at < this.entries.length; at++) this.place(at)
   }
 
@@ -66,7 +66,7 @@ export class LoadedKeys {
       return
     }
     const entry = this.entries[at] as KeyEntry
-    this.crowded.set(entry.key, entry)
+    this.overflow.set(entry.key, entry)
   }
 }
 

@@ -148,8 +148,8 @@ function countRange(state: State, bounds: Bounds, revision: number): number {
   }
   count = now
   const [start, stop] = bounds
-  for (let place = from; place < events.length; place++) {
-    const event = events.at(place)
+  for (let index = from; index < events.length; index++) {
+    const event = events.at(index)
     const { key } = records.entry(event)
     if (key < start || (stop !== undefined && key >= stop)) continue
     const kind = records.kind(event)

@@ -8,7 +8,7 @@ export const rowInts = 22
 export const rowFloats: number = rowInts / 2
 
 /** The number of pages that are allocated together: 1.4 MB if pages have their full size. */
-const togetherCount = 16
+const pagesPerSlab = 16
 
 /** Pages by number. */
 export class RecordPages {
@@ -27,27 +27,27 @@ export class RecordPages {
    * Short-lived and long-lived records use separate slabs, so that the slabs of short-lived records become entirely
    * free.
    */
-  private readonly passing: Slab
-  private readonly lasting: Slab
+  private readonly shortLived: Slab
+  private readonly longLived: Slab
 
   /** At most `spareMax` free pages keep their memory. */
   constructor(pageRows: number, spareMax: number) {
     this.pageRows = pageRows
     this.spareMax = spareMax
     const pageBytes = pageRows * rowInts * Int32Array.BYTES_PER_ELEMENT
-    this.passing = new Slab(pageBytes, togetherCount)
-    this.lasting = new Slab(pageBytes, togetherCount)
+    this.shortLived = new Slab(pageBytes, pagesPerSlab)
+    this.longLived = new Slab(pageBytes, pagesPerSlab)
   }
 
   /** Returns a zeroed page. */
-  take(lasts = false): number {
-    const used = lasts ? undefined : this.spare.pop()
+  take(isLongLived = false): number {
+    const used = isLongLived ? undefined : this.spare.pop()
     if (used !== undefined) {
       ;(this.ints[used] as Int32Array).fill(0)
       return used
     }
     const page = this.empty.pop() ?? this.ints.length
-    const { buffer, byteOffset } = (lasts ? this.lasting : this.passing).take()
+    const { buffer, byteOffset } = (isLongLived ? this.longLived : this.shortLived).take()
     this.ints[page] = new Int32Array(buffer, byteOffset, this.pageRows * rowInts)
     this.floats[page] = new Float64Array(buffer, byteOffset, this.pageRows * rowFloats)
     this.entries[page] = Array.from<KeyEntry | undefined>({ length: this.pageRows })
@@ -58,13 +58,13 @@ export class RecordPages {
    * Takes back a free page, which must refer to no keys. A large compaction frees many pages, and only some keep their
    * memory.
    */
-  give(page: number): void {
+  release(page: number): void {
     if (this.spare.length < this.spareMax) this.spare.push(page)
     else this.drop(page)
   }
 
   /** Releases the memory of all free pages. */
-  rest(): void {
+  releaseSpareMemory(): void {
     for (const page of this.spare.splice(0)) this.drop(page)
   }
 

@@ -87,12 +87,12 @@ export class Records {
 
   /** Releases the memory of free pages. */
   rest(): void {
-    this.pages.rest()
+    this.pages.releaseSpareMemory()
   }
 
   /** A blank record of a key. */
   add(entry: KeyEntry): RecordId {
-    if (this.next === this.end) this.turn()
+    if (this.next === this.end) this.startPage()
     const record = this.next++
     const page = record >> rowBits
     this.counts[page] = (this.counts[page] as number) + 1
@@ -111,7 +111,7 @@ export class Records {
     ;(this.ints[to >> rowBits] as Int32Array).set(ints.subarray(from, from + rowInts), (to & rowMask) * rowInts)
     ;(this.entries[to >> rowBits] as (KeyEntry | undefined)[])[to & rowMask] = entry
     entry.record = to
-    this.leave(record)
+    this.freeRow(record)
   }
 
   /**
@@ -336,11 +336,11 @@ export class Records {
     this.setInt(record, flagsAt, flags)
     if ((flags & ~kindBits) !== droppedBit) return
     assert(this.older(record) === 0, 'a record goes after those that it replaced')
-    this.leave(record)
+    this.freeRow(record)
   }
 
   /** Frees the row of a record. */
-  private leave(record: RecordId): void {
+  private freeRow(record: RecordId): void {
     const page = record >> rowBits
     ;(this.entries[page] as (KeyEntry | undefined)[])[record & rowMask] = undefined
     this.setInt(record, blockAt, 0)
@@ -351,13 +351,13 @@ export class Records {
       return
     }
     this.counts[page] = count - 1
-    if (count === 1 && page !== (this.next - 1) >> rowBits) this.pages.give(page)
+    if (count === 1 && page !== (this.next - 1) >> rowBits) this.pages.release(page)
   }
 
   /** Sends new records to another page from now on. */
-  private turn(): void {
+  private startPage(): void {
     const full = (this.next - 1) >> rowBits
-    if (this.counts[full] === 0) this.pages.give(full)
+    if (this.counts[full] === 0) this.pages.release(full)
     this.next = this.page() << rowBits
     this.end = this.next + this.pageRows
   }
@@ -367,7 +367,7 @@ export class Records {
     if (this.free === 0) {
       const page = this.page(true)
       this.counts[page] = -1
-      for (let row = this.pageRows - 1; row >= 0; row--) this.leave((page << rowBits) + row)
+      for (let row = this.pageRows - 1; row >= 0; row--) this.freeRow((page << rowBits) + row)
     }
     const record = this.free
     this.free = this.older(record)
@@ -375,8 +375,8 @@ export class Records {
   }
 
   /** A blank page. */
-  private page(lasts = false): number {
-    const page = this.pages.take(lasts)
+  private page(isLongLived = false): number {
+    const page = this.pages.take(isLongLived)
     this.counts[page] = 0
     return page
   }

@@ -22,7 +22,7 @@ import type { TxnParts } from '../format/txn-codec.ts'
 const noParts: TxnParts = { documents: false, streams: false }
 
 /** The fields of a record other than its key and value. */
-export interface RecordFacts {
+export interface RecordFields {
   readonly kind: RecordKind
   readonly create: number
   readonly mod: number
@@ -91,25 +91,27 @@ export class State {
     lease = 0,
   ): void {
     const known = this.index.get(key)
-    const record = known === undefined ? this.created(key, revision) : this.changed(known, revision)
+    const record = known === undefined ? this.createKey(key, revision) : this.changeKey(known, revision)
     this.records.setPosition(record, position)
     if (lease !== 0) {
       this.records.setLease(record, lease)
       this.leaseKeys.move(key, 0, lease)
     }
-    this.become(record, source, at, valueLength, revision)
+    this.makeCurrent(record, source, at, valueLength, revision)
   }
 
   /** Like {@link put}, for the only change of a revision. It makes no string of the key unless the key is new. */
   putAt(source: Uint8Array, at: number, keyLength: number, valueLength: number, revision: number): void {
     const known = this.index.find(source, at, at + keyLength)
     const record =
-      known === undefined ? this.created(latin1(source, at, at + keyLength), revision) : this.changed(known, revision)
-    this.become(record, source, at, valueLength, revision)
+      known === undefined
+        ? this.createKey(latin1(source, at, at + keyLength), revision)
+        : this.changeKey(known, revision)
+    this.makeCurrent(record, source, at, valueLength, revision)
   }
 
   /** Makes the record the current one of its key from this revision on. */
-  private become(record: RecordId, source: Uint8Array, at: number, valueLength: number, revision: number): void {
+  private makeCurrent(record: RecordId, source: Uint8Array, at: number, valueLength: number, revision: number): void {
     this.records.setMod(record, revision)
     this.write(record, source, at, valueLength)
     this.records.sum(record, this.sum, 1)
@@ -120,7 +122,7 @@ export class State {
     this.index.remove(entry)
     this.gone.add(entry)
     const { records } = this
-    const record = this.changed(entry, revision)
+    const record = this.changeKey(entry, revision)
     records.setKind(record, recordKinds.tombstone)
     records.setCreate(record, 0)
     records.setVersion(record, 0)
@@ -134,7 +136,7 @@ export class State {
   /** Adds an event that changes no key. `source`, `at`, `revision` and `position` as in {@link put}. */
   emit(key: string, source: Uint8Array, at: number, valueLength: number, revision: number, position: number): void {
     const { records } = this
-    const record = first(records, new KeyEntry(key))
+    const record = addFirstRecord(records, new KeyEntry(key))
     records.setKind(record, recordKinds.emit)
     records.setMod(record, revision)
     records.setPosition(record, position)
@@ -216,19 +218,19 @@ export class State {
    * Adds a record to an unversioned key space (`history.isFlat`). The caller decides whether the record is current, and
    * adds its hash to `sum` if so.
    */
-  append(entry: KeyEntry, value: Uint8Array, facts: RecordFacts): RecordId {
+  append(entry: KeyEntry, value: Uint8Array, fields: RecordFields): RecordId {
     const { records } = this
     const record = records.add(entry)
-    records.setKind(record, facts.kind)
-    records.setCreate(record, facts.create)
-    records.setMod(record, facts.mod)
-    records.setVersion(record, facts.version)
-    records.setLease(record, facts.lease)
-    records.setPosition(record, facts.position)
+    records.setKind(record, fields.kind)
+    records.setCreate(record, fields.create)
+    records.setMod(record, fields.mod)
+    records.setVersion(record, fields.version)
+    records.setLease(record, fields.lease)
+    records.setPosition(record, fields.position)
     const to = this.beginKeyed(record, value.length)
     this.overlay.chunk.bytes.set(value, to)
     this.finish(record)
-    if (facts.kind !== recordKinds.put) this.history.count++
+    if (fields.kind !== recordKinds.put) this.history.count++
     return record
   }
 
@@ -236,7 +238,7 @@ export class State {
    * Retires a record of an unversioned key space, after its key entry has stopped pointing to it. If `isWatchable`, it
    * is retained as an event; otherwise its bytes become garbage at once.
    */
-  retire(record: RecordId, revision: number, isTold: boolean): void {
+  retire(record: RecordId, revision: number, isWatchable: boolean): void {
     const { records, history, blocks } = this
     records.sum(record, this.sum, -1)
     if (records.mod(record) < history.freedRevision) {
@@ -244,19 +246,19 @@ export class State {
       records.drop(record)
       return
     }
-    records.retire(record, revision, isTold)
-    if (isTold) {
+    records.retire(record, revision, isWatchable)
+    if (isWatchable) {
       history.count++
       blocks.becomesHistory(record)
     } else blocks.dropHistory(record)
   }
 
   /** Makes the record of a new key, and adds the key to the index. */
-  private created(key: string, revision: number): RecordId {
+  private createKey(key: string, revision: number): RecordId {
     const gone = this.gone.size === 0 ? undefined : this.gone.get(key)
     const entry = gone ?? new KeyEntry(key)
     const { records } = this
-    const record = gone === undefined ? first(records, entry) : records.succeed(gone, revision)
+    const record = gone === undefined ? addFirstRecord(records, entry) : records.succeed(gone, revision)
     if (gone !== undefined) this.gone.remove(gone)
     this.index.add(entry)
     records.setCreate(record, revision)
@@ -265,7 +267,7 @@ export class State {
   }
 
   /** Makes the record for a change of an existing key; the record before it becomes history. */
-  private changed(entry: KeyEntry, revision: number): RecordId {
+  private changeKey(entry: KeyEntry, revision: number): RecordId {
     const { records } = this
     const before = entry.record
     records.sum(before, this.sum, -1)
@@ -330,7 +332,7 @@ export class State {
 }
 
 /** The first record of an entry, blank. */
-function first(records: Records, entry: KeyEntry): RecordId {
+function addFirstRecord(records: Records, entry: KeyEntry): RecordId {
   const record = records.add(entry)
   entry.record = record
   return record

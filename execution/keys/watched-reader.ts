@@ -5,7 +5,7 @@
 import { plainBytes } from '../../base/index.ts'
 import type { BlockReader } from './block-store.ts'
 
-export class WatchedReader {
+export class FailureTrackingReader {
   private readonly readStored: BlockReader
   private failure: { readonly error: unknown } | undefined
 

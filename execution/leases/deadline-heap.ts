@@ -4,7 +4,7 @@
  */
 
 /** An item that expires when log time reaches its deadline. */
-export interface Ending {
+export interface Expirable {
   readonly id: number
   readonly deadline: number
   /** The item's index in the heap, or -1. Only the heap sets it. */
@@ -12,7 +12,7 @@ export interface Ending {
 }
 
 /** Orders items by deadline, then by id: the order in which they end. */
-export class DeadlineHeap<T extends Ending> {
+export class DeadlineHeap<T extends Expirable> {
   private readonly items: T[] = []
 
   /** The item that ends first. */
@@ -22,12 +22,12 @@ export class DeadlineHeap<T extends Ending> {
 
   add(item: T): void {
     this.place(item, this.items.length)
-    this.rise(item)
+    this.siftUp(item)
   }
 
   /** Restores the heap order after an item's deadline was extended. */
   moved(item: T): void {
-    this.sink(item)
+    this.siftDown(item)
   }
 
   /** Removes an item from any position. */
@@ -37,8 +37,8 @@ export class DeadlineHeap<T extends Ending> {
     item.heapAt = -1
     if (last === item) return
     this.place(last, at)
-    this.rise(last)
-    this.sink(last)
+    this.siftUp(last)
+    this.siftDown(last)
   }
 
   private place(item: T, at: number): void {
@@ -46,7 +46,7 @@ export class DeadlineHeap<T extends Ending> {
     item.heapAt = at
   }
 
-  private rise(item: T): void {
+  private siftUp(item: T): void {
     let at = item.heapAt
     while (at > 0) {
       const parent = this.items[(at - 1) >> 1] as T
@@ -57,7 +57,7 @@ export class DeadlineHeap<T extends Ending> {
     this.place(item, at)
   }
 
-  private sink(item: T): void {
+  private siftDown(item: T): void {
     let at = item.heapAt
     for (;;) {
       const left = this.items[2 * at + 1]
@@ -73,6 +73,6 @@ export class DeadlineHeap<T extends Ending> {
   }
 }
 
-function isBefore(a: Ending, b: Ending): boolean {
+function isBefore(a: Expirable, b: Expirable): boolean {
   return a.deadline < b.deadline || (a.deadline === b.deadline && a.id < b.id)
 }

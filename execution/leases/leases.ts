@@ -21,7 +21,7 @@ import { isReserved } from '../format/reserved.ts'
 const recordBytes = 48
 
 /** Notified of the keys that are deleted with a lease. */
-export interface EndedKeys {
+export interface KeyRemovalListener {
   /** A reserved key was deleted. */
   removed(key: string): void
   /** The revision that deleted the keys is complete: changes that follow from it may be made now. */
@@ -29,7 +29,7 @@ export interface EndedKeys {
 }
 
 /** Deletes the documents that are attached to an ended lease. */
-export interface EndedDocuments {
+export interface DocumentRemover {
   /**
    * Deletes the document with this base key, in a revision that may contain other deletions. Returns false if there is
    * none.
@@ -39,9 +39,9 @@ export interface EndedDocuments {
 
 export class Leases {
   /** Set once, when the machine is assembled. */
-  documents: EndedDocuments | undefined
+  documents: DocumentRemover | undefined
   /** Set once, when the machine is assembled. */
-  ended: EndedKeys | undefined
+  ended: KeyRemovalListener | undefined
   /** The last id that the machine chose. */
   counter = 0
   /** The machine's log time, which decides whether a lease is overdue. */
@@ -55,7 +55,7 @@ export class Leases {
   private readonly byId = new Map<number, Lease>()
   private readonly heap = new DeadlineHeap<Lease>()
   private dirty: Lease[] = []
-  private gone: number[] = []
+  private removedIds: number[] = []
   private stale: Lease[] = []
   private readonly sum: Hash128 = new Uint32Array(4)
 
@@ -107,18 +107,18 @@ export class Leases {
   }
 
   /** Returns the time to live to grant for a requested one. Throws `InvalidArgument`. */
-  ttlOf(wishMs: number): number {
+  ttlOf(requestedMs: number): number {
     const { leaseTtlMsMin, leaseTtlMsMax } = this.limits
-    if (!Number.isSafeInteger(wishMs) || wishMs < 1 || wishMs > leaseTtlMsMax) {
+    if (!Number.isSafeInteger(requestedMs) || requestedMs < 1 || requestedMs > leaseTtlMsMax) {
       const details = { name: 'leaseTtlMsMax', limit: leaseTtlMsMax }
-      throw new NitroError('InvalidArgument', `a time to live of ${wishMs} ms`, { details })
+      throw new NitroError('InvalidArgument', `a time to live of ${requestedMs} ms`, { details })
     }
-    return Math.max(wishMs, leaseTtlMsMin)
+    return Math.max(requestedMs, leaseTtlMsMin)
   }
 
   /** Makes a lease; id 0 lets the machine choose. Throws `LeaseExists`, `LimitExceeded`, `InvalidArgument`. */
-  grant(id: number, wishMs: number): Lease {
-    const ttlMs = this.ttlOf(wishMs)
+  grant(id: number, requestedMs: number): Lease {
+    const ttlMs = this.ttlOf(requestedMs)
     if (id !== 0 && this.find(id) !== undefined) throw leaseExists(id)
     const known = this.byId.get(id)
     if (known !== undefined) {
@@ -162,7 +162,7 @@ export class Leases {
     this.heap.remove(lease)
     this.byId.delete(lease.id)
     subtractHash(this.sum, lease.hash)
-    this.gone.push(lease.id)
+    this.removedIds.push(lease.id)
     this.dirtyBytes += recordBytes
   }
 
@@ -196,12 +196,12 @@ export class Leases {
   /** Returns the database writes for all changes since the last call. */
   seal(): KvChange[] {
     const changes: KvChange[] = []
-    for (const id of this.gone) if (!this.byId.has(id)) changes.push({ key: leaseKey(id), value: undefined })
+    for (const id of this.removedIds) if (!this.byId.has(id)) changes.push({ key: leaseKey(id), value: undefined })
     for (const lease of this.dirty) {
       lease.isDirty = false
       if (lease.isOpen) changes.push({ key: leaseKey(lease.id), value: encodeLease(lease) })
     }
-    this.gone = []
+    this.removedIds = []
     this.dirty = []
     this.dirtyBytes = 0
     return changes

@@ -8,73 +8,73 @@
  */
 import { compareBytes, equalBytes } from '../../base/index.ts'
 
-interface Shelf {
+interface Bucket {
   bytes: Uint8Array
   length: number
   /** Set once the bucket has split: one child for each value of the next bit. */
-  halves?: readonly [Shelf, Shelf]
+  halves?: readonly [Bucket, Bucket]
 }
 
 export interface DigestRowsOptions {
   readonly nameBytes: number
   readonly rowBytes: number
-  readonly shelfRows?: number
-  readonly shelvesMax?: number
+  readonly bucketRows?: number
+  readonly bucketsMax?: number
 }
 
 export class DigestRows {
   /** Whether all rows must be added again, because some have not been returned yet. */
-  lacksRows = false
+  needsAnotherPass = false
   private readonly nameBytes: number
   private readonly rowBytes: number
-  private readonly shelfBytes: number
-  private readonly shelvesMax: number
+  private readonly bucketBytes: number
+  private readonly bucketsMax: number
   /** The current pass covers the names that begin with these bits. */
   private prefix: readonly number[] = []
-  private root: Shelf
+  private root: Bucket
   private count = 1
 
-  constructor({ nameBytes, rowBytes, shelfRows = 256, shelvesMax = 1 << 14 }: DigestRowsOptions) {
+  constructor({ nameBytes, rowBytes, bucketRows = 256, bucketsMax = 1 << 14 }: DigestRowsOptions) {
     this.nameBytes = nameBytes
     this.rowBytes = rowBytes
-    this.shelfBytes = shelfRows * rowBytes
-    this.shelvesMax = shelvesMax
-    this.root = this.shelf()
+    this.bucketBytes = bucketRows * rowBytes
+    this.bucketsMax = bucketsMax
+    this.root = this.bucket()
   }
 
-  private shelf(): Shelf {
-    return { bytes: new Uint8Array(this.shelfBytes), length: 0 }
+  private bucket(): Bucket {
+    return { bytes: new Uint8Array(this.bucketBytes), length: 0 }
   }
 
   add(row: Uint8Array): void {
     if (this.prefix.every((bit, at) => bitOf(row, at) === bit)) this.put(row, this.root, this.prefix.length)
   }
 
-  private put(row: Uint8Array, from: Shelf, depth: number): void {
-    let shelf = from
+  private put(row: Uint8Array, from: Bucket, depth: number): void {
+    let bucket = from
     let at = depth
-    for (; shelf.halves !== undefined; at++) shelf = shelf.halves[bitOf(row, at)]
-    if (shelf.length === this.shelfBytes) {
-      const rows = this.lastOf(shelf)
-      if (2 * rows.length * this.rowBytes > this.shelfBytes) return this.split(shelf, at, [...rows, row])
-      shelf.bytes = new Uint8Array(this.shelfBytes)
-      shelf.length = 0
-      for (const one of rows) this.append(shelf, one)
+    for (; bucket.halves !== undefined; at++) bucket = bucket.halves[bitOf(row, at)]
+    if (bucket.length === this.bucketBytes) {
+      const rows = this.lastOf(bucket)
+      if (2 * rows.length * this.rowBytes > this.bucketBytes) return this.split(bucket, at, [...rows, row])
+      bucket.bytes = new Uint8Array(this.bucketBytes)
+      bucket.length = 0
+      for (const one of rows) this.append(bucket, one)
     }
-    this.append(shelf, row)
+    this.append(bucket, row)
   }
 
-  private append(shelf: Shelf, row: Uint8Array): void {
-    shelf.bytes.set(row, shelf.length)
-    shelf.length += this.rowBytes
+  private append(bucket: Bucket, row: Uint8Array): void {
+    bucket.bytes.set(row, bucket.length)
+    bucket.length += this.rowBytes
   }
 
-  private split(shelf: Shelf, depth: number, rows: readonly Uint8Array[]): void {
-    shelf.halves = [this.shelf(), this.shelf()]
-    shelf.bytes = new Uint8Array(0)
+  private split(bucket: Bucket, depth: number, rows: readonly Uint8Array[]): void {
+    bucket.halves = [this.bucket(), this.bucket()]
+    bucket.bytes = new Uint8Array(0)
     this.count++
-    for (const row of rows) this.put(row, shelf, depth)
-    while (this.count > this.shelvesMax && this.root.halves !== undefined) {
+    for (const row of rows) this.put(row, bucket, depth)
+    while (this.count > this.bucketsMax && this.root.halves !== undefined) {
       this.root = this.root.halves[0]
       this.prefix = [...this.prefix, 0]
       this.count = countOf(this.root)
@@ -82,7 +82,7 @@ export class DigestRows {
   }
 
   /** Returns the rows of a bucket, sorted and deduplicated. */
-  private lastOf({ bytes, length }: Shelf): readonly Uint8Array[] {
+  private lastOf({ bytes, length }: Bucket): readonly Uint8Array[] {
     const { nameBytes, rowBytes } = this
     const rows = Array.from({ length: length / rowBytes }, (_, at) =>
       bytes.subarray(at * rowBytes, (at + 1) * rowBytes),
@@ -98,15 +98,15 @@ export class DigestRows {
   *take(): Generator<readonly Uint8Array[]> {
     yield* this.rowsOf(this.root)
     const last = this.prefix.lastIndexOf(0)
-    this.lacksRows = last !== -1
-    this.prefix = this.lacksRows ? [...this.prefix.slice(0, last), 1] : []
-    this.root = this.shelf()
+    this.needsAnotherPass = last !== -1
+    this.prefix = this.needsAnotherPass ? [...this.prefix.slice(0, last), 1] : []
+    this.root = this.bucket()
     this.count = 1
   }
 
-  private *rowsOf(shelf: Shelf): Generator<readonly Uint8Array[]> {
-    if (shelf.halves === undefined) yield this.lastOf(shelf)
-    else for (const half of shelf.halves) yield* this.rowsOf(half)
+  private *rowsOf(bucket: Bucket): Generator<readonly Uint8Array[]> {
+    if (bucket.halves === undefined) yield this.lastOf(bucket)
+    else for (const half of bucket.halves) yield* this.rowsOf(half)
   }
 }
 
@@ -114,6 +114,6 @@ function bitOf(row: Uint8Array, at: number): 0 | 1 {
   return (((row[at >> 3] as number) >> (7 - (at & 7))) & 1) as 0 | 1
 }
 
-function countOf({ halves }: Shelf): number {
+function countOf({ halves }: Bucket): number {
   return halves === undefined ? 1 : countOf(halves[0]) + countOf(halves[1])
 }

@@ -29,19 +29,19 @@ import { firstStreamBlock } from '../streams/keys.ts'
 import { DigestRows } from './digest-rows.ts'
 import type { DigestRowsOptions } from './digest-rows.ts'
 import { isGuardKey } from './guard.ts'
-import { decodeMetadata, metadataKey, standingBytes } from './metadata.ts'
+import { decodeMetadata, metadataKey, encodeReplicatedMetadata } from './metadata.ts'
 
 const nameBytes = 12
 const hashAt = nameBytes + 8
 const rowBytes = hashAt + 20
-const recordsPerLook = 32
+const recordsPerYield = 32
 const two32 = 0x1_0000_0000
-const nothing = new Uint8Array(rowBytes - hashAt)
+const zeroHash = new Uint8Array(rowBytes - hashAt)
 
 /** The domain separator that follows the salt in each hash. */
 const kinds = { record: 0, key: 1, other: 2 } as const
 
-interface Found {
+interface BlockRecord {
   readonly at: number
   readonly end: number
   /** The offset of the record's key. */
@@ -62,7 +62,7 @@ export class StateDigest {
   private readonly writer = new ByteWriter(4096)
   private readonly row = new Uint8Array(rowBytes)
   private readonly rowData = new DataView(this.row.buffer)
-  private looks = 0
+  private recordsSeen = 0
 
   /**
    * `metadata` is the stored value of the metadata, which must be known first; `bucketSizes` is for tests. Throws
@@ -72,16 +72,16 @@ export class StateDigest {
     crypto: Crypto,
     salt: Uint8Array,
     metadata: Uint8Array,
-    room?: Pick<DigestRowsOptions, 'shelfRows' | 'shelvesMax'>,
+    bucketSizes?: Pick<DigestRowsOptions, 'bucketRows' | 'bucketsMax'>,
   ) {
     this.crypto = crypto
     this.salt = salt
-    const { compactRevision, freedRevision, keyCount, ...standing } = decodeMetadata(metadata)
+    const { compactRevision, freedRevision, keyCount, ...replicated } = decodeMetadata(metadata)
     if (freedRevision > compactRevision) throw damaged('more history is gone than may be')
     this.compactRevision = compactRevision
     this.sha = crypto.createSha256()
-    this.sha.update(this.hash(kinds.other, standingBytes({ ...standing, compactRevision, keyCount })))
-    this.rows = new DigestRows({ nameBytes, rowBytes, ...room })
+    this.sha.update(this.hash(kinds.other, encodeReplicatedMetadata({ ...replicated, compactRevision, keyCount })))
+    this.rows = new DigestRows({ nameBytes, rowBytes, ...bucketSizes })
   }
 
   /** Takes a stored record; the order does not matter. Throws `StateDamaged` or `UnsupportedFormat`. */
@@ -95,30 +95,30 @@ export class StateDigest {
       length.uint(key.length)
       const hash = this.hash(kinds.other, length.view(), key, value)
       this.put(hash, 0, hash)
-      if (this.isTimeToLook()) yield
+      if (this.shouldYield()) yield
       return
     }
-    const found: Found[] = []
+    const found: BlockRecord[] = []
     readBlock(block, value, (at, { kind, keyLength, length, mod, until, valueLength }) => {
       const end = at + length
       found.push({ at, end, keyAt: end - valueLength - keyLength, keyEnd: end - valueLength, kind, mod, until })
     })
     for (const record of found) {
       this.addRecord(value, record)
-      if (this.isTimeToLook()) yield
+      if (this.shouldYield()) yield
     }
   }
 
-  private isTimeToLook(): boolean {
-    return ++this.looks % recordsPerLook === 0
+  private shouldYield(): boolean {
+    return ++this.recordsSeen % recordsPerYield === 0
   }
 
-  private addRecord(block: Uint8Array, { at, end, keyAt, keyEnd, kind, mod, until }: Found): void {
+  private addRecord(block: Uint8Array, { at, end, keyAt, keyEnd, kind, mod, until }: BlockRecord): void {
     const { compactRevision } = this
-    const isTold = mod >= compactRevision
-    if (kind === recordKinds.emit && !isTold) return
-    const isKept = isTold || (kind === recordKinds.put && (until === 0 || until > compactRevision))
-    const hash = isKept ? this.hash(kinds.record, block.subarray(at, end)) : nothing
+    const isWatchable = mod >= compactRevision
+    if (kind === recordKinds.emit && !isWatchable) return
+    const isKept = isWatchable || (kind === recordKinds.put && (until === 0 || until > compactRevision))
+    const hash = isKept ? this.hash(kinds.record, block.subarray(at, end)) : zeroHash
     const isAlone = mod > compactRevision || kind === recordKinds.emit
     this.put(isAlone ? hash : this.hash(kinds.key, block.subarray(keyAt, keyEnd)), mod, hash)
   }
@@ -150,6 +150,6 @@ export class StateDigest {
       for (const row of rows) if (row.subarray(hashAt).some((byte) => byte !== 0)) this.sha.update(row)
       yield
     }
-    return this.rows.lacksRows ? undefined : this.sha.digest()
+    return this.rows.needsAnotherPass ? undefined : this.sha.digest()
   }
 }

@@ -2,7 +2,7 @@
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { Sync } from '../sync/sync.ts'
-import type { Parts } from './parts.ts'
+import type { MachineParts } from './parts.ts'
 
 /**
  * Expires the due leases and grants in deadline order, leases first on a tie, up to the per-entry limits on expiries
@@ -22,7 +22,7 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
 }
 
 /** The earliest log time at which a lease or grant expires or a deployed module becomes active. */
-export function nextDeadline({ leases, sync, modules }: Parts): number | undefined {
+export function nextDeadline({ leases, sync, modules }: MachineParts): number | undefined {
   const next = Math.min(
     leases.nextDeadline ?? Infinity,
     sync.nextDeadline ?? Infinity,

@@ -7,14 +7,14 @@ import { ByteWriter, latin1 } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'
 import type { Trust } from '../trust/trust.ts'
-import type { Parts } from './parts.ts'
+import type { MachineParts } from './parts.ts'
 
 const guardKey = 'a\0later'
 /** Users of 0.1.0 have format 1. */
 const laterFormat = 2
 
 /** Returns the guard record if the state contains anything that 0.1.0 cannot read. */
-export function guardRecords(trust: Trust, { documents, streams }: Parts): readonly KvChange[] {
+export function guardRecords(trust: Trust, { documents, streams }: MachineParts): readonly KvChange[] {
   if (documents.state === undefined && !streams.wereUsed && !trust.hasRecords) return []
   const records = new HashedRecords('the guard of a state')
   const content = new ByteWriter(20)

@@ -35,7 +35,7 @@ import { StreamLoader } from '../streams/loader.ts'
 import type { Sync } from '../sync/sync.ts'
 import { isTrustKey } from '../trust/record.ts'
 import type { Trust } from '../trust/trust.ts'
-import type { Parts } from './parts.ts'
+import type { MachineParts } from './parts.ts'
 
 /** Fills an empty state and empty sessions from stored records. */
 export class Loader {
@@ -59,7 +59,7 @@ export class Loader {
   private firstBlock = 0
   private lastBlock = 0
 
-  constructor({ state, documents, streams, sessions, leases, sync, modules }: Parts, auth: Auth, trust: Trust) {
+  constructor({ state, documents, streams, sessions, leases, sync, modules }: MachineParts, auth: Auth, trust: Trust) {
     this.documents = new DocumentLoader(documents)
     this.streams = new StreamLoader(streams)
     this.auth = auth
@@ -106,7 +106,7 @@ export class Loader {
     state.blocks.oldest = metadata.oldestBlock
     state.blocks.next = metadata.nextBlock
     this.fill(metadata)
-    this.documents.finish(metadata.documents, metadata.documentsPlace, metadata.revision)
+    this.documents.finish(metadata.documents, metadata.documentsLayout, metadata.revision)
     this.streams.finish(metadata.streams)
     if (sessions.count !== metadata.sessionCount)
       throw damaged(`${sessions.count} of ${metadata.sessionCount} sessions`)

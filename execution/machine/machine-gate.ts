@@ -11,7 +11,7 @@ import { builtins } from '../format/command.ts'
 import type { CommandHeader } from '../format/command.ts'
 import { programPermissionKey } from '../format/permission-key.ts'
 import { knownCaller } from '../format/principal.ts'
-import type { Caller, KnownCaller } from '../format/principal.ts'
+import type { Caller, NormalizedCaller } from '../format/principal.ts'
 import { builtinCommand, builtinQuery } from '../tables/all.ts'
 import type { CommandRow } from '../tables/row.ts'
 
@@ -52,7 +52,7 @@ export class MachineGate extends Gate {
   }
 }
 
-function callerOf(entry: Uint8Array, { callerAt, callerEnd, authRevision }: CommandHeader): KnownCaller {
+function callerOf(entry: Uint8Array, { callerAt, callerEnd, authRevision }: CommandHeader): NormalizedCaller {
   if (callerAt < 0) return { isOwner: false, name: '', authRevision: 0 }
   return { isOwner: callerAt === callerEnd, name: latin1(entry, callerAt, callerEnd), authRevision }
 }

@@ -28,18 +28,26 @@ import { limitsWith } from '../format/limits.ts'
 import { Loader } from './loader.ts'
 import type { Flush, MachineOptions, AnswerSink } from './machine-types.ts'
 import { manifestOf } from './manifest.ts'
-import { encodeMetadata, hashStanding, metadataKey } from './metadata.ts'
+import { encodeMetadata, hashReplicatedMetadata, metadataKey } from './metadata.ts'
 import { readActivateArgs } from '../programs/system.ts'
 import { messageBeyondDetails } from '../format/error-messages.ts'
 import { errorResult, explainedResult } from '../format/result.ts'
 import { guardRecords } from './guard.ts'
-import { blocksFlushed, partsOf, raiseRevision, restParts, sealBlocks, standingOf, unsealedBytes } from './parts.ts'
-import type { Parts } from './parts.ts'
+import {
+  blocksFlushed,
+  createParts,
+  raiseRevision,
+  releaseSpareMemory,
+  sealBlocks,
+  replicatedMetadataOf,
+  unsealedBytes,
+} from './parts.ts'
+import type { MachineParts } from './parts.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
 import { NamedPrograms } from './named-programs.ts'
-import { WatchedReader } from '../keys/watched-reader.ts'
+import { FailureTrackingReader } from '../keys/watched-reader.ts'
 
 const machineRules = new OptionRules<MachineOptions>({
   programs: 'object',
@@ -81,18 +89,18 @@ export class Machine {
   damage: NitroError | undefined = undefined
   /** The latest error that became a result, for {@link explained}. Not replicated. */
   private lastRefusal: { readonly result: Uint8Array; readonly error: NitroError } | undefined = undefined
-  private readonly reader: WatchedReader
+  private readonly reader: FailureTrackingReader
   private readonly state: State
   private readonly sessions: Sessions
   private readonly leases: Leases
   private readonly builtins: Builtins
   private readonly programs: NamedPrograms
-  private readonly retention: Parts['retention']
-  readonly documents: Parts['documents']
-  readonly streams: Parts['streams']
-  readonly draws: Parts['draws']
-  readonly modules: Parts['modules']
-  private readonly parts: Parts
+  private readonly retention: MachineParts['retention']
+  readonly documents: MachineParts['documents']
+  readonly streams: MachineParts['streams']
+  readonly draws: MachineParts['draws']
+  readonly modules: MachineParts['modules']
+  private readonly parts: MachineParts
   private readonly garbageBytes: number
   private loader: Loader | undefined
   private changed = false
@@ -105,14 +113,14 @@ export class Machine {
   private at = 0
   private readonly header = new CommandHeader()
   /** Releases spare memory. Call it between entries, after the machine has been idle for a while. */
-  readonly rest = (): void => restParts(this.parts)
+  readonly rest = (): void => releaseSpareMemory(this.parts)
   /** Throws `InvalidArgument` for bad limits or programs. */
   constructor(options: MachineOptions) {
     machineRules.check(options, 'Machine')
     const limits = limitsWith(options.limits)
     this.garbageBytes = options.garbageBytes ?? 1024 * 1024
-    this.reader = new WatchedReader(options.readBlock)
-    const parts = partsOf(options, limits, this.reader.read)
+    this.reader = new FailureTrackingReader(options.readBlock)
+    const parts = createParts(options, limits, this.reader.read)
     this.parts = parts
     this.state = parts.state
     this.documents = parts.documents
@@ -339,7 +347,7 @@ export class Machine {
   /** A hash over everything replicated: equal on all nodes that have applied the same log. Between entries only. */
   stateHash(): Hash128 {
     assert(this.entry === undefined, 'the hash is taken between entries')
-    return hashStanding(standingOf(this, this.parts))
+    return hashReplicatedMetadata(replicatedMetadataOf(this, this.parts))
   }
 
   /**
@@ -351,10 +359,10 @@ export class Machine {
     assert(this.flush === undefined, 'one flush at a time')
     if (this.damage !== undefined) throw this.damage
     if (!this.changed) return undefined
-    const standing = standingOf(this, this.parts)
-    const { state, blocks, place } = this.guard(() => sealBlocks(this.parts, this.garbageBytes))
+    const replicated = replicatedMetadataOf(this, this.parts)
+    const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, this.garbageBytes))
     const records = [...this.sessions.seal(), ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
-    const metadata = { key: metadataKey, value: encodeMetadata({ ...standing, ...place }) }
+    const metadata = { key: metadataKey, value: encodeMetadata({ ...replicated, ...layout }) }
     const changes = [...guardRecords(this.trust, this.parts), ...blocks, ...records, metadata]
     const flush = { appliedIndex: this.appliedIndex, appliedTerm: this.appliedTerm, changes }
     this.flush = { flush, state }
@@ -376,8 +384,8 @@ export class Machine {
     } catch (thrown) {
       return this.resultOf(thrown, false)
     }
-    const putOff = header.program === 0 ? this.programs.putOff(entry, header, this.entryIndex) : undefined
-    if (putOff !== undefined) return putOff
+    const deferral = header.program === 0 ? this.programs.deferralOf(entry, header, this.entryIndex) : undefined
+    if (deferral !== undefined) return deferral
     if (header.sessionAt < 0) return this.run(entry, header)
     const admitted = sessions.admit(entry, header)
     if (typeof admitted === 'number' || admitted instanceof Uint8Array) return admitted

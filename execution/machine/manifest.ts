@@ -7,7 +7,7 @@ import { flagsUpTo } from '../format/flags.ts'
 import { limitsWith } from '../format/limits.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { Program } from '../user-programs/program.ts'
-import { order, programSetMax } from '../format/program-set.ts'
+import { compareProgramVersions, programSetMax } from '../format/program-set.ts'
 import type { ProgramSet, ProgramVersion } from '../format/program-set.ts'
 import { checkProgram } from '../user-programs/user-programs.ts'
 
@@ -30,7 +30,7 @@ export function manifestOf(
     throw new NitroError('InvalidArgument', `${programs.length} programs, where ${programSetMax} are allowed`)
   }
   return {
-    programs: programs.map(versionOf).sort(order),
+    programs: programs.map(versionOf).sort(compareProgramVersions),
     flags: [...new Set(flags)].sort((a, b) => a - b),
     machine: hashText(hash128(encodeValue({ ...limitsWith(limits) }))),
   }

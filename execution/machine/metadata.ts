@@ -4,20 +4,20 @@
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, hash128, hash128Into, isNitroError } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
-import type { AuthStanding } from '../auth/auth.ts'
+import type { AuthMetadata } from '../auth/auth.ts'
 import { emptyProgramSet, readProgramSet, writeProgramSet } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { damaged } from '../keys/record.ts'
 import {
-  readDocumentsPlace,
-  readDocumentsStanding,
-  writeDocumentsPlace,
-  writeDocumentsStanding,
+  readDocumentsLayout,
+  readDocumentsMetadata,
+  writeDocumentsLayout,
+  writeDocumentsMetadata,
 } from '../documents/standing.ts'
-import type { DocumentsPlace, DocumentsStanding } from '../documents/standing.ts'
-import { readStreamsStanding, writeStreamsStanding } from '../streams/standing.ts'
-import type { StreamsStanding } from '../streams/standing.ts'
-import type { TrustStanding } from '../trust/trust.ts'
+import type { DocumentsLayout, DocumentsMetadata } from '../documents/standing.ts'
+import { readStreamsMetadata, writeStreamsMetadata } from '../streams/standing.ts'
+import type { StreamsMetadata } from '../streams/standing.ts'
+import type { TrustMetadata } from '../trust/trust.ts'
 import type { TimeMark } from './retention.ts'
 
 /** The key of the metadata record. */
@@ -27,7 +27,7 @@ const metadataFormat = 1
 const seed = 0x6d
 
 /** The part of the metadata that is identical on every node that has applied the same log. */
-export interface Standing {
+export interface ReplicatedMetadata {
   readonly appliedIndex: number
   readonly appliedTerm: number
   readonly logTime: number
@@ -46,29 +46,29 @@ export interface Standing {
   readonly leaseCounter: number
   readonly active: ProgramSet
   /** Undefined, and not written, as long as there never was a user or role, so that releases without them read and hash the same. */
-  readonly auth: AuthStanding | undefined
+  readonly auth: AuthMetadata | undefined
   /** Undefined, and not written, as long as the cluster has no authority. */
-  readonly trust: TrustStanding | undefined
+  readonly trust: TrustMetadata | undefined
   /** Undefined, and not written, as long as there never was a document. */
-  readonly documents: DocumentsStanding | undefined
+  readonly documents: DocumentsMetadata | undefined
   /** Undefined, and not written, as long as there never was a stream. */
-  readonly streams: StreamsStanding | undefined
+  readonly streams: StreamsMetadata | undefined
   readonly configuration: Uint8Array
 }
 
 /** The node-local part of the metadata: the range of stored blocks, and how much history they contain. */
-export interface BlockPlace {
+export interface BlockLayout {
   readonly oldestBlock: number
   readonly nextBlock: number
   /** The compact revision up to which records have been freed (history.ts). */
   readonly freedRevision: number
   /** How many kept records are not current. */
   readonly historyCount: number
-  readonly documentsPlace: DocumentsPlace | undefined
+  readonly documentsLayout: DocumentsLayout | undefined
 }
 
 /** The metadata record as data. */
-export type Metadata = Standing & BlockPlace
+export type Metadata = ReplicatedMetadata & BlockLayout
 
 /** The metadata of a machine that has applied nothing. */
 export const emptyMetadata: Metadata = {
@@ -92,7 +92,7 @@ export const emptyMetadata: Metadata = {
   auth: undefined,
   trust: undefined,
   documents: undefined,
-  documentsPlace: undefined,
+  documentsLayout: undefined,
   streams: undefined,
   configuration: emptyBytes,
   oldestBlock: 1,
@@ -102,14 +102,14 @@ export const emptyMetadata: Metadata = {
 }
 
 /** The state hash: everything replicated, in 128 bits. */
-export function hashStanding(standing: Standing): Hash128 {
-  return hash128(standingBytes(standing), seed)
+export function hashReplicatedMetadata(replicated: ReplicatedMetadata): Hash128 {
+  return hash128(encodeReplicatedMetadata(replicated), seed)
 }
 
-export function standingBytes(standing: Standing): Uint8Array {
+export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8Array {
   const writer = new ByteWriter(256)
-  writeStanding(writer, standing)
-  if (standing.streams !== undefined) writeStreamsStanding(writer, standing.streams)
+  writeReplicatedMetadata(writer, replicated)
+  if (replicated.streams !== undefined) writeStreamsMetadata(writer, replicated.streams)
   return writer.view()
 }
 
@@ -120,10 +120,10 @@ export function encodeMetadata(metadata: Metadata): Uint8Array {
   writer.u64(metadata.nextBlock)
   writer.u64(metadata.freedRevision)
   writer.u64(metadata.historyCount)
-  writeStanding(writer, metadata)
-  const { documentsPlace, streams } = metadata
-  if ((documentsPlace ?? streams) !== undefined) writeDocumentsPlace(writer, documentsPlace ?? noPlace)
-  if (streams !== undefined) writeStreamsStanding(writer, streams)
+  writeReplicatedMetadata(writer, metadata)
+  const { documentsLayout, streams } = metadata
+  if ((documentsLayout ?? streams) !== undefined) writeDocumentsLayout(writer, documentsLayout ?? noDocumentsLayout)
+  if (streams !== undefined) writeStreamsMetadata(writer, streams)
   writeHash(writer, hash128(writer.view(), seed))
   return writer.take()
 }
@@ -144,38 +144,38 @@ export function decodeMetadata(value: Uint8Array): Metadata {
   }
 }
 
-function writeStanding(writer: ByteWriter, standing: Standing): void {
-  writer.u64(standing.appliedIndex)
-  writer.u64(standing.appliedTerm)
-  writer.u64(standing.logTime)
-  writer.u64(standing.wallTime)
-  writer.u64(standing.revision)
-  writer.u64(standing.compactRevision)
-  writer.uint(standing.marks.length)
-  for (const { logTime, revision } of standing.marks) {
+function writeReplicatedMetadata(writer: ByteWriter, replicated: ReplicatedMetadata): void {
+  writer.u64(replicated.appliedIndex)
+  writer.u64(replicated.appliedTerm)
+  writer.u64(replicated.logTime)
+  writer.u64(replicated.wallTime)
+  writer.u64(replicated.revision)
+  writer.u64(replicated.compactRevision)
+  writer.uint(replicated.marks.length)
+  for (const { logTime, revision } of replicated.marks) {
     writer.u64(logTime)
     writer.u64(revision)
   }
-  writer.u64(standing.keyCount)
-  writeHash(writer, standing.recordSum)
-  writeHash(writer, standing.chain)
-  writer.u64(standing.sessionCount)
-  writeHash(writer, standing.sessionSum)
-  writer.u64(standing.sessionUses)
-  writer.u64(standing.leaseCount)
-  writeHash(writer, standing.leaseSum)
-  writer.u64(standing.leaseCounter)
-  writeProgramSet(writer, standing.active)
-  writer.blob(standing.configuration)
-  const { auth, trust, documents, streams } = standing
+  writer.u64(replicated.keyCount)
+  writeHash(writer, replicated.recordSum)
+  writeHash(writer, replicated.chain)
+  writer.u64(replicated.sessionCount)
+  writeHash(writer, replicated.sessionSum)
+  writer.u64(replicated.sessionUses)
+  writer.u64(replicated.leaseCount)
+  writeHash(writer, replicated.leaseSum)
+  writer.u64(replicated.leaseCounter)
+  writeProgramSet(writer, replicated.active)
+  writer.blob(replicated.configuration)
+  const { auth, trust, documents, streams } = replicated
   // An absent section is written as a placeholder if a later section is present.
   if ((auth ?? trust ?? documents ?? streams) !== undefined) writeAuth(writer, auth ?? withoutUsers)
   if ((trust ?? documents ?? streams) !== undefined) writeTrust(writer, trust ?? withoutTrust)
-  if ((documents ?? streams) !== undefined) writeDocumentsStanding(writer, documents ?? withoutDocuments)
+  if ((documents ?? streams) !== undefined) writeDocumentsMetadata(writer, documents ?? withoutDocuments)
 }
 
 /** The placeholder for an absent auth section. */
-const withoutUsers: AuthStanding = {
+const withoutUsers: AuthMetadata = {
   enabled: false,
   revision: 1,
   signingKey: emptyBytes,
@@ -183,9 +183,9 @@ const withoutUsers: AuthStanding = {
   recordSum: new Uint32Array(4),
 }
 
-const withoutTrust: TrustStanding = { isRequired: false, serial: 0, recordCount: 0, recordSum: new Uint32Array(4) }
+const withoutTrust: TrustMetadata = { isRequired: false, serial: 0, recordCount: 0, recordSum: new Uint32Array(4) }
 
-const withoutDocuments: DocumentsStanding = {
+const withoutDocuments: DocumentsMetadata = {
   revisions: 0,
   latestMs: 0,
   compactRevision: 0,
@@ -197,16 +197,16 @@ const withoutDocuments: DocumentsStanding = {
 }
 
 /** The placeholder for a state that never had a document. No real block has the id 0. */
-const noPlace: DocumentsPlace = { oldestBlock: 0, nextBlock: 0, freedRevision: 0, historyCount: 0 }
+const noDocumentsLayout: DocumentsLayout = { oldestBlock: 0, nextBlock: 0, freedRevision: 0, historyCount: 0 }
 
-function writeTrust(writer: ByteWriter, { isRequired, serial, recordCount, recordSum }: TrustStanding): void {
+function writeTrust(writer: ByteWriter, { isRequired, serial, recordCount, recordSum }: TrustMetadata): void {
   writer.u8(isRequired ? 1 : 0)
   writer.u64(serial)
   writer.u64(recordCount)
   writeHash(writer, recordSum)
 }
 
-function writeAuth(writer: ByteWriter, { enabled, revision, signingKey, recordCount, recordSum }: AuthStanding): void {
+function writeAuth(writer: ByteWriter, { enabled, revision, signingKey, recordCount, recordSum }: AuthMetadata): void {
   writer.u8(enabled ? 1 : 0)
   writer.u64(revision)
   writer.blob(signingKey)
@@ -244,16 +244,16 @@ function read(reader: ByteReader): Metadata {
     configuration: reader.blob().slice(),
     auth: reader.remaining === 0 ? undefined : readAuth(reader),
     trust: reader.remaining === 0 ? undefined : readTrust(reader),
-    documents: reader.remaining === 0 ? undefined : readDocumentsStanding(reader),
-    documentsPlace: reader.remaining === 0 ? undefined : readDocumentsPlace(reader),
-    streams: reader.remaining === 0 ? undefined : readStreamsStanding(reader),
+    documents: reader.remaining === 0 ? undefined : readDocumentsMetadata(reader),
+    documentsLayout: reader.remaining === 0 ? undefined : readDocumentsLayout(reader),
+    streams: reader.remaining === 0 ? undefined : readStreamsMetadata(reader),
   }
   reader.finish()
-  const hasNoDocuments = metadata.documentsPlace?.nextBlock === noPlace.nextBlock
-  return hasNoDocuments ? { ...metadata, documents: undefined, documentsPlace: undefined } : metadata
+  const hasNoDocuments = metadata.documentsLayout?.nextBlock === noDocumentsLayout.nextBlock
+  return hasNoDocuments ? { ...metadata, documents: undefined, documentsLayout: undefined } : metadata
 }
 
-function readAuth(reader: ByteReader): AuthStanding {
+function readAuth(reader: ByteReader): AuthMetadata {
   return {
     enabled: reader.u8() !== 0,
     revision: reader.u64(),
@@ -263,7 +263,7 @@ function readAuth(reader: ByteReader): AuthStanding {
   }
 }
 
-function readTrust(reader: ByteReader): TrustStanding {
+function readTrust(reader: ByteReader): TrustMetadata {
   return {
     isRequired: reader.u8() !== 0,
     serial: reader.u64(),

@@ -9,14 +9,14 @@ import type { Modules } from '../modules/modules.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
 import { UserPrograms } from '../user-programs/user-programs.ts'
 import type { MachineOptions } from './machine-types.ts'
-import type { Parts } from './parts.ts'
+import type { MachineParts } from './parts.ts'
 
 export class NamedPrograms {
   private readonly inCode: UserPrograms
   private readonly modules: Modules
 
   /** Throws `InvalidArgument` for bad programs. */
-  constructor({ programs = [], guard, checkPrograms: twice }: MachineOptions, parts: Parts) {
+  constructor({ programs = [], guard, checkPrograms: twice }: MachineOptions, parts: MachineParts) {
     this.inCode = new UserPrograms(programs, parts, { guard, twice })
     this.modules = parts.modules
     this.modules.isInCode = (name) => this.inCode.has(name)
@@ -27,7 +27,7 @@ export class NamedPrograms {
   }
 
   /** The answer for a command that must not run in this entry; see `Modules.admit`. */
-  putOff(entry: Uint8Array, { nameAt, nameEnd }: CommandHeader, index: number): Uint8Array | undefined {
+  deferralOf(entry: Uint8Array, { nameAt, nameEnd }: CommandHeader, index: number): Uint8Array | undefined {
     return this.modules.count === 0 ? undefined : this.modules.admit(latin1(entry, nameAt, nameEnd), index)
   }
 

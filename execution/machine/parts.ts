@@ -19,13 +19,13 @@ import { Streams } from '../streams/streams.ts'
 import { Sync } from '../sync/sync.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { MachineOptions } from './machine-types.ts'
-import type { BlockPlace, Standing } from './metadata.ts'
+import type { BlockLayout, ReplicatedMetadata } from './metadata.ts'
 import { Retention } from './retention.ts'
 
 /** Where the machine is in the log. */
-type Progress = Pick<Standing, 'appliedIndex' | 'appliedTerm' | 'logTime' | 'wallTime' | 'configuration'>
+type Progress = Pick<ReplicatedMetadata, 'appliedIndex' | 'appliedTerm' | 'logTime' | 'wallTime' | 'configuration'>
 
-export interface Parts {
+export interface MachineParts {
   readonly state: State
   readonly documents: Documents
   readonly streams: Streams
@@ -39,7 +39,7 @@ export interface Parts {
 }
 
 /** Makes the parts of an empty state. Throws `InvalidArgument` for a bad capacity. */
-export function partsOf(options: MachineOptions, limits: MachineLimits, readBlock: BlockReader): Parts {
+export function createParts(options: MachineOptions, limits: MachineLimits, readBlock: BlockReader): MachineParts {
   const capacity = checkedCapacity(options.capacity)
   const cacheBytes = options.cacheBytes ?? 16 * 1024 * 1024
   const state = new State(readBlock, cacheBytes, capacity)
@@ -57,7 +57,7 @@ export function partsOf(options: MachineOptions, limits: MachineLimits, readBloc
   return { state, documents, streams, draws, modules, sessions, leases, retention, sync, limits }
 }
 
-interface Rights {
+interface ControlState {
   readonly activation: Activation
   readonly auth: Auth
   readonly trust: Trust
@@ -68,9 +68,9 @@ interface Rights {
  * `StateDamaged`.
  */
 export function sealBlocks(
-  { state: keys, documents, streams }: Parts,
+  { state: keys, documents, streams }: MachineParts,
   garbageBytes: number,
-): { readonly state: StateFlush; readonly blocks: readonly KvChange[]; readonly place: BlockPlace } {
+): { readonly state: StateFlush; readonly blocks: readonly KvChange[]; readonly layout: BlockLayout } {
   const state = new StateFlush(keys, garbageBytes)
   const blocks = [...state.changes, ...documents.seal(garbageBytes), ...streams.seal()]
   const { oldestBlock, nextBlock } = state
@@ -78,24 +78,24 @@ export function sealBlocks(
   return {
     state,
     blocks,
-    place: { oldestBlock, nextBlock, freedRevision, historyCount, documentsPlace: documents.place },
+    layout: { oldestBlock, nextBlock, freedRevision, historyCount, documentsLayout: documents.place },
   }
 }
 
 /** The blocks that were sealed are durable. */
-export function blocksFlushed({ documents, streams }: Parts, state: StateFlush): void {
+export function blocksFlushed({ documents, streams }: MachineParts, state: StateFlush): void {
   state.finish()
   documents.flushed()
   streams.blocks.flushed()
 }
 
 /** Roughly what the next seal would write, in bytes. */
-export function unsealedBytes({ state, documents, streams, sessions, leases }: Parts): number {
+export function unsealedBytes({ state, documents, streams, sessions, leases }: MachineParts): number {
   return state.overlay.bytes + documents.overlayBytes + streams.dirtyBytes + sessions.dirtyBytes + leases.dirtyBytes
 }
 
 /** Raises the revision; everything older counts as compacted. */
-export function raiseRevision({ state, documents, leases }: Parts, by: number): void {
+export function raiseRevision({ state, documents, leases }: MachineParts, by: number): void {
   state.revision += by
   leases.counter += by
   state.history.compact(state.revision)
@@ -103,15 +103,15 @@ export function raiseRevision({ state, documents, leases }: Parts, by: number): 
 }
 
 /** Releases spare memory. */
-export function restParts({ state, documents }: Parts): void {
+export function releaseSpareMemory({ state, documents }: MachineParts): void {
   state.rest()
   documents.state?.rest()
 }
 
-export function standingOf(
-  machine: Progress & Rights,
-  { state, documents, streams, sessions, leases, retention }: Parts,
-): Standing {
+export function replicatedMetadataOf(
+  machine: Progress & ControlState,
+  { state, documents, streams, sessions, leases, retention }: MachineParts,
+): ReplicatedMetadata {
   const { appliedIndex, appliedTerm, logTime, wallTime, configuration, activation, auth, trust } = machine
   return {
     appliedIndex,

@@ -4,7 +4,7 @@
  */
 import type { Documents } from '../documents/documents.ts'
 import type { MachineLimits } from '../format/limits.ts'
-import { KeptRevisions } from '../keys/kept-revisions.ts'
+import { RevisionWindow } from '../keys/kept-revisions.ts'
 import type { CountMark } from '../keys/kept-revisions.ts'
 
 /** The revision that the state had at a log time. */
@@ -20,7 +20,7 @@ const marksWanted = 64
 export class Retention {
   marks: TimeMark[] = []
   /** Counts the revisions that changed ordinary (strong) keys. */
-  readonly strong: KeptRevisions
+  readonly strong: RevisionWindow
   private readonly limits: MachineLimits
   private readonly documents: Pick<Documents, 'revisions'>
 
@@ -28,7 +28,7 @@ export class Retention {
   constructor(limits: MachineLimits, documents: Pick<Documents, 'revisions'>) {
     this.documents = documents
     this.limits = limits
-    this.strong = new KeptRevisions(limits.historyRevisions)
+    this.strong = new RevisionWindow(limits.historyRevisions)
   }
 
   /** Restores the marks of a loaded state. */

@@ -11,7 +11,7 @@ import { moduleLimits } from '../format/module-codec.ts'
 import { errorResult } from '../format/result.ts'
 import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
 import { unknownMethod } from '../user-programs/user-programs.ts'
-import type { RunPlace, Runnable } from './runnable.ts'
+import type { RunContext, Runnable } from './runnable.ts'
 import { Versions } from './versions.ts'
 import type { Version } from './versions.ts'
 
@@ -35,7 +35,7 @@ export interface ModuleOptions {
  * The result of a deferred call. Its session sequence number is not consumed, so the client can resend the same
  * command.
  */
-const putOff = errorResult(new NitroError('Overloaded', ''))
+const deferredResult = errorResult(new NitroError('Overloaded', ''))
 
 export class Modules {
   readonly versions: Versions
@@ -48,7 +48,7 @@ export class Modules {
   private readonly options: ModuleOptions
   /** By module id; null for an invalid module. */
   private readonly prepared = new Map<number, Runnable | null>()
-  private readonly places = new Map<string, RunPlace>()
+  private readonly contexts = new Map<string, RunContext>()
   /** The fuel that each program has spent in the entry of this index. */
   private readonly spent = new Map<string, number>()
   private spentIndex = 0
@@ -87,7 +87,7 @@ export class Modules {
 
   /** The versions whose modules are not ready, the earliest first. */
   get unprepared(): readonly Version[] {
-    if (this.changesSeen !== this.versions.changes) this.review()
+    if (this.changesSeen !== this.versions.changes) this.refreshPrepared()
     return this.waiting
   }
 
@@ -99,15 +99,15 @@ export class Modules {
   /** Supplies the compiled module of a version, or null if the module is invalid. */
   provide({ id }: Version, runnable: Runnable | null): void {
     this.prepared.set(id, runnable)
-    this.review()
+    this.refreshPrepared()
   }
 
   /** Drops compiled modules that no version needs, and recomputes the unprepared versions. */
-  private review(): void {
+  private refreshPrepared(): void {
     const { byName, changes } = this.versions
     const all = [...byName.values()].flat()
     for (const id of this.prepared.keys()) if (!all.some((one) => one.id === id)) this.prepared.delete(id)
-    for (const name of this.places.keys()) if (!byName.has(name)) this.places.delete(name)
+    for (const name of this.contexts.keys()) if (!byName.has(name)) this.contexts.delete(name)
     this.waiting = all.filter(({ id }) => !this.prepared.has(id)).sort((a, b) => a.fromMs - b.fromMs)
     this.changesSeen = changes
   }
@@ -121,7 +121,7 @@ export class Modules {
     this.watcher?.seen(name)
     if (index !== this.spentIndex) this.spent.clear()
     this.spentIndex = index
-    return (this.spent.get(name) ?? 0) < moduleLimits.entryFuel ? undefined : putOff
+    return (this.spent.get(name) ?? 0) < moduleLimits.entryFuel ? undefined : deferredResult
   }
 
   /** The result of a call; undefined if no module of this name is active. Throws `HostFailed`, `StateDamaged`. */
@@ -132,15 +132,15 @@ export class Modules {
     if (runnable === null) return errorResult(new NitroError('InvalidModule', '', { details: { program: name } }))
     this.hasRun = true
     this.watcher?.began()
-    const result = runnable.run(this.placeOf(name), method, args, times, isQuery)
+    const result = runnable.run(this.contextOf(name), method, args, times, isQuery)
     if (result === undefined) return unknownMethod(name, method)
     if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
     this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery)
-    if (this.printed.length > 0) this.tellPrinted()
+    if (this.printed.length > 0) this.flushPrinted()
     return result
   }
 
-  private tellPrinted(): void {
+  private flushPrinted(): void {
     for (const [text, program] of this.printed.splice(0)) {
       try {
         this.options.print?.(text, program)
@@ -165,12 +165,12 @@ export class Modules {
     return runnable
   }
 
-  private placeOf(name: string): RunPlace {
-    let place = this.places.get(name)
-    if (place !== undefined) return place
+  private contextOf(name: string): RunContext {
+    let context = this.contexts.get(name)
+    if (context !== undefined) return context
     const print = this.options.print && ((text: string): void => void this.printed.push([text, name]))
-    place = { name, base: this.base, print }
-    this.places.set(name, place)
-    return place
+    context = { name, base: this.base, print }
+    this.contexts.set(name, context)
+    return context
   }
 }

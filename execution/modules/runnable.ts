@@ -5,7 +5,7 @@
 import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
 
 /** The environment of one deployed program in one machine. The same object is passed to every call. */
-export interface RunPlace {
+export interface RunContext {
   readonly name: string
   readonly base: ViewBase
   /** Receives the module's output. Must not throw. */
@@ -22,5 +22,5 @@ export interface Runnable {
    * Runs a method, commits it if it has succeeded, and returns its result; undefined for no such method. Throws
    * `HostFailed`, `StateDamaged`.
    */
-  run(place: RunPlace, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined
+  run(context: RunContext, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined
 }

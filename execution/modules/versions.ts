@@ -69,7 +69,7 @@ export class Versions {
 
   /** Throws `Conflict`, `LimitExceeded`. */
   deploy(name: string, module: Uint8Array, methods: readonly string[], logTime: number, delayMs: number): Version {
-    const last = this.settled(name, logTime).at(-1)
+    const last = this.requireNoPendingSwitch(name, logTime).at(-1)
     const limit = moduleLimits.programs
     if (last === undefined && this.byName.size >= limit) {
       throw new NitroError('LimitExceeded', '', { details: { name: 'deployedPrograms', limit } })
@@ -94,7 +94,7 @@ export class Versions {
    * `UnknownProgram`.
    */
   rollback(name: string, logTime: number): Version {
-    const [older, last] = this.known(name, this.settled(name, logTime))
+    const [older, last] = this.requireDeployed(name, this.requireNoPendingSwitch(name, logTime))
     if (older === undefined || last === undefined) throw new NitroError('NotFound', '', { details: { program: name } })
     const next = { ...older, version: last.version + 1, fromMs: logTime }
     this.write(name, [last, next])
@@ -103,17 +103,17 @@ export class Versions {
 
   /** Throws `UnknownProgram`. */
   remove(name: string): void {
-    this.known(name, this.byName.get(name) ?? [])
+    this.requireDeployed(name, this.byName.get(name) ?? [])
     this.write(name, [])
   }
 
-  private known(program: string, versions: readonly Version[]): readonly Version[] {
+  private requireDeployed(program: string, versions: readonly Version[]): readonly Version[] {
     if (versions.length === 0) throw new NitroError('UnknownProgram', '', { details: { program } })
     return versions
   }
 
   /** Returns the versions of a program. Throws `Conflict` while a deployed version is not yet active. */
-  private settled(program: string, logTime: number): readonly Version[] {
+  private requireNoPendingSwitch(program: string, logTime: number): readonly Version[] {
     const versions = this.byName.get(program) ?? []
     const inMs = (versions.at(-1)?.fromMs ?? 0) - logTime
     if (inMs > 0) throw new NitroError('Conflict', '', { details: { program, inMs } })

@@ -12,11 +12,11 @@ export class Activation {
   readonly offer: ProgramSet
   private current: ProgramSet = emptyProgramSet
   private more = false
-  private readonly switched: (active: ProgramSet) => void
+  private readonly onSwitch: (active: ProgramSet) => void
 
-  constructor(offer: ProgramSet, switched: (active: ProgramSet) => void) {
+  constructor(offer: ProgramSet, onSwitch: (active: ProgramSet) => void) {
     this.offer = offer
-    this.switched = switched
+    this.onSwitch = onSwitch
     this.set(emptyProgramSet)
   }
 
@@ -66,7 +66,7 @@ export class Activation {
     this.current = active
     const { programs, flags } = newIn(this.offer, active)
     this.more = programs.length + flags.length > 0
-    this.switched(active)
+    this.onSwitch(active)
   }
 }
 

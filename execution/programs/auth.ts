@@ -7,7 +7,7 @@ import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { authLimits } from '../format/auth-limits.ts'
 import { readPermission, rootPermission, writePermissions } from '../format/permission.ts'
-import { groundFlag } from '../format/flags.ts'
+import { productKeysFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { okStatus } from '../format/result.ts'
 import type { Trust } from '../trust/trust.ts'
@@ -56,7 +56,7 @@ export function changePassword({ activation, auth }: AuthContext, args: ByteRead
   const name = args.latin1()
   const credential = readCredential(args)
   args.finish()
-  auth.changePassword(name, credential, isFromOwner && activation.flagOn(groundFlag))
+  auth.changePassword(name, credential, isFromOwner && activation.flagOn(productKeysFlag))
   return revisionOf(auth)
 }
 

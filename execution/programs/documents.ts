@@ -42,13 +42,13 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   const { state, documents, leases, limits } = context
   const name = documentName(args.key, limits)
   const head = documents.find(name)
-  if (args.created !== 0 && args.created !== head?.created) throw gone(head)
+  if (args.created !== 0 && args.created !== head?.created) throw documentGone(head)
   // The writer opened the name before the Yjs document existed. This answer closes its document handle, and gives the
   // user a copy.
-  if (head?.kind === documentKinds.yjs) throw gone(head)
+  if (head?.kind === documentKinds.yjs) throw documentGone(head)
   checkLength('updateBytes', args.update.length)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
-  const judged = judge(ledger, args.update)
+  const judged = inspectUpdate(ledger, args.update)
   if (judged.unknown < args.fresh) throw conflict('replica')
   if (judged.unknown === 0) return answer(head?.changed ?? state.revision, head?.created ?? 0)
   checkMerge(context, args, judged, head)
@@ -68,7 +68,7 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
  * Determines which events of an update are new. Error details are replicated and can never change, so they are reduced
  * to the id of the missing event.
  */
-function judge(ledger: Ledger, update: Uint8Array): Judged {
+function inspectUpdate(ledger: Ledger, update: Uint8Array): Judged {
   try {
     return ledger.judge(update)
   } catch (thrown) {
@@ -117,7 +117,7 @@ function checkSize(documents: Documents, { base, kind, tail }: DocumentHead, byt
 export function fold({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const args = decodeFoldArgs(reader)
   const head = documents.find(documentName(args.key, limits))
-  if (head === undefined || head.created !== args.created) throw gone(head)
+  if (head === undefined || head.created !== args.created) throw documentGone(head)
   checkKind(head, documentKinds.nitro)
   const { upTo, document } = args
   const hasNothing = upTo === 0 && head.tail?.hold === undefined
@@ -165,7 +165,7 @@ export function append({ state, documents, limits }: TxnContext, reader: ByteRea
   const { key, created, update } = decodeUpdateArgs(reader)
   const name = documentName(key, limits)
   const head = documents.find(name)
-  if (created !== 0 && created !== head?.created) throw gone(head)
+  if (created !== 0 && created !== head?.created) throw documentGone(head)
   checkKind(head, documentKinds.yjs)
   checkLength('baseBytes', update.length)
   const revision = state.revision + 1
@@ -183,7 +183,7 @@ export function append({ state, documents, limits }: TxnContext, reader: ByteRea
 export function replace({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const { key, created, upTo, document } = decodeFoldArgs(reader)
   const head = documents.find(documentName(key, limits))
-  if (head === undefined || head.created !== created) throw gone(head)
+  if (head === undefined || head.created !== created) throw documentGone(head)
   checkKind(head, documentKinds.yjs)
   checkLength('baseBytes', document.length)
   if (upTo > state.revision) throw new NitroError('InvalidArgument', `there is no revision ${upTo} yet`)
@@ -213,7 +213,7 @@ export function remove({ state, documents, limits }: TxnContext, reader: ByteRea
 export function hold({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const name = documentName(decodeDocumentKey(reader), limits)
   const head = documents.find(name)
-  if (head === undefined) throw gone(head)
+  if (head === undefined) throw documentGone(head)
   checkKind(head, documentKinds.nitro)
   if (head.tail?.hold !== undefined) return answer(state.revision)
   const revision = state.revision + 1
@@ -241,7 +241,7 @@ function tooLarge(name: 'updateBytes' | 'foldedBytes' | 'baseBytes' | 'wholeByte
   })
 }
 
-function gone(head: DocumentHead | undefined): NitroError {
+function documentGone(head: DocumentHead | undefined): NitroError {
   const details = { created: head?.created ?? 0 }
   return new NitroError('DocumentGone', 'the document was deleted', { details })
 }

@@ -6,7 +6,7 @@ import { NitroError, emptyBytes } from '../../base/index.ts'
 import type { ByteReader, Fields } from '../../base/index.ts'
 import type { Ceremony, Round } from '../draws/ceremony.ts'
 import type { Draws } from '../draws/draws.ts'
-import { begun, closed, heard, wanted } from '../draws/rounds.ts'
+import { startRound, endPhase, recordMessage, requestRound } from '../draws/rounds.ts'
 import { drawnKey, statementFields, statements } from '../format/draw-codec.ts'
 import { okResult } from '../format/result.ts'
 
@@ -25,21 +25,23 @@ export function settle({ draws }: DrawContext, args: ByteReader): Uint8Array {
 }
 
 export function wantRound({ draws }: DrawContext, args: ByteReader): Uint8Array {
-  return applyStatement(draws, args, (ceremony, fields, by) => wanted(ceremony, by, statements.want(fields)))
+  return applyStatement(draws, args, (ceremony, fields, by) => requestRound(ceremony, by, statements.want(fields)))
 }
 
 export function beginRound({ draws }: DrawContext, args: ByteReader): Uint8Array {
-  return applyStatement(draws, args, (ceremony, fields) => begun(ceremony, statements.begin(fields)))
+  return applyStatement(draws, args, (ceremony, fields) => startRound(ceremony, statements.begin(fields)))
 }
 
 export function speak({ draws }: DrawContext, args: ByteReader): Uint8Array {
   return applyStatement(draws, args, (ceremony, fields, by) =>
-    isCurrent(ceremony, fields) ? heard(ceremony, by, (round) => withStatement(round, fields)) : ceremony,
+    isCurrent(ceremony, fields) ? recordMessage(ceremony, by, (round) => withStatement(round, fields)) : ceremony,
   )
 }
 
 export function closePhase({ draws }: DrawContext, args: ByteReader): Uint8Array {
-  return applyStatement(draws, args, (ceremony, fields) => (isCurrent(ceremony, fields) ? closed(ceremony) : ceremony))
+  return applyStatement(draws, args, (ceremony, fields) =>
+    isCurrent(ceremony, fields) ? endPhase(ceremony) : ceremony,
+  )
 }
 
 function applyStatement(

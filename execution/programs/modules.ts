@@ -27,13 +27,15 @@ export function deploy({ leases, modules }: ModuleContext, args: ByteReader): Ui
   if (!isFit || !methods.every(isMethodName) || inMs < 1 || inMs > moduleLimits.delayMs) {
     throw new NitroError('InvalidModule', '', { details: { program: name } })
   }
-  return okResult(encodeValue({ ...told(modules.versions.deploy(name, module, methods, leases.logTime, inMs)), inMs }))
+  return okResult(
+    encodeValue({ ...toDeployment(modules.versions.deploy(name, module, methods, leases.logTime, inMs)), inMs }),
+  )
 }
 
 export function rollback({ leases, modules }: ModuleContext, args: ByteReader): Uint8Array {
   const name = deployedName(moduleFields(args.rest()).text('name'))
   if (modules.isInCode(name)) throw inCode(name)
-  return okResult(encodeValue(told(modules.versions.rollback(name, leases.logTime))))
+  return okResult(encodeValue(toDeployment(modules.versions.rollback(name, leases.logTime))))
 }
 
 export function remove({ modules }: ModuleContext, args: ByteReader): Uint8Array {
@@ -61,9 +63,9 @@ export function awaits({ leases: { logTime }, modules }: ModuleContext, args: Ui
 /** Answers with the active programs, in the order of their names. */
 export function list({ leases: { logTime }, modules: { versions } }: ModuleContext): Uint8Array {
   const inForce = [...versions.byName.keys()].sort().flatMap((name) => versions.inForce(name, logTime) ?? [])
-  return okResult(encodeValue({ programs: inForce.map(told) }))
+  return okResult(encodeValue({ programs: inForce.map(toDeployment) }))
 }
 
-function told({ name, version, origin, bytes, methods }: Deployment): Deployment {
+function toDeployment({ name, version, origin, bytes, methods }: Deployment): Deployment {
   return { name, version, origin, bytes, methods }
 }

@@ -13,7 +13,7 @@ import {
 } from '../format/stream-query-codec.ts'
 import type { StreamRow } from '../format/stream-query-codec.ts'
 import { checkStreamName } from '../streams/checks.ts'
-import { Reading } from '../streams/reading.ts'
+import { StreamScan } from '../streams/reading.ts'
 import type { Stream } from '../streams/stream.ts'
 import type { StreamContext } from './streams.ts'
 
@@ -21,7 +21,7 @@ const groupsPerPage = 100
 const streamsPerPage = 1000
 
 /** A reused buffer for the events of a read. */
-const gathered = new ByteWriter(1024)
+const eventBuffer = new ByteWriter(1024)
 
 export function read({ streams }: StreamContext, bytes: Uint8Array): Uint8Array {
   const args = decodeStreamRead(bytes)
@@ -29,20 +29,20 @@ export function read({ streams }: StreamContext, bytes: Uint8Array): Uint8Array 
   if (args.number !== 0 && args.number !== stream?.number) {
     throw new NitroError('NotFound', '', { details: { stream: args.stream.slice() } })
   }
-  gathered.clear()
-  const reading = stream && new Reading(stream, args, gathered)
-  reading?.run(streams.blocks)
+  eventBuffer.clear()
+  const scan = stream && new StreamScan(stream, args, eventBuffer)
+  scan?.run(streams.blocks)
   const { number = 0, first = 1, next = 1 } = stream ?? {}
-  const upTo = reading?.upTo ?? Math.max(1, args.byTime ? 0 : args.from)
+  const upTo = scan?.upTo ?? Math.max(1, args.byTime ? 0 : args.from)
   const hasGap = !args.byTime && Math.max(1, args.from) < first
-  const writer = new ByteWriter(64 + gathered.length)
+  const writer = new ByteWriter(64 + eventBuffer.length)
   writer.u8(okStatus)
   writeStreamHead(
     writer,
     { number, partitions: stream?.settings.partitions ?? 0, first, next, upTo, hasGap },
-    reading?.count ?? 0,
+    scan?.count ?? 0,
   )
-  writer.raw(gathered.view())
+  writer.raw(eventBuffer.view())
   return writer.view()
 }
 

@@ -26,7 +26,7 @@ export interface StreamContext {
 }
 
 /** Executes a validated operation and returns the payload of its result. */
-export type Checked = () => Uint8Array
+export type PreparedOperation = () => Uint8Array
 
 export function appendEvents(context: StreamContext, args: ByteReader): Uint8Array {
   return okResult(new StreamCommands(context).append(args)())
@@ -53,7 +53,7 @@ export class StreamCommands {
   private readonly context: StreamContext
   private readonly streams: Streams
   /** The streams that the validated operations will create. */
-  private readonly coming = new Set<string>()
+  private readonly streamsToCreate = new Set<string>()
 
   constructor(context: StreamContext) {
     this.context = context
@@ -64,32 +64,32 @@ export class StreamCommands {
    * Validates an operation of a transaction. Each move must advance the group, or the answer is `NotHeld`. The
    * transaction's writes for an event therefore happen once, even if it is resent after its answer was lost.
    */
-  operation({ method, args }: StreamOperation): Checked {
+  operation({ method, args }: StreamOperation): PreparedOperation {
     if (method === 'append') return this.append(new ByteReader(args))
     const move = decodeMoveArgs(new ByteReader(args))
     if ('begin' in move) throw new NitroError('InvalidArgument', 'a group cannot be created in a transaction')
     const { stream, group } = this.groupOf(move, move.moves)
     const behind = move.moves.find((one) => !isAhead(stream.groups.get(group) ?? [], one))
-    if (behind === undefined) return () => changed(this.streams.move(stream, group, move.moves))
+    if (behind === undefined) return () => encodeChanged(this.streams.move(stream, group, move.moves))
     throw new NitroError('NotHeld', 'the group has already reached this offset', {
       details: { partition: behind.partition },
     })
   }
 
-  append(reader: ByteReader): Checked {
+  append(reader: ByteReader): PreparedOperation {
     const name = checkStreamName(reader.blob())
     const count = reader.uint()
     const events = { count, bytes: reader.raw(reader.remaining) }
     checkEvents(events, false)
-    this.checkRoom(name)
-    return () => appended(this.appendTo(name, events))
+    this.checkStreamLimit(name)
+    return () => encodeAppendResult(this.appendTo(name, events))
   }
 
   move(reader: ByteReader): Uint8Array {
     const args = decodeMoveArgs(reader)
-    if ('begin' in args) return changed(this.begin(args))
+    if ('begin' in args) return encodeChanged(this.begin(args))
     const { stream, group } = this.groupOf(args, args.moves)
-    return changed(this.streams.move(stream, group, args.moves))
+    return encodeChanged(this.streams.move(stream, group, args.moves))
   }
 
   bury(reader: ByteReader): Uint8Array {
@@ -98,15 +98,15 @@ export class StreamCommands {
     const partition = partitionOf(event.key, sequence, this.streamOf(args).settings.partitions)
     const move = { partition, next: sequence + 1, attempts: 0 }
     const { stream, group } = this.groupOf(args, [move])
-    if (!isAhead(stream.groups.get(group) ?? [], move)) return changed(false)
+    if (!isAhead(stream.groups.get(group) ?? [], move)) return encodeChanged(false)
     const writer = new ByteWriter(event.value.length + 256)
     writeStreamRecord(writer, event)
     const events = { count: 1, bytes: writer.view() }
     checkEvents(events, true)
     const dead = deadLettersOf(stream.name, group)
-    this.checkRoom(dead)
+    this.checkStreamLimit(dead)
     this.appendTo(dead, events)
-    return changed(this.streams.move(stream, group, [move]))
+    return encodeChanged(this.streams.move(stream, group, [move]))
   }
 
   set(reader: ByteReader): Uint8Array {
@@ -123,7 +123,7 @@ export class StreamCommands {
       retainBytes: retainBytes || before.retainBytes,
       retainMs: retainMs || before.retainMs,
     }
-    this.checkRoom(name)
+    this.checkStreamLimit(name)
     if (stream === undefined) this.streams.make(name, settings)
     else this.streams.set(stream, settings, this.times)
     const writer = new ByteWriter(32)
@@ -135,10 +135,10 @@ export class StreamCommands {
     const args = decodeStreamRemove(reader)
     const stream = this.streams.find(checkStreamName(args.stream))
     const group = latin1(args.group)
-    if (stream === undefined || (group !== '' && !stream.groups.has(group))) return changed(false)
+    if (stream === undefined || (group !== '' && !stream.groups.has(group))) return encodeChanged(false)
     if (group === '') this.streams.remove(stream)
     else this.streams.removeGroup(stream, group)
-    return changed(true)
+    return encodeChanged(true)
   }
 
   private get times(): EntryTimes {
@@ -150,10 +150,11 @@ export class StreamCommands {
     return streams.append(streams.find(name) ?? streams.make(name, streamDefaults), events, this.times)
   }
 
-  private checkRoom(name: string): void {
-    const { coming, streams } = this
+  private checkStreamLimit(name: string): void {
+    const { streamsToCreate, streams } = this
     if (streams.find(name) !== undefined) return
-    if (streams.count + coming.add(name).size > streams.sizes.streams) throw tooMany('streams', streams.sizes.streams)
+    if (streams.count + streamsToCreate.add(name).size > streams.sizes.streams)
+      throw tooMany('streams', streams.sizes.streams)
   }
 
   private begin(args: MoveArgs & { readonly begin: number }): boolean {
@@ -194,7 +195,7 @@ export class StreamCommands {
   }
 }
 
-function appended(sequences: readonly SequenceRun[]): Uint8Array {
+function encodeAppendResult(sequences: readonly SequenceRun[]): Uint8Array {
   const writer = new ByteWriter(32)
   writer.uint(sequences.length)
   for (const { first, count } of sequences) {
@@ -204,7 +205,7 @@ function appended(sequences: readonly SequenceRun[]): Uint8Array {
   return writer.view()
 }
 
-function changed(isChanged: boolean): Uint8Array {
+function encodeChanged(isChanged: boolean): Uint8Array {
   return Uint8Array.of(isChanged ? 1 : 0)
 }
 

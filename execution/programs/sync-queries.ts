@@ -46,7 +46,7 @@ export function listSync({ state, sync, limits }: TxnContext, args: Uint8Array, 
   const items = new ByteWriter(1024)
   let shown = 0
   for (; shown < Math.min(limit, found.length) && items.length < limits.rangeBytes; shown++) {
-    const { at, resource } = found[shown] as Found
+    const { at, resource } = found[shown] as ResourceMatch
     const holders = live(sync, resource.holders.values())
     writeResource(items, at)
     items.u32(resource.capacity)
@@ -89,15 +89,15 @@ export function writeHolding(writer: ByteWriter, sync: Sync, entry: QueueEntry, 
   writer.blob(sync.valueOf(entry))
 }
 
-interface Found {
+interface ResourceMatch {
   readonly at: SyncResource
   readonly resource: Resource
 }
 
-function matching(sync: Sync, { kind, namespace, prefix, after }: SyncListRequest): Found[] {
+function matching(sync: Sync, { kind, namespace, prefix, after }: SyncListRequest): ResourceMatch[] {
   const space = namespace === undefined ? undefined : latin1(namespace)
   const start = latin1(prefix ?? new Uint8Array())
-  const found: Found[] = []
+  const found: ResourceMatch[] = []
   for (const resource of sync.resources.values()) {
     const at = resourceOf(resource.name)
     if (kind !== undefined && at.kind !== kind) continue

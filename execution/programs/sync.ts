@@ -23,7 +23,7 @@ import { writeCell, writeHolding } from './sync-queries.ts'
 import type { TxnContext } from './txn.ts'
 
 /** How many holders the answer to a refused acquire names. */
-const holdersTold = 16
+const holdersReportedMax = 16
 
 export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   const { state, leases, sync, limits } = context
@@ -148,9 +148,9 @@ function refusal({ state, sync, leases }: TxnContext, holders: readonly QueueEnt
   writer.u8(acquireCode('held'))
   writer.uint(waiting)
   writer.uint(holders.length)
-  const told = holders.slice(0, holdersTold)
-  writer.uint(told.length)
-  for (const entry of told) writeHolding(writer, sync, entry, leases.logTime)
+  const reported = holders.slice(0, holdersReportedMax)
+  writer.uint(reported.length)
+  for (const entry of reported) writeHolding(writer, sync, entry, leases.logTime)
   return writer.take()
 }
 

@@ -15,7 +15,7 @@ import {
 import type { ByteReader, Value } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
-import { entriesOf, runner } from '../auth/runner.ts'
+import { registryPrefixOf, runner } from '../auth/runner.ts'
 import { okResult } from '../format/result.ts'
 import { inviteArgsOf, sealsOf, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
@@ -150,11 +150,11 @@ function prepareUser(auth: Auth, { kind, name, role }: InviteArgs): void {
  * The role shared by all services of a namespace. No service may have this name, or its own role would be the shared
  * one.
  */
-const shared = 'service'
+const sharedRoleName = 'service'
 
 /** Whether a name is one of the namespace-wide roles: for all its services, or for the developers who deploy them. */
 export function isRoleOfMany(name: string): boolean {
-  return name.endsWith(`/${shared}`) || name.endsWith('/developer')
+  return name.endsWith(`/${sharedRoleName}`) || name.endsWith('/developer')
 }
 
 /**
@@ -162,7 +162,7 @@ export function isRoleOfMany(name: string): boolean {
  * all product keys. That adds no privilege: the runner can obtain any service's identity, and the gateway may act for
  * any service.
  */
-const ofAllNamespaces: ReadonlyMap<string, Access> = new Map([
+const crossNamespaceAccess: ReadonlyMap<string, Access> = new Map([
   [runner, 'readwrite'],
   ['nitro/gateway', 'read'],
 ])
@@ -182,11 +182,11 @@ interface ServiceRole {
 function rolesOf(service: string): readonly ServiceRole[] {
   const namespace = service.slice(0, service.indexOf('/'))
   const product = `\0${keyTags.product}${namespace}/`
-  const everywhere = ofAllNamespaces.get(service)
+  const everywhere = crossNamespaceAccess.get(service)
   const more = everywhere === undefined ? [] : [[everywhere, `\0${keyTags.product}`] as const]
   return [
     {
-      name: `${namespace}/${shared}`,
+      name: `${namespace}/${sharedRoleName}`,
       permissions: [
         ['readwrite', `${namespace}/`],
         ['read', product],
@@ -196,7 +196,7 @@ function rolesOf(service: string): readonly ServiceRole[] {
         ['write', `${product}streams/`],
       ],
     },
-    { name: service, permissions: [['write', entriesOf(service)], ...more] },
+    { name: service, permissions: [['write', registryPrefixOf(service)], ...more] },
   ]
 }
 

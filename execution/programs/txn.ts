@@ -14,11 +14,11 @@ import { checkRangeRequest } from '../keys/range.ts'
 import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs, operationKinds } from '../format/txn-codec.ts'
-import { checkDelete, checkPut, checkTxn, pathOf, related } from '../format/txn.ts'
+import { checkDelete, checkPut, checkTxn, pathOf, relationHolds } from '../format/txn.ts'
 import type { Condition, DeleteOperation, Path, PutOperation, RangeOperation, StreamOperation } from '../format/txn.ts'
 import { rangePayload, writeEntry } from './kv.ts'
 import { StreamCommands } from './streams.ts'
-import type { Checked, StreamContext } from './streams.ts'
+import type { PreparedOperation, StreamContext } from './streams.ts'
 
 /** The parts of the machine that transactions work on. */
 export interface TxnContext extends StreamContext {
@@ -45,15 +45,15 @@ export function kvRemove(context: TxnContext, args: ByteReader): Uint8Array {
 export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
   const request = decodeTxnArgs(args, context.state.txnParts())
   checkTxn(request, context.limits, context.state.takesProductKeys())
-  let looks = context.limits.rangeRecords
+  let scanBudget = context.limits.rangeRecords
   const path = pathOf(request, (condition) => {
     if (condition.target === 'held') return context.sync.holder(condition.grant) !== undefined
     if (condition.target === 'unchanged') return context.documents.isUnchanged(condition)
     const [start, stop] = boundsOf(condition.range)
     const count = context.state.index.count(start, stop)
     if (condition.target === 'exists' && !condition.exists) return count === 0
-    looks -= count
-    if (looks < 0) throw tooMany('rangeRecords', context.limits.rangeRecords)
+    scanBudget -= count
+    if (scanBudget < 0) throw tooMany('rangeRecords', context.limits.rangeRecords)
     return holds(context.state, condition, start, stop, count)
   })
   return new TxnRun(context).whole(path)
@@ -79,7 +79,8 @@ function holdsFor(state: State, condition: RangeCondition, entry: KeyEntry | und
   switch (condition.target) {
     case 'value':
       return (
-        entry !== undefined && related(compareBytes(state.readValue(entry), condition.value), condition.relation, 0)
+        entry !== undefined &&
+        relationHolds(compareBytes(state.readValue(entry), condition.value), condition.relation, 0)
       )
     case 'exists':
       return (entry !== undefined) === condition.exists
@@ -87,7 +88,7 @@ function holdsFor(state: State, condition: RangeCondition, entry: KeyEntry | und
     case 'create':
     case 'mod':
     case 'lease':
-      return related(
+      return relationHolds(
         entry === undefined ? 0 : state.records[condition.target](entry.record),
         condition.relation,
         condition.number,
@@ -110,7 +111,7 @@ class TxnRun {
   private previousBytes = 0
   private attached: Map<number, number> | undefined
   /** The operations on streams that have been checked and not run, the next one first. */
-  private streams: { readonly commands: StreamCommands; readonly checked: Checked[] } | undefined
+  private streams: { readonly commands: StreamCommands; readonly checked: PreparedOperation[] } | undefined
   /** How many more bytes reads may answer. */
   private readBudget = 0
 

@@ -22,7 +22,7 @@ const superseded = errorResult(new NitroError('Superseded', '', { executed: 'may
 const cancelled = errorResult(new NitroError('Cancelled', '', { executed: 'no' }))
 
 /** No session has this id. */
-const pastId = '\0'.repeat(sessionIdBytes)
+const watermarkId = '\0'.repeat(sessionIdBytes)
 
 /** Bytes a touched session adds to what the next flush writes, besides its answers. */
 const recordBytes = 48
@@ -43,11 +43,11 @@ export class Sessions {
   private head: ClientSession | undefined
   private tail: ClientSession | undefined
   private dirty: ClientSession[] = []
-  private gone: string[] = []
+  private removedIds: string[] = []
   private stale: ClientSession[] = []
   private readonly sum: Hash128 = new Uint32Array(4)
   /** A pseudo-session, stored only with `opensOnce`. Its `answeredUpTo` is the latest use of any removed session. */
-  private past = new ClientSession(pastId)
+  private watermark = new ClientSession(watermarkId)
 
   /** `recent` has as many slots as the greatest power of two up to `recentSlots`. */
   constructor(limits: MachineLimits, recentSlots = 4096) {
@@ -88,13 +88,16 @@ export class Sessions {
    * open. `usesAtRequest` is the use count when the open was requested. With `opensOnce`, throws `Unavailable` if a
    * removed session was used after that, because it might be this one.
    */
-  add(id: string, asked = 0): boolean {
+  add(id: string, usesAtRequest = 0): boolean {
     const known = this.open.get(id)
     if (known !== undefined) {
       this.touch(known)
       return false
     }
-    if (this.opensOnce && (asked < this.past.answeredUpTo || asked > this.uses || id === pastId))
+    if (
+      this.opensOnce &&
+      (usesAtRequest < this.watermark.answeredUpTo || usesAtRequest > this.uses || id === watermarkId)
+    )
       throw new NitroError('Unavailable', 'another session has ended since this one was asked for')
     if (this.open.size >= this.limits.sessions) this.remove(this.head as ClientSession)
     const session = new ClientSession(id)
@@ -145,7 +148,7 @@ export class Sessions {
   seal(): KvChange[] {
     this.hash()
     const changes: KvChange[] = []
-    for (const id of this.gone) {
+    for (const id of this.removedIds) {
       if (!this.open.has(id)) changes.push({ key: sessionKey(id), value: undefined })
     }
     for (const session of this.dirty) {
@@ -154,7 +157,7 @@ export class Sessions {
       changes.push({ key: sessionKey(session.id), value: present(session.stored, 'stored session') })
       session.stored = undefined
     }
-    this.gone = []
+    this.removedIds = []
     this.dirty = []
     this.dirtyBytes = 0
     return changes
@@ -164,7 +167,7 @@ export class Sessions {
   load(key: Uint8Array, value: Uint8Array): void {
     const session = decodeSession(key, value)
     if (this.open.has(session.id)) throw damaged('a session is stored twice')
-    if (session.id === pastId) this.past = session
+    if (session.id === watermarkId) this.watermark = session
     else this.open.set(session.id, session)
     addHash(this.sum, session.hash)
   }
@@ -205,11 +208,11 @@ export class Sessions {
       this.unlink(session)
       this.append(session)
     }
-    this.renew(session)
+    this.markChanged(session)
   }
 
   /** Marks a session to be hashed and written again. */
-  private renew(session: ClientSession): void {
+  private markChanged(session: ClientSession): void {
     if (!session.isStale) {
       session.isStale = true
       this.stale.push(session)
@@ -226,11 +229,11 @@ export class Sessions {
     this.open.delete(session.id)
     session.isOpen = false
     subtractHash(this.sum, session.hash)
-    this.gone.push(session.id)
+    this.removedIds.push(session.id)
     this.dirtyBytes += recordBytes
     if (!this.opensOnce) return
-    this.past.advance(session.lastUse)
-    this.renew(this.past)
+    this.watermark.advance(session.lastUse)
+    this.markChanged(this.watermark)
   }
 
   private append(session: ClientSession): void {

@@ -20,7 +20,7 @@ import type { BlockReader } from '../keys/block-store.ts'
 import { blockKey } from '../keys/flush.ts'
 import { damaged } from '../keys/record.ts'
 import { firstStreamBlock } from './keys.ts'
-import type { OpenEnd } from './open-end.ts'
+import type { StreamTail } from './open-end.ts'
 import { addRunsHash } from './runs.ts'
 import type { Runs } from './runs.ts'
 
@@ -54,9 +54,9 @@ export class StreamBlocks {
   bytes = 0
   readonly sum: Hash128 = new Uint32Array(4)
   /** The blocks that the next flush writes, or deletes if the value is undefined. */
-  private unsealed = new Map<number, Stored | undefined>()
+  private unsealed = new Map<number, EncodedBlock | undefined>()
   /** The same for the flush in progress. */
-  private sealed = new Map<number, Stored | undefined>()
+  private sealed = new Map<number, EncodedBlock | undefined>()
   /** Least recently read first. */
   private readonly cache = new Map<number, Uint8Array>()
   private cachedBytes = 0
@@ -69,7 +69,7 @@ export class StreamBlocks {
   }
 
   /** Creates a block from a stream's tail. */
-  add(stream: number, end: OpenEnd, lastAtMs: number, lastLogMs: number): StreamBlock {
+  add(stream: number, end: StreamTail, lastAtMs: number, lastLogMs: number): StreamBlock {
     const head = { id: this.nextId++, first: end.first, lastAtMs, lastLogMs }
     const writer = new ByteWriter(64 + end.length)
     writer.u8(format)
@@ -79,14 +79,14 @@ export class StreamBlocks {
     writer.raw(end.bytes)
     const bytes = writer.view()
     this.unsealed.set(head.id, { bytes, runs: bytes.subarray(bytes.length - end.length) })
-    return this.counted(head, end.length, hash)
+    return this.register(head, end.length, hash)
   }
 
   /** Loads a stored block; its runs are a view of `bytes`. Throws `StateDamaged`. */
   load(storedId: number, bytes: Uint8Array): { stream: number; block: StreamBlock; runs: Runs } {
     const { stream, head, runs, hash } = parse(bytes)
     if (firstStreamBlock + head.id !== storedId) throw damaged(`block ${head.id} of a stream is in another's place`)
-    return { stream, block: this.counted(head, runs.bytes.length, hash), runs }
+    return { stream, block: this.register(head, runs.bytes.length, hash), runs }
   }
 
   drop(block: StreamBlock): void {
@@ -124,7 +124,7 @@ export class StreamBlocks {
     this.sealed.clear()
   }
 
-  private counted({ id, first, lastAtMs, lastLogMs }: Head, length: number, hash: Hash128): StreamBlock {
+  private register({ id, first, lastAtMs, lastLogMs }: Head, length: number, hash: Hash128): StreamBlock {
     this.count++
     this.bytes += length
     addHash(this.sum, hash)
@@ -148,7 +148,7 @@ export class StreamBlocks {
   }
 }
 
-interface Stored {
+interface EncodedBlock {
   readonly bytes: Uint8Array
   /** The end of `bytes`. */
   readonly runs: Uint8Array

@@ -1,10 +1,10 @@
 /** Validates stream names, consumer group names and event sizes before a command changes a stream. */
 import { ByteReader, NitroError, latin1 } from '../../base/index.ts'
 import { streamLimits } from '../format/stream-event-codec.ts'
-import { EventPlaces } from '../format/stream-record-codec.ts'
+import { EventOffsets } from '../format/stream-record-codec.ts'
 import type { NewEvents } from './streams.ts'
 
-const event = new EventPlaces()
+const event = new EventOffsets()
 
 /** The name of a stream as latin1. Throws `KeyTooLarge` or `InvalidArgument`. */
 export function checkStreamName(bytes: Uint8Array): string {

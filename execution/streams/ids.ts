@@ -24,8 +24,8 @@ export class RecentIds {
   private readonly sequences = new Map<string, number>()
   /** A ring of ids, and one of their sequences. An id may be in it twice: then the map knows the later one. */
   private readonly ids: string[] = []
-  private readonly given: number[] = []
-  private place = 0
+  private readonly ringSequences: number[] = []
+  private slot = 0
 
   constructor(capacity: number) {
     this.capacity = capacity
@@ -37,12 +37,12 @@ export class RecentIds {
   }
 
   add(id: string, sequence: number): void {
-    const { ids, given, place, sequences } = this
-    const oldest = ids[place]
-    if (oldest !== undefined && sequences.get(oldest) === given[place]) sequences.delete(oldest)
-    ids[place] = id
-    given[place] = sequence
+    const { ids, ringSequences, slot, sequences } = this
+    const oldest = ids[slot]
+    if (oldest !== undefined && sequences.get(oldest) === ringSequences[slot]) sequences.delete(oldest)
+    ids[slot] = id
+    ringSequences[slot] = sequence
     sequences.set(id, sequence)
-    this.place = (place + 1) % this.capacity
+    this.slot = (slot + 1) % this.capacity
   }
 }

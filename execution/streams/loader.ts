@@ -3,7 +3,7 @@
  * groups and tail pieces.
  */
 import { ByteReader, concatBytes, equalHash, latin1 } from '../../base/index.ts'
-import { EventPlaces } from '../format/stream-record-codec.ts'
+import { EventOffsets } from '../format/stream-record-codec.ts'
 import { damaged } from '../keys/record.ts'
 import { stored } from './blocks.ts'
 import type { StreamBlock } from './blocks.ts'
@@ -11,13 +11,13 @@ import { RecentIds, idAt } from './ids.ts'
 import { pieceKey, readStreamKey, streamRecordKinds } from './keys.ts'
 import { RunCursor, addRunsHash } from './runs.ts'
 import type { Runs } from './runs.ts'
-import type { StreamsStanding } from './standing.ts'
+import type { StreamsMetadata } from './standing.ts'
 import { decodeGroup, decodeHead } from './stream.ts'
 import type { Stream } from './stream.ts'
 import type { Streams } from './streams.ts'
 
 /** The state collected from a stream's events so far. */
-interface Found {
+interface ScannedStream {
   readonly blocks: StreamBlock[]
   ids: RecentIds | undefined
   /** The sequence after the last event; 0 before the first. */
@@ -27,11 +27,11 @@ interface Found {
 export class StreamLoader {
   private readonly streams: Streams
   /** By the number of a stream whose head has not come yet, or whose pieces are coming. */
-  private readonly found = new Map<number, Found>()
+  private readonly found = new Map<number, ScannedStream>()
   private readonly whole: Stream[] = []
   private current: Stream | undefined
   private pieces: Uint8Array[] = []
-  private readonly event = new EventPlaces()
+  private readonly event = new EventOffsets()
 
   constructor(streams: Streams) {
     this.streams = streams
@@ -60,16 +60,16 @@ export class StreamLoader {
   }
 
   /** Verifies all against the metadata. Throws `StateDamaged`. */
-  finish(standing: StreamsStanding | undefined): void {
+  finish(metadata: StreamsMetadata | undefined): void {
     this.finishStream()
     const { blocks, heads } = this.streams
     if (this.found.size > 0) throw damaged('the head of a stream is missing')
-    heads.current().check(standing?.recordCount ?? 0, standing?.recordSum)
-    if (standing === undefined) return
-    if (blocks.count !== standing.blockCount)
-      throw damaged(`${blocks.count} of ${standing.blockCount} blocks of streams`)
-    if (!equalHash(blocks.sum, standing.blockSum)) throw damaged('blocks of streams have a wrong hash')
-    this.streams.loaded(this.whole, standing)
+    heads.current().check(metadata?.recordCount ?? 0, metadata?.recordSum)
+    if (metadata === undefined) return
+    if (blocks.count !== metadata.blockCount)
+      throw damaged(`${blocks.count} of ${metadata.blockCount} blocks of streams`)
+    if (!equalHash(blocks.sum, metadata.blockSum)) throw damaged('blocks of streams have a wrong hash')
+    this.streams.loaded(this.whole, metadata)
   }
 
   private finishStream(): void {
@@ -92,7 +92,7 @@ export class StreamLoader {
   }
 
   /** Takes the next runs of a stream, and notes the ids in them. */
-  private scan(stream: number, runs: Runs): Found {
+  private scan(stream: number, runs: Runs): ScannedStream {
     const found = this.found.get(stream) ?? { blocks: [], ids: undefined, next: 0 }
     this.found.set(stream, found)
     if (found.next !== 0 && found.next !== runs.first) throw damaged('events of a stream are missing')

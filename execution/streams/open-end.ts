@@ -11,7 +11,7 @@ import type { Runs } from './runs.ts'
 
 const runHead = new ByteWriter(32)
 
-export class OpenEnd implements Runs {
+export class StreamTail implements Runs {
   first = 1
   length = 0
   /** The log time of the first event. */

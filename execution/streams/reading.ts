@@ -5,7 +5,7 @@
 import { ByteReader } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
 import { streamLimits } from '../format/stream-event-codec.ts'
-import { EventPlaces } from '../format/stream-record-codec.ts'
+import { EventOffsets } from '../format/stream-record-codec.ts'
 import type { StreamReadArgs } from '../format/stream-query-codec.ts'
 import type { StreamBlock, StreamBlocks } from './blocks.ts'
 import { RunCursor } from './runs.ts'
@@ -13,12 +13,12 @@ import type { Runs } from './runs.ts'
 import type { Stream } from './stream.ts'
 
 /** A read that filters by partition stops after scanning this much, and reports its progress in `upTo`. */
-const lookedBytesMax = 2 * streamLimits.readBytes
+const scannedBytesMax = 2 * streamLimits.readBytes
 
-const event = new EventPlaces()
+const event = new EventOffsets()
 
 /** One read. */
-export class Reading {
+export class StreamScan {
   /** How many events are written. */
   count = 0
   /** The first sequence that has not been scanned. */
@@ -40,11 +40,11 @@ export class Reading {
   /** Throws `StateDamaged`. */
   run(blocks: StreamBlocks): void {
     const { stream } = this
-    let looked = 0
+    let scannedBytes = 0
     for (let at = this.firstBlock(); at < stream.blocks.length; at++) {
       const block = stream.blocks[at] as StreamBlock
-      if (looked >= lookedBytesMax || !this.copy(blocks.read(block))) return
-      looked += block.length
+      if (scannedBytes >= scannedBytesMax || !this.copy(blocks.read(block))) return
+      scannedBytes += block.length
     }
     if (this.upTo < stream.next) this.copy(stream.end)
   }

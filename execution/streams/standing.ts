@@ -5,7 +5,7 @@
 import type { ByteReader, ByteWriter, Hash128 } from '../../base/index.ts'
 
 /** The replicated metadata of streams, identical on every node. */
-export interface StreamsStanding {
+export interface StreamsMetadata {
   /** How many streams were ever made, how many appends there were, and how many blocks. */
   readonly made: number
   readonly appends: number
@@ -17,13 +17,13 @@ export interface StreamsStanding {
   readonly blockSum: Hash128
 }
 
-export function writeStreamsStanding(writer: ByteWriter, standing: StreamsStanding): void {
-  const { made, appends, nextBlock, recordCount, blockCount, recordSum, blockSum } = standing
+export function writeStreamsMetadata(writer: ByteWriter, metadata: StreamsMetadata): void {
+  const { made, appends, nextBlock, recordCount, blockCount, recordSum, blockSum } = metadata
   for (const number of [made, appends, nextBlock, recordCount, blockCount]) writer.u64(number)
   for (const lane of [...recordSum, ...blockSum]) writer.u32(lane)
 }
 
-export function readStreamsStanding(reader: ByteReader): StreamsStanding {
+export function readStreamsMetadata(reader: ByteReader): StreamsMetadata {
   const readHash = (): Hash128 => Uint32Array.of(reader.u32(), reader.u32(), reader.u32(), reader.u32())
   return {
     made: reader.u64(),

@@ -12,7 +12,7 @@ import { readStreamSettings, writeStreamSettings } from '../format/stream-set-co
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamBlock } from './blocks.ts'
 import type { RecentIds } from './ids.ts'
-import { OpenEnd } from './open-end.ts'
+import { StreamTail } from './open-end.ts'
 
 const format = 1
 
@@ -33,7 +33,7 @@ export class Stream {
   lastLogMs = 0
   /** Oldest first. Sequences are contiguous across the blocks and the tail. */
   blocks: StreamBlock[] = []
-  readonly end: OpenEnd = new OpenEnd()
+  readonly end: StreamTail = new StreamTail()
   /** Undefined until an event has an id. */
   ids: RecentIds | undefined
   /** By group name, the offset in each partition. */

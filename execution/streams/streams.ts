@@ -6,13 +6,13 @@ import { ByteReader } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import type { SequenceRun, StreamMove } from '../format/stream-codec.ts'
 import { streamLimits } from '../format/stream-event-codec.ts'
-import { EventPlaces } from '../format/stream-record-codec.ts'
+import { EventOffsets } from '../format/stream-record-codec.ts'
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { StreamBlocks } from './blocks.ts'
 import { Heads } from './heads.ts'
 import { RecentIds, idAt } from './ids.ts'
-import type { StreamsStanding } from './standing.ts'
+import type { StreamsMetadata } from './standing.ts'
 import { Stream } from './stream.ts'
 
 /** Sizes that affect answers and stored records, so they must be the same on every node. Only tests override them. */
@@ -29,7 +29,7 @@ export interface StreamSizes {
   readonly groups: number
 }
 
-const usualSizes: StreamSizes = {
+const defaultSizes: StreamSizes = {
   blockBytes: 64 * 1024,
   pieceBytes: 2048,
   openBytes: 16 * 1024 * 1024,
@@ -39,7 +39,7 @@ const usualSizes: StreamSizes = {
 }
 
 /** A tail becomes a block at this fraction of the retention time, so that the events of a slow stream expire too. */
-const openShare = 1 / 4
+const tailAgeFraction = 1 / 4
 /** The estimated size of a changed head or group in the next flush. */
 const recordBytes = 64
 
@@ -70,10 +70,10 @@ export class Streams {
   private openBytes = 0
   private made = 0
   private appends = 0
-  private readonly event = new EventPlaces()
+  private readonly event = new EventOffsets()
 
   constructor(readBlock: BlockReader, cacheBytes: number, sizes: Partial<StreamSizes> | undefined) {
-    this.sizes = { ...usualSizes, ...sizes }
+    this.sizes = { ...defaultSizes, ...sizes }
     this.blocks = new StreamBlocks(readBlock, cacheBytes)
   }
 
@@ -91,7 +91,7 @@ export class Streams {
     return this.made > 0
   }
 
-  get standing(): StreamsStanding | undefined {
+  get standing(): StreamsMetadata | undefined {
     if (!this.wereUsed) return undefined
     const { made, appends, blocks } = this
     const { count: recordCount, sum: recordSum } = this.heads.current()
@@ -125,7 +125,7 @@ export class Streams {
   remove(stream: Stream): void {
     this.heads.remove(stream)
     for (const block of stream.blocks) this.blocks.drop(block)
-    this.clearEnd(stream)
+    this.clearTail(stream)
     this.byName.delete(stream.name)
     this.sorted = undefined
     this.dirtyBytes += recordBytes
@@ -146,7 +146,7 @@ export class Streams {
     for (let left = count; left > 0; left--) {
       event.read(reader)
       const sequence = stream.next + waiting
-      const known = event.idAt < 0 ? 0 : this.knownAs(stream, bytes, sequence)
+      const known = event.idAt < 0 ? 0 : this.deduplicate(stream, bytes, sequence)
       const last = sequences.at(-1)
       if (last !== undefined && last.first + last.count === (known || sequence)) last.count++
       else sequences.push({ first: known || sequence, count: 1 })
@@ -202,7 +202,7 @@ export class Streams {
   }
 
   /** Installs streams that were loaded and verified. */
-  loaded(streams: readonly Stream[], { made, appends, nextBlock }: StreamsStanding): void {
+  loaded(streams: readonly Stream[], { made, appends, nextBlock }: StreamsMetadata): void {
     this.made = made
     this.appends = appends
     this.blocks.nextId = nextBlock
@@ -217,7 +217,7 @@ export class Streams {
    * Returns the sequence of an earlier event with the current event's id. If there is none, registers the id under
    * `sequence` and returns 0.
    */
-  private knownAs(stream: Stream, bytes: Uint8Array, sequence: number): number {
+  private deduplicate(stream: Stream, bytes: Uint8Array, sequence: number): number {
     const { event } = this
     stream.ids ??= new RecentIds(this.sizes.ids)
     const ids = stream.ids
@@ -250,11 +250,11 @@ export class Streams {
 
   private close(stream: Stream): void {
     stream.blocks.push(this.blocks.add(stream.number, stream.end, stream.lastAtMs, stream.lastLogMs))
-    this.clearEnd(stream)
+    this.clearTail(stream)
     this.touch(stream)
   }
 
-  private clearEnd(stream: Stream): void {
+  private clearTail(stream: Stream): void {
     this.openBytes -= stream.end.length
     this.open.delete(stream)
     stream.end.clear(stream.next)
@@ -266,7 +266,7 @@ export class Streams {
    */
   private retain(stream: Stream, logTime: number): void {
     const { retainBytes, retainMs } = stream.settings
-    if (stream.end.length > 0 && logTime - stream.end.sinceMs > retainMs * openShare) this.close(stream)
+    if (stream.end.length > 0 && logTime - stream.end.sinceMs > retainMs * tailAgeFraction) this.close(stream)
     let dropped = 0
     for (const block of stream.blocks) {
       if (stream.bytes - block.length < retainBytes && logTime - block.lastLogMs <= retainMs) break

@@ -1,8 +1,8 @@
 /** The in-memory state of one lock, semaphore or election: its holders, and its waiters in arrival order. */
-import type { Ending } from '../leases/deadline-heap.ts'
+import type { Expirable } from '../leases/deadline-heap.ts'
 
 /** One acquisition. The value of its key has the remaining fields. */
-export class QueueEntry implements Ending {
+export class QueueEntry implements Expirable {
   readonly resource: Resource
   /** The revision at which the entry was enqueued. */
   readonly id: number

@@ -12,7 +12,7 @@
  */
 import { concatBytes, fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
 import { DeadlineHeap } from '../leases/deadline-heap.ts'
-import type { EndedKeys, Leases } from '../leases/leases.ts'
+import type { KeyRemovalListener, Leases } from '../leases/leases.ts'
 import { damaged } from '../keys/record.ts'
 import type { State } from '../keys/state.ts'
 import type { Grant } from '../format/txn.ts'
@@ -29,7 +29,7 @@ export interface NewEntry {
 }
 
 /** Every acquisition of a machine. */
-export class Sync implements EndedKeys {
+export class Sync implements KeyRemovalListener {
   /** The wall time of the entry being applied. */
   wallTime = 0
   readonly resources = new Map<string, Resource>()

@@ -5,7 +5,7 @@ import { boundsOf } from '../format/bounds.ts'
 import type { kvMethods } from '../format/command.ts'
 import { decodeHistoryArgs, decodeRangeArgs, readKeyRange } from '../format/kv-codec.ts'
 import { resourcePermissionKey } from '../format/permission-key.ts'
-import type { KnownCaller } from '../format/principal.ts'
+import type { NormalizedCaller } from '../format/principal.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs } from '../format/txn-codec.ts'
 import type { DeleteOperation, Operation, PutOperation, Txn } from '../format/txn.ts'
 import { kvCompact, kvDelete, kvGet, kvHistory, kvPut, kvRange } from '../programs/kv.ts'
@@ -47,7 +47,7 @@ export const kvTable: Table<typeof kvMethods> = {
   },
 }
 
-function checkPut(gate: Gate, caller: KnownCaller, { key, lease, prevKv }: PutOperation): void {
+function checkPut(gate: Gate, caller: NormalizedCaller, { key, lease, prevKv }: PutOperation): void {
   const name = latin1(key)
   gate.key(caller, 'write', name)
   // The end of a lease deletes its keys. So a user who can't revoke the lease must not attach keys to it, neither others' nor its own.
@@ -55,14 +55,14 @@ function checkPut(gate: Gate, caller: KnownCaller, { key, lease, prevKv }: PutOp
   if (prevKv) gate.key(caller, 'read', name)
 }
 
-function checkDelete(gate: Gate, caller: KnownCaller, { range, prevKv }: DeleteOperation): void {
+function checkDelete(gate: Gate, caller: NormalizedCaller, { range, prevKv }: DeleteOperation): void {
   const bounds = boundsOf(range)
   gate.range(caller, 'write', ...bounds)
   if (prevKv) gate.range(caller, 'read', ...bounds)
 }
 
 /** Checks both branches, whichever will run: even the answer must not depend on something that the caller may not do. */
-function checkTxn(gate: Gate, caller: KnownCaller, { conditions, success, failure }: Txn): void {
+function checkTxn(gate: Gate, caller: NormalizedCaller, { conditions, success, failure }: Txn): void {
   for (const condition of conditions) {
     if (condition.target === 'held') gate.key(caller, 'read', resourcePermissionKey(condition.grant))
     else if (condition.target === 'unchanged') gate.key(caller, 'read', latin1(condition.document))
@@ -72,7 +72,7 @@ function checkTxn(gate: Gate, caller: KnownCaller, { conditions, success, failur
   for (const op of failure) checkOperation(gate, caller, op)
 }
 
-function checkOperation(gate: Gate, caller: KnownCaller, op: Operation): void {
+function checkOperation(gate: Gate, caller: NormalizedCaller, op: Operation): void {
   switch (op.kind) {
     case 'put':
       return checkPut(gate, caller, op)

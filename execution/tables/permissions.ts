@@ -1,7 +1,7 @@
 /** Permission checks shared by the dispatch tables of several built-in programs. */
 import { prefixEnd } from '../../base/index.ts'
 import type { Gate } from '../auth/gate.ts'
-import type { KnownCaller } from '../format/principal.ts'
+import type { NormalizedCaller } from '../format/principal.ts'
 import { firstUserKey } from '../format/reserved.ts'
 import type { PermissionCheck } from './row.ts'
 
@@ -19,6 +19,6 @@ export const mayWriteKey: PermissionCheck = (gate, caller, args) => gate.key(cal
 export const checkedBeforeProposal: PermissionCheck = () => undefined
 
 /** Throws unless the caller may read all keys with a prefix. The empty prefix stands for all keys of users. */
-export function checkReadPrefix(gate: Gate, caller: KnownCaller, prefix: string): void {
+export function checkReadPrefix(gate: Gate, caller: NormalizedCaller, prefix: string): void {
   gate.range(caller, 'read', prefix === '' ? firstUserKey : prefix, prefixEnd(prefix))
 }

@@ -4,7 +4,7 @@ import type { Auth } from '../auth/auth.ts'
 import type { Gate } from '../auth/gate.ts'
 import type { Draws } from '../draws/draws.ts'
 import type { Answer } from '../format/answer-codec.ts'
-import type { KnownCaller } from '../format/principal.ts'
+import type { NormalizedCaller } from '../format/principal.ts'
 import type { Modules } from '../modules/modules.ts'
 import type { Activation } from '../programs/activation.ts'
 import type { TxnContext } from '../programs/txn.ts'
@@ -25,7 +25,7 @@ export interface BuiltinContext extends TxnContext {
  * Throws unless the caller may make a request with these arguments. It runs only while authentication is enabled, and never for the
  * owner of a member's process.
  */
-export type PermissionCheck = (gate: Gate, caller: KnownCaller, args: ByteReader) => void
+export type PermissionCheck = (gate: Gate, caller: NormalizedCaller, args: ByteReader) => void
 
 /** The flag of a method that every release has. */
 export const noFlag = 0

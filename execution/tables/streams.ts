@@ -7,7 +7,7 @@ import type { Gate } from '../auth/gate.ts'
 import type { streamMethods } from '../format/command.ts'
 import { streamsFlag } from '../format/flags.ts'
 import { resourcePermissionKey, streamPermissionKey, streamsPermissionPrefix } from '../format/permission-key.ts'
-import type { KnownCaller } from '../format/principal.ts'
+import type { NormalizedCaller } from '../format/principal.ts'
 import { decodeMoveArgs } from '../format/stream-codec.ts'
 import type { MoveArgs } from '../format/stream-codec.ts'
 import { auditStream } from '../format/stream-event-codec.ts'
@@ -49,7 +49,11 @@ export const streamsTable: Table<typeof streamMethods> = {
 }
 
 /** Read permission on a stream is enough to move the offsets of its groups. */
-function checkConsumer(gate: Gate, caller: KnownCaller, { stream, held }: Pick<MoveArgs, 'stream' | 'held'>): void {
+function checkConsumer(
+  gate: Gate,
+  caller: NormalizedCaller,
+  { stream, held }: Pick<MoveArgs, 'stream' | 'held'>,
+): void {
   gate.key(caller, 'read', streamPermissionKey(latin1(stream)))
   if (held !== undefined) gate.key(caller, 'read', resourcePermissionKey(held))
 }

@@ -12,7 +12,7 @@ import { decodeTrustRecord, encodeTrustRecord, trustRecordKey } from './record.t
 import type { Authority, Device, Holder, Invite, TrustRecord } from './record.ts'
 
 /** The part of the trust state that is kept in the metadata. */
-export interface TrustStanding {
+export interface TrustMetadata {
   readonly isRequired: boolean
   readonly serial: number
   readonly recordCount: number
@@ -27,7 +27,7 @@ export interface Times {
 
 const dayMs = 86_400_000
 /** How long expired invites are kept, so that using one reports that it has expired and not that it is unknown. */
-const endedKeptMs = 7 * dayMs
+const expiredInviteRetentionMs = 7 * dayMs
 /** How long a device may go unused. */
 export const deviceIdleMs: number = 30 * dayMs
 
@@ -48,7 +48,7 @@ export class Trust {
   private readonly records = new HashedRecords('records of trust')
 
   /** Undefined as long as there is no authority: such a state is written and hashed as in releases without this program. */
-  get standing(): TrustStanding | undefined {
+  get standing(): TrustMetadata | undefined {
     if (this.authority === undefined) return undefined
     const { isRequired, serial, records } = this
     return { isRequired, serial, recordCount: records.count, recordSum: records.sum }
@@ -83,7 +83,7 @@ export class Trust {
   /** Adds an invite and returns its number. Throws `LimitExceeded`, `NotFound`. */
   invite({ kind, name, hash, uses, ttlMs, learner }: InviteArgs, { logTime, wallTime }: Times): number {
     this.mustBeFounded()
-    this.forgetEnded(logTime, wallTime)
+    this.removeExpired(logTime, wallTime)
     checkCount('invites', this.invites.size + 1)
     checkCount('uses', uses)
     const number = ++this.serial
@@ -93,9 +93,10 @@ export class Trust {
     return number
   }
 
-  private forgetEnded(logTime: number, wallTime: number): void {
+  private removeExpired(logTime: number, wallTime: number): void {
     for (const invite of [...this.invites.values()]) {
-      if (invite.endMs !== 0 && invite.endMs + endedKeptMs < logTime) this.remove({ kind: 'invite', invite })
+      if (invite.endMs !== 0 && invite.endMs + expiredInviteRetentionMs < logTime)
+        this.remove({ kind: 'invite', invite })
     }
     for (const holder of [...this.holders.values()]) {
       if (holder.endMs + dayMs < wallTime) this.remove({ kind: 'holder', holder })
@@ -199,11 +200,11 @@ export class Trust {
   }
 
   /** Verifies the loaded records against the metadata and restores its fields. Throws `StateDamaged`. */
-  finishLoad(standing: TrustStanding | undefined): void {
-    this.records.check(standing?.recordCount ?? 0, standing?.recordSum)
-    if (standing === undefined) return
-    this.isRequired = standing.isRequired
-    this.serial = standing.serial
+  finishLoad(metadata: TrustMetadata | undefined): void {
+    this.records.check(metadata?.recordCount ?? 0, metadata?.recordSum)
+    if (metadata === undefined) return
+    this.isRequired = metadata.isRequired
+    this.serial = metadata.serial
   }
 
   private put(record: TrustRecord): void {

@@ -50,7 +50,8 @@ export class TransactionLeases implements LeaseTransaction {
     if (id !== 0 && this.get(id) !== undefined) throw leaseExists(id)
     this.owner.mustBeOpen()
     if (id !== 0 && this.leases.has(id) && !this.ended.has(id)) this.end(id)
-    if (this.leases.count + this.granted.size - this.ended.size >= this.limits.leases) throw full(this.limits.leases)
+    if (this.leases.count + this.granted.size - this.ended.size >= this.limits.leases)
+      throw tooManyLeases(this.limits.leases)
     const chosen = id === 0 ? this.choose() : id
     this.granted.set(chosen, granted)
     return chosen
@@ -94,8 +95,8 @@ export class TransactionLeases implements LeaseTransaction {
 
   /** Writes what {@link commit} would do, as bytes that do not depend on the order in which the method did it. */
   describe(writer: ByteWriter): void {
-    const rising = (ids: Iterable<number>): number[] => [...ids].sort((a, b) => a - b)
-    for (const ids of [rising(this.ended), rising(this.granted.keys()), rising(this.renewed)]) {
+    const ascending = (ids: Iterable<number>): number[] => [...ids].sort((a, b) => a - b)
+    for (const ids of [ascending(this.ended), ascending(this.granted.keys()), ascending(this.renewed)]) {
       writer.uint(ids.length)
       for (const id of ids) {
         writer.uint(id)
@@ -117,6 +118,6 @@ export class TransactionLeases implements LeaseTransaction {
   }
 }
 
-function full(limit: number): NitroError {
+function tooManyLeases(limit: number): NitroError {
   return new NitroError('LimitExceeded', `leases: at most ${limit}`, { details: { name: 'leases', limit } })
 }

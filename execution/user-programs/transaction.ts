@@ -35,14 +35,14 @@ export interface ViewBase {
 }
 
 /** A key and its value in one piece, and the lease of the key. */
-interface Written {
+interface BufferedWrite {
   readonly key: string
   readonly bytes: Uint8Array
   readonly lease: number
 }
 
 /** A pending change of a key; undefined for a delete. */
-type Pending = Written | undefined
+type PendingChange = BufferedWrite | undefined
 
 const randomBytesMax = 65_536
 const noOptions: PutOptions = {}
@@ -58,8 +58,8 @@ export class StateTransaction implements Transaction {
   private readonly sync: Sync
   private readonly limits: MachineLimits
   private readonly position: number
-  private readonly pending = new Map<string, Pending>()
-  private readonly emitted: Written[] = []
+  private readonly pending = new Map<string, PendingChange>()
+  private readonly emitted: BufferedWrite[] = []
   private pendingBytes = 0
   /** For each lease, how many keys this transaction has attached to it; some of them may be detached again. */
   private readonly attached = new Map<number, number>()
@@ -135,7 +135,7 @@ export class StateTransaction implements Transaction {
 
   emit(key: KeyInput, value: string | Uint8Array): void {
     const written = this.written(key, value, 0)
-    this.makeRoom(1, written.bytes.length)
+    this.chargeLimits(1, written.bytes.length)
     this.emitted.push(written)
   }
 
@@ -204,7 +204,7 @@ export class StateTransaction implements Transaction {
     return writer.take()
   }
 
-  private written(key: KeyInput, value: string | Uint8Array, lease: number): Written {
+  private written(key: KeyInput, value: string | Uint8Array, lease: number): BufferedWrite {
     const name = this.changedKey(key)
     const body = bytesOf(value)
     if (body.length > this.limits.valueBytes) throw tooLarge('ValueTooLarge', body.length, this.limits.valueBytes)
@@ -245,14 +245,14 @@ export class StateTransaction implements Transaction {
     return (this.source ??= new SeededRandom(this.index, this.position, this.state.chain))
   }
 
-  private change(name: string, pending: Pending): void {
+  private change(name: string, pending: PendingChange): void {
     const before = this.pending.get(name)
-    this.makeRoom(this.pending.has(name) ? 0 : 1, (pending?.bytes.length ?? 0) - (before?.bytes.length ?? 0))
+    this.chargeLimits(this.pending.has(name) ? 0 : 1, (pending?.bytes.length ?? 0) - (before?.bytes.length ?? 0))
     this.pending.set(name, pending)
   }
 
   /** Counts changes and their bytes. Throws `RequestTooLarge`, `LimitExceeded`. */
-  private makeRoom(changes: number, sizeBytes: number): void {
+  private chargeLimits(changes: number, sizeBytes: number): void {
     const { transactionBytes, transactionKeys } = this.limits
     const total = this.pendingBytes + sizeBytes
     if (total > transactionBytes) throw tooLarge('RequestTooLarge', total, transactionBytes)

@@ -3,7 +3,7 @@
  * own, so that no index changes. They track a call's fuel, its remaining stack (`room`) and the memory range that it
  * has written, and hold the initial value of each mutable global.
  */
-import type { Code } from './code.ts'
+import type { CodeWriter } from './code.ts'
 import { wasmPageBytes } from './limits.ts'
 import { i32, op } from './opcodes.ts'
 import type { Sections, Signature } from './sections.ts'
@@ -12,7 +12,7 @@ import type { Sections, Signature } from './sections.ts'
  * The values of the `stop` global, which records why a call trapped. `trap` is the module's own `unreachable`; 0 is any
  * other trap.
  */
-export const stops = { fuel: 1, depth: 2, trap: 3 } as const
+export const stopReasons = { fuel: 1, depth: 2, trap: 3 } as const
 
 /** The written range grows in steps of this many bytes, so that most stores already fall within it. */
 const markBytes = 256
@@ -75,7 +75,7 @@ export class Additions {
     return this.module.types.length + Object.keys(addedFunctions).length + this.resultTypes.indexOf(type)
   }
 
-  writeGlobals(out: Code): void {
+  writeGlobals(out: CodeWriter): void {
     const { globals, memory } = this.module
     const integer = (value: number): unknown => out.op(i32, 1).int(value).op(op.end)
     for (const name of globalNames) integer(name === 'pages' ? (memory?.least ?? 0) : 0)
@@ -86,7 +86,7 @@ export class Additions {
     }
   }
 
-  writeBodies(out: Code): void {
+  writeBodies(out: CodeWriter): void {
     const { fuel, high, low, room, stop } = this.globals
     const memoryBytes = this.pages * wasmPageBytes
     const bodies: Readonly<Record<FunctionName, () => unknown>> = {
@@ -105,7 +105,7 @@ export class Additions {
       stop: () => out.getGlobal(stop),
     }
     for (const name of Object.keys(addedFunctions) as FunctionName[]) {
-      const blank = out.blank()
+      const blank = out.placeholder()
       out.u8(0)
       bodies[name]()
       out.op(op.end).fillLength(blank)
@@ -113,7 +113,7 @@ export class Additions {
   }
 
   /** Widens the written range to the address in a local. A store beyond the memory traps, so such an address is passed over. */
-  mark(out: Code, address: number): void {
+  mark(out: CodeWriter, address: number): void {
     const { high, low } = this.globals
     out.get(address).int(this.pages * wasmPageBytes)
     out.op(op.ltU).when()

@@ -10,7 +10,7 @@ import {
   f64,
   i32,
   i64,
-  meetingShift,
+  mergeShift,
   op,
   operators,
   prices,
@@ -23,7 +23,7 @@ import type { Global, Sections, Signature } from './sections.ts'
 
 /** The type of an operand in code that is never reached. */
 const anyType = 0
-const nothing: Signature = { takes: [], gives: [] }
+const voidSignature: Signature = { takes: [], gives: [] }
 /** The fixed part of a frame's weight: the return address and the added locals. */
 const frameWeight = 24
 /** How much a control instruction counts towards `wasmLimits.forks`, where that is not 1. */
@@ -44,7 +44,7 @@ interface Block extends Signature {
   /** Whether the start of the block is reachable. */
   readonly isEntered: boolean
   /** Whether the rest of the block follows an unconditional jump. */
-  isLeft: boolean
+  isUnreachable: boolean
 }
 
 /** All methods throw a `ValidationError`. */
@@ -58,7 +58,7 @@ export class Checker {
   /** The offset immediate of the last load or store. */
   offset = 0
   /** An estimate of the compiler's work, limited by `wasmLimits.tangle`. */
-  tangle = 0
+  complexity = 0
   private readonly module: Sections
   private readonly reader: Reader
   private readonly operands: number[] = []
@@ -85,10 +85,10 @@ export class Checker {
       if (this.locals.length + count > locals) reader.refuse(`more than ${locals} locals; build with optimization`)
       for (let left = count; left > 0; left--) this.locals.push(type)
     }
-    this.tangle = this.locals.length
+    this.complexity = this.locals.length
     // The caller puts the parameters on the stack, and the function may copy them.
     this.values = 2 * takes.length
-    this.block = { code: op.block, takes: [], gives, height: 0, isEntered: true, isLeft: false }
+    this.block = { code: op.block, takes: [], gives, height: 0, isEntered: true, isUnreachable: false }
     this.blocks.push(this.block)
   }
 
@@ -98,8 +98,8 @@ export class Checker {
   }
 
   /** The fuel for moving all locals and operands where control flow merges. */
-  get meetingPrice(): number {
-    return (this.locals.length + this.operands.length) >> meetingShift
+  get mergePrice(): number {
+    return (this.locals.length + this.operands.length) >> mergeShift
   }
 
   /**
@@ -114,7 +114,7 @@ export class Checker {
   next(): number {
     const { reader } = this
     reader.mark = reader.at
-    this.isLive = this.block.isEntered && !this.block.isLeft
+    this.isLive = this.block.isEntered && !this.block.isUnreachable
     this.price = prices.plain
     const code = reader.u8()
     const operator = operators[code]
@@ -146,7 +146,7 @@ export class Checker {
 
   private control(code: number): void {
     const { reader } = this
-    if (code !== op.nop) this.entangle(code === op.loop ? 3 : 1, controlForks[code] ?? 1)
+    if (code !== op.nop) this.addComplexity(code === op.loop ? 3 : 1, controlForks[code] ?? 1)
     switch (code) {
       case op.nop:
         return
@@ -197,7 +197,7 @@ export class Checker {
     this.popAll(takes)
     const { nesting } = this.module.limits
     if (this.blocks.length > nesting) this.reader.refuse(`more than ${nesting} nested blocks; split the function`)
-    this.enter({ code, takes, gives, height: this.operands.length, isEntered: this.isLive, isLeft: false })
+    this.enter({ code, takes, gives, height: this.operands.length, isEntered: this.isLive, isUnreachable: false })
     if (code !== op.if) this.price = 0
   }
 
@@ -212,7 +212,9 @@ export class Checker {
     const first = reader.peek()
     if (first > voidBlock && first < 0x80) return { takes: [], gives: [valueType(reader)] }
     const index = reader.signed(33)
-    return first === voidBlock ? nothing : (this.module.types[index] ?? reader.malformed('a block has no known type'))
+    return first === voidBlock
+      ? voidSignature
+      : (this.module.types[index] ?? reader.malformed('a block has no known type'))
   }
 
   private end(code: number): void {
@@ -224,7 +226,7 @@ export class Checker {
     this.price = 0
     if (code === op.else) {
       if (block.code !== op.if) reader.malformed('an else has no if')
-      return this.enter({ ...block, code, isLeft: false })
+      return this.enter({ ...block, code, isUnreachable: false })
     }
     if (block.code === op.if && block.takes.join() !== block.gives.join()) reader.malformed('an if needs an else')
     this.block = this.blocks.at(-1) ?? block
@@ -243,7 +245,7 @@ export class Checker {
     const labels = new Set<readonly number[]>()
     const count = this.reader.count('cases', this.module.limits.elements)
     for (let left = count; left > 0; left--) labels.add(this.label())
-    this.entangle(Math.min(count, this.blocks.length))
+    this.addComplexity(Math.min(count, this.blocks.length))
     this.fork(count >> 3)
     const last = this.label()
     this.pop(i32)
@@ -259,7 +261,7 @@ export class Checker {
   private jump(types: readonly number[]): void {
     this.popAll(types)
     this.operands.length = this.block.height
-    this.block.isLeft = true
+    this.block.isUnreachable = true
   }
 
   private variable(code: number): void {
@@ -291,7 +293,7 @@ export class Checker {
     const known = this.pop(named) || named
     this.push(this.pop(known) || known)
     this.values++
-    this.entangle(1)
+    this.addComplexity(1)
   }
 
   private access(code: number): void {
@@ -300,7 +302,7 @@ export class Checker {
       this.memory(1)
       if (code === op.memorySize) this.push(i32)
       else this.compute(i32, i32, prices.grow)
-      return this.entangle(1)
+      return this.addComplexity(1)
     }
     this.memory(0)
     const type = accessTypes[code - op.firstLoad] as number
@@ -311,7 +313,7 @@ export class Checker {
     this.pop(i32)
     this.price = prices.load
     this.values++
-    this.entangle(1)
+    this.addComplexity(1)
   }
 
   /** Checks that the module has a memory, and reads this many memory indexes. */
@@ -330,7 +332,7 @@ export class Checker {
       this.price = prices.bulk
       this.values += 12
     } else this.reader.refuse(refusalOf(code))
-    this.entangle(number < 8 ? 1 : 4)
+    this.addComplexity(number < 8 ? 1 : 4)
     return code
   }
 
@@ -340,10 +342,10 @@ export class Checker {
     this.reader.refuse('the function has too many branches, calls, loads and stores; split it, or build for size')
   }
 
-  private entangle(ways: number, forks: number = ways): void {
+  private addComplexity(ways: number, forks: number = ways): void {
     this.fork(forks)
-    this.tangle += ways * (frameWeight + this.locals.length + this.operands.length)
-    if (this.tangle <= this.module.limits.tangle) return
+    this.complexity += ways * (frameWeight + this.locals.length + this.operands.length)
+    if (this.complexity <= this.module.limits.tangle) return
     this.reader.refuse('the function has too many branches for its locals; split it, or build with optimization')
   }
 
@@ -367,7 +369,7 @@ export class Checker {
   /** Pops an operand and returns its type. */
   private pop(wanted: number): number {
     if (this.operands.length === this.block.height) {
-      return this.block.isLeft ? anyType : this.reader.malformed('an operand is missing')
+      return this.block.isUnreachable ? anyType : this.reader.malformed('an operand is missing')
     }
     const type = this.operands.pop() as number
     if (type !== wanted && type !== anyType && wanted !== anyType) this.reader.malformed('an operand has a wrong type')

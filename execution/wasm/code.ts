@@ -3,10 +3,10 @@ import { ByteWriter } from '../../base/index.ts'
 import { op, voidBlock } from './opcodes.ts'
 
 /** A placeholder holds a LEB128 number below 2^27, whether it is read as signed or unsigned. */
-const blankBytes = 4
+const placeholderBytes = 4
 
 /** The methods for instructions can be chained. */
-export class Code extends ByteWriter {
+export class CodeWriter extends ByteWriter {
   /** An instruction, and its index if it has one. */
   op(code: number, index?: number): this {
     this.u8(code)
@@ -50,20 +50,20 @@ export class Code extends ByteWriter {
   }
 
   /** Reserves space for a number that is known later, and returns its offset. */
-  blank(): number {
+  placeholder(): number {
     this.u32(0)
-    return this.length - blankBytes
+    return this.length - placeholderBytes
   }
 
-  fill(blank: number, value: number): void {
-    for (let at = 0; at < blankBytes; at++) {
-      this.bytes[blank + at] = ((value >> (7 * at)) & 0x7f) | (at < blankBytes - 1 ? 0x80 : 0)
+  fill(placeholder: number, value: number): void {
+    for (let at = 0; at < placeholderBytes; at++) {
+      this.bytes[placeholder + at] = ((value >> (7 * at)) & 0x7f) | (at < placeholderBytes - 1 ? 0x80 : 0)
     }
   }
 
   /** Fills a placeholder with the length of all that was written after it. */
-  fillLength(blank: number): void {
-    this.fill(blank, this.length - blank - blankBytes)
+  fillLength(placeholder: number): void {
+    this.fill(placeholder, this.length - placeholder - placeholderBytes)
   }
 
   /** Pads the output with `nop` up to this length. */

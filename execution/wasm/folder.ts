@@ -7,10 +7,10 @@ import type { KvEntry } from '../format/kv-codec.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import { StateTransaction } from '../user-programs/transaction.ts'
 import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
-import { Stop } from './instance.ts'
+import { CallAbort } from './instance.ts'
 
-const readOnly = new Stop('ReadOnly')
-const denied = new Stop('PermissionDenied')
+const readOnly = new CallAbort('ReadOnly')
+const denied = new CallAbort('PermissionDenied')
 const zero = Uint8Array.of(0)
 
 /** The remaining range and limit of a scan. */
@@ -22,7 +22,7 @@ interface Scan {
 }
 
 /** The key prefix and limits that all calls of one program share. */
-export class Home {
+export class ProgramScope {
   readonly base: ViewBase
   readonly prefix: Uint8Array
   /** The first key after the folder. */
@@ -40,22 +40,22 @@ export class Home {
 }
 
 /** The state as one call sees it. Methods throw a `CallAbort` or the errors of the transaction. */
-export class Folder {
+export class ScopedState {
   /** For reading; changes go through {@link writable}. */
   readonly view: StateTransaction
   /** The number of changes so far, counting repeated changes of a key. */
   changes = 0
-  private readonly home: Home
+  private readonly scope: ProgramScope
   private readonly isQuery: boolean
   private scan: Scan | undefined
 
-  constructor(home: Home, times: ViewTimes, isQuery: boolean) {
-    this.home = home
+  constructor(scope: ProgramScope, times: ViewTimes, isQuery: boolean) {
+    this.scope = scope
     this.isQuery = isQuery
-    this.view = new StateTransaction(home.base, times, home.base.state.revision + (isQuery ? 0 : 1))
+    this.view = new StateTransaction(scope.base, times, scope.base.state.revision + (isQuery ? 0 : 1))
   }
 
-  get changing(): StateTransaction {
+  get writable(): StateTransaction {
     if (this.isQuery) throw readOnly
     this.changes++
     return this.view
@@ -63,7 +63,7 @@ export class Folder {
 
   /** Prepends the program's prefix to the key in `bytes[at, at + length)`. */
   key(bytes: Uint8Array, at: number, length: number): Uint8Array {
-    const { prefix } = this.home
+    const { prefix } = this.scope
     const key = new Uint8Array(prefix.length + length)
     key.set(prefix)
     for (let i = 0; i < length; i++) key[prefix.length + i] = bytes[at + i] as number
@@ -72,19 +72,19 @@ export class Folder {
 
   /** How many keys {@link requireOwnLease} has to check. */
   keysOf(lease: number): number {
-    return this.home.base.state.leaseKeys.count(lease)
+    return this.scope.base.state.leaseKeys.count(lease)
   }
 
   /** Returns the lease, or throws if it has a key outside the folder, such as a lock's. */
-  own(lease: number): number {
-    const { base, prefixText } = this.home
+  requireOwnLease(lease: number): number {
+    const { base, prefixText } = this.scope
     if (!base.state.leaseKeys.every(lease, (key) => key.startsWith(prefixText))) throw denied
     return lease
   }
 
   /** Starts a scan of [`start`, `end`). Without `end`, it runs to the end of the folder. */
   begin(start: Uint8Array, end: Uint8Array | undefined, limit: number, isReverse: boolean): void {
-    this.scan = { start, end: end ?? this.home.end, left: limit === 0 ? Infinity : limit, isReverse }
+    this.scan = { start, end: end ?? this.scope.end, left: limit === 0 ? Infinity : limit, isReverse }
   }
 
   /** The length of the keys between which {@link next} will look. */
@@ -101,6 +101,6 @@ export class Folder {
     if (record === undefined) return undefined
     if (scan.isReverse) scan.end = record.key
     else scan.start = concatBytes([record.key, zero])
-    return { key: record.key.subarray(this.home.prefix.length), value: record.value }
+    return { key: record.key.subarray(this.scope.prefix.length), value: record.value }
   }
 }

@@ -8,8 +8,8 @@ import type { Value, ValueMap, WasmFunction } from '../../base/index.ts'
 import { isQuickToDecode } from '../format/module-args.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import type { GrantInput } from '../user-programs/program.ts'
-import type { Folder } from './folder.ts'
-import { Stop } from './instance.ts'
+import type { ScopedState } from './folder.ts'
+import { CallAbort } from './instance.ts'
 import type { Instance } from './instance.ts'
 
 /** The signature of each function as `parameters:results`, where `i` is i32 and `l` is i64. */
@@ -64,16 +64,16 @@ const codeBytesMax = 256
 const printBytesMax = 1024
 const wholeNumber = /^-?\d{1,19}$/
 
-const tooLarge = new Stop('IntegerTooLarge')
-const tooManyValues = new Stop('RequestTooLarge')
-const noNumber = new Stop('NoNumber')
-const noText = new Stop('NoText')
-const noCall = new Stop('NoCall')
-const noLease = new Stop('LeaseNotFound')
+const tooLarge = new CallAbort('IntegerTooLarge')
+const tooManyValues = new CallAbort('RequestTooLarge')
+const noNumber = new CallAbort('NoNumber')
+const noText = new CallAbort('NoText')
+const noCall = new CallAbort('NoCall')
+const noLease = new CallAbort('LeaseNotFound')
 
 /** One call of a method. */
 export class Call {
-  readonly folder: Folder
+  readonly state: ScopedState
   /** The name under which the next result goes into an object. */
   field: string | undefined
   private readonly encoded: Uint8Array
@@ -81,8 +81,8 @@ export class Call {
   private value: Value = null
   private fields: Map<string, Value> | undefined
 
-  constructor(folder: Folder, args: Uint8Array) {
-    this.folder = folder
+  constructor(state: ScopedState, args: Uint8Array) {
+    this.state = state
     this.encoded = args
   }
 
@@ -103,7 +103,7 @@ export class Call {
     return isMap(args) && Object.hasOwn(args, name) ? (args[name] ?? undefined) : undefined
   }
 
-  give(value: Value): void {
+  setResult(value: Value): void {
     if (this.field === undefined) this.fields = undefined
     else {
       this.fields ??= new Map()
@@ -124,39 +124,40 @@ export class Host {
   print: ((text: string) => void) | undefined
 
   readonly functions: Readonly<Record<keyof typeof hostTypes, WasmFunction>> = {
-    arg: (name: number, length: number, out: number, room: number): number => {
+    arg: (name: number, length: number, out: number, capacity: number): number => {
       const bytes = this.bytesOf(this.argument(name, length))
-      if (bytes === undefined) throw this.bad(name, length, 'no text')
-      if (bytes.length > room >>> 0) throw this.bad(name, length, 'too long')
-      this.instance.write(bytes, out, room)
+      if (bytes === undefined) throw this.badArgument(name, length, 'no text')
+      if (bytes.length > capacity >>> 0) throw this.badArgument(name, length, 'too long')
+      this.instance.write(bytes, out, capacity)
       return bytes.length
     },
     arg_int: (name: number, length: number): bigint => {
       const value = this.argument(name, length)
       if (typeof value === 'boolean' || Number.isSafeInteger(value)) return BigInt(value as boolean | number)
       if (typeof value === 'bigint' && BigInt.asIntN(64, value) === value) return value
-      throw this.bad(name, length, 'no whole number')
+      throw this.badArgument(name, length, 'no whole number')
     },
     arg_length: (name: number, length: number): number => {
       const value = this.argument(name, length)
       return value === undefined ? -1 : (this.bytesOf(value)?.length ?? 0)
     },
-    return_int: (value: bigint): void => this.enter(prices.call).give(safe(value)),
-    return_text: (at: number, length: number): void => this.enter(prices.call).give(this.text(at, length)),
-    return_bytes: (at: number, length: number): void => this.enter(prices.call).give(this.bytes(at, length).slice()),
+    return_int: (value: bigint): void => this.enter(prices.call).setResult(toSafeInteger(value)),
+    return_text: (at: number, length: number): void => this.enter(prices.call).setResult(this.text(at, length)),
+    return_bytes: (at: number, length: number): void =>
+      this.enter(prices.call).setResult(this.bytes(at, length).slice()),
     field: (name: number, length: number): void => {
       this.enter(prices.state).field = this.text(name, length)
     },
     fail: (code: number, length: number): never => {
-      throw new Stop(text(this.bytes(code, Math.min(length >>> 0, codeBytesMax))))
+      throw new CallAbort(text(this.bytes(code, Math.min(length >>> 0, codeBytesMax))))
     },
-    get: (key: number, length: number, out: number, room: number): number => {
+    get: (key: number, length: number, out: number, capacity: number): number => {
       const value = this.read(key, length)
-      if (value !== undefined) this.instance.write(value, out, room)
+      if (value !== undefined) this.instance.write(value, out, capacity)
       return value?.length ?? -1
     },
     put: (key: number, length: number, value: number, valueLength: number, lease: bigint): void => {
-      const { changing } = this.enter(prices.state).folder
+      const { writable: changing } = this.enter(prices.state).state
       const options = { lease: lease === 0n ? 0 : this.ownLease(lease) }
       changing.put(this.key(key, length), this.bytes(value, valueLength), options)
     },
@@ -165,16 +166,16 @@ export class Host {
       return value === undefined ? 0n : integerOf(value)
     },
     put_int: (key: number, length: number, value: bigint): void => {
-      this.enter(prices.state).folder.changing.put(this.key(key, length), digitsOf(value))
+      this.enter(prices.state).state.writable.put(this.key(key, length), digitsOf(value))
     },
     delete: (key: number, length: number): number =>
-      Number(this.enter(prices.state).folder.changing.delete(this.key(key, length))),
+      Number(this.enter(prices.state).state.writable.delete(this.key(key, length))),
     scan: (start: number, length: number, end: number, endLength: number, limit: number, flags: number): void => {
-      const { folder } = this.enter(prices.state)
+      const { state } = this.enter(prices.state)
       const first = this.key(start, length)
       const isPrefix = (flags & scanFlags.prefix) !== 0
       const behind = isPrefix ? fromLatin1(prefixEnd(latin1(first)) as string) : this.key(end, endLength)
-      folder.begin(
+      state.begin(
         first,
         isPrefix || endLength !== 0 ? behind : undefined,
         limit >>> 0,
@@ -182,11 +183,11 @@ export class Host {
       )
     },
     next: (key: number, keyRoom: number, value: number, valueRoom: number): bigint => {
-      const { folder } = this.enter(prices.state)
+      const { state } = this.enter(prices.state)
       this.instance.pay(
-        prices.change * Math.min(folder.changes, moduleLimits.changes) + prices.nameByte * folder.boundBytes,
+        prices.change * Math.min(state.changes, moduleLimits.changes) + prices.nameByte * state.boundBytes,
       )
-      const record = folder.next()
+      const record = state.next()
       if (record === undefined) return -1n
       this.instance.pay(prices.nameByte * record.key.length + prices.byte * record.value.length)
       this.instance.write(record.key, key, keyRoom)
@@ -194,26 +195,25 @@ export class Host {
       return (BigInt(record.key.length) << 32n) | BigInt(record.value.length)
     },
     emit: (key: number, length: number, value: number, valueLength: number): void => {
-      this.enter(prices.state).folder.changing.emit(this.key(key, length), this.bytes(value, valueLength))
+      this.enter(prices.state).state.writable.emit(this.key(key, length), this.bytes(value, valueLength))
     },
-    lease_grant: (ttlMs: bigint): bigint => BigInt(this.enter(prices.seldom).folder.changing.leases.grant(safe(ttlMs))),
-    lease_keep: (lease: bigint): void =>
-      this.enter(prices.state).folder.changing.leases.keepAlive(this.ownLease(lease)),
+    lease_grant: (ttlMs: bigint): bigint =>
+      BigInt(this.enter(prices.seldom).state.writable.leases.grant(toSafeInteger(ttlMs))),
+    lease_keep: (lease: bigint): void => this.enter(prices.state).state.writable.leases.keepAlive(this.ownLease(lease)),
     lease_left: (lease: bigint): bigint =>
-      BigInt(this.enter(prices.call).folder.view.leases.get(Number(lease))?.remainingMs ?? -1),
-    lease_revoke: (lease: bigint): void =>
-      this.enter(prices.seldom).folder.changing.leases.revoke(this.ownLease(lease)),
+      BigInt(this.enter(prices.call).state.view.leases.get(Number(lease))?.remainingMs ?? -1),
+    lease_revoke: (lease: bigint): void => this.enter(prices.seldom).state.writable.leases.revoke(this.ownLease(lease)),
     holds: (name: number, length: number): number => {
       const grant = grantOf(this.argument(name, length))
-      if (grant === undefined) throw this.bad(name, length, 'no grant')
-      const { view } = this.enter(prices.state + prices.nameByte * (grant.namespace.length + grant.name.length)).folder
+      if (grant === undefined) throw this.badArgument(name, length, 'no grant')
+      const { view } = this.enter(prices.state + prices.nameByte * (grant.namespace.length + grant.name.length)).state
       return Number(view.holds(grant))
     },
-    time: (): bigint => BigInt(this.enter(prices.call).folder.view.logTime),
-    wall_time: (): bigint => BigInt(this.enter(prices.call).folder.view.wallTime),
-    revision: (): bigint => BigInt(this.enter(prices.call).folder.view.revision),
+    time: (): bigint => BigInt(this.enter(prices.call).state.view.logTime),
+    wall_time: (): bigint => BigInt(this.enter(prices.call).state.view.wallTime),
+    revision: (): bigint => BigInt(this.enter(prices.call).state.view.revision),
     random: (): bigint => {
-      const bytes = this.enter(prices.call + prices.making).folder.changing.randomBytes(8)
+      const bytes = this.enter(prices.call + prices.making).state.writable.randomBytes(8)
       return new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0, true)
     },
     print: (at: number, length: number): void => {
@@ -232,14 +232,14 @@ export class Host {
   /** A view of the module's memory. */
   private bytes(pointer: number, length: number): Uint8Array {
     const { instance } = this
-    const at = instance.within(pointer, length)
+    const at = instance.checkBounds(pointer, length)
     instance.pay(prices.byte * length)
     return instance.memory.subarray(at, at + length)
   }
 
   private text(pointer: number, length: number): string {
     const { instance } = this
-    const at = instance.within(pointer, length)
+    const at = instance.checkBounds(pointer, length)
     instance.pay(prices.nameByte * length)
     const { memory } = instance
     let isPlain = length <= 32
@@ -254,12 +254,12 @@ export class Host {
 
   private key(pointer: number, length: number): Uint8Array {
     const { instance } = this
-    const at = instance.within(pointer, length)
-    return this.enter(prices.nameByte * length).folder.key(instance.memory, at, length)
+    const at = instance.checkBounds(pointer, length)
+    return this.enter(prices.nameByte * length).state.key(instance.memory, at, length)
   }
 
   private read(key: number, length: number): Uint8Array | undefined {
-    const value = this.enter(prices.state).folder.view.get(this.key(key, length))
+    const value = this.enter(prices.state).state.view.get(this.key(key, length))
     if (value !== undefined) this.instance.pay(prices.byte * value.length)
     return value
   }
@@ -271,9 +271,9 @@ export class Host {
   }
 
   /** The error for an argument that is missing or does not fit the module's request. */
-  private bad(name: number, length: number, what: string): Stop {
+  private badArgument(name: number, length: number, what: string): CallAbort {
     const is = this.argument(name, length) === undefined ? 'missing' : what
-    return new Stop('BadArguments', { argument: text(this.bytes(name, Math.min(length, codeBytesMax))), is })
+    return new CallAbort('BadArguments', { argument: text(this.bytes(name, Math.min(length, codeBytesMax))), is })
   }
 
   private bytesOf(value: Value | undefined): Uint8Array | undefined {
@@ -285,14 +285,14 @@ export class Host {
   private ownLease(id: bigint): number {
     const lease = Number(id)
     if (!Number.isSafeInteger(lease) || lease <= 0) throw noLease
-    const { folder } = this.enter(0)
-    this.instance.pay(prices.leaseKey * folder.keysOf(lease))
-    return folder.own(lease)
+    const { state } = this.enter(0)
+    this.instance.pay(prices.leaseKey * state.keysOf(lease))
+    return state.requireOwnLease(lease)
   }
 }
 
 /** Rejects large integers instead of returning a bigint, so that a result's type never depends on its size. */
-function safe(value: bigint): number {
+function toSafeInteger(value: bigint): number {
   const number = Number(value)
   if (!Number.isSafeInteger(number)) throw tooLarge
   return number

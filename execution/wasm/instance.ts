@@ -4,13 +4,13 @@
  */
 import { NitroError, emptyBytes, messageOf } from '../../base/index.ts'
 import type { Value, Wasm, WasmFunction } from '../../base/index.ts'
-import { stops, storeBytesMax } from './additions.ts'
+import { stopReasons, storeBytesMax } from './additions.ts'
 import { bulkShift, i64 } from './opcodes.ts'
 import type { Sliced } from './rewrite.ts'
 import type { Sections } from './sections.ts'
 
 /** Thrown to end a call with an error code. It is not an `Error`, because creating one takes longer than most calls. */
-export class Stop {
+export class CallAbort {
   readonly code: string
   /** A part of the result. */
   readonly details: Value
@@ -21,15 +21,15 @@ export class Stop {
   }
 }
 
-const outOfFuel = new Stop('OutOfFuel')
-const outOfBounds = new Stop('OutOfBounds')
-const tooDeep = new Stop('TooDeep')
-const trap = new Stop('Trap')
+const outOfFuel = new CallAbort('OutOfFuel')
+const outOfBounds = new CallAbort('OutOfBounds')
+const tooDeep = new CallAbort('TooDeep')
+const trap = new CallAbort('Trap')
 
 /** The imports of a module, by module name and function name. */
 export type Imports = Record<string, Record<string, WasmFunction>>
 
-type Exported = (...args: readonly (number | bigint)[]) => unknown
+type ExportedFunction = (...args: readonly (number | bigint)[]) => unknown
 type Integer = (value?: number) => number
 
 /** The error for a local failure to run a module, which other members may run successfully. */
@@ -72,8 +72,8 @@ export class Instance {
     this.high = this.exported('~high') as Integer
   }
 
-  exported(name: string): Exported {
-    return this.exports[name] as Exported
+  exported(name: string): ExportedFunction {
+    return this.exports[name] as ExportedFunction
   }
 
   /**
@@ -96,14 +96,14 @@ export class Instance {
   /** Runs the start function and saves the resulting state for all calls. Throws as {@link run}. */
   start({ data, start }: Sections): void {
     this.run(start === undefined ? () => undefined : this.exported(`~${start}`))
-    this.keep(data.from, data.to)
+    this.snapshot(data.from, data.to)
   }
 
   /**
    * Saves the globals, the memory written by the last run, and the given memory range as the initial state of every
    * call.
    */
-  keep(from = Infinity, to = 0): void {
+  snapshot(from = Infinity, to = 0): void {
     const [low, high] = this.written()
     const { image, imageAt } = this
     const begins = Math.min(from, low < high ? low : Infinity, image.length > 0 ? imageAt : Infinity)
@@ -131,17 +131,17 @@ export class Instance {
   }
 
   private reasonOf(thrown: unknown): unknown {
-    if (thrown instanceof Stop || thrown instanceof NitroError) return thrown
+    if (thrown instanceof CallAbort || thrown instanceof NitroError) return thrown
     // The engine's own stack overflows at a depth that differs between members, so that must never become a result.
     if (!(thrown instanceof this.wasm.RuntimeError)) return hostFailed(thrown)
     const stop = this.exported('~stop')()
-    if (stop === stops.depth) return tooDeep
-    if (stop !== stops.trap) this.spent = this.fuel
-    return stop === stops.fuel ? outOfFuel : trap
+    if (stop === stopReasons.depth) return tooDeep
+    if (stop !== stopReasons.trap) this.spent = this.fuel
+    return stop === stopReasons.fuel ? outOfFuel : trap
   }
 
   /** Resets the memory that the last run has written. */
-  wipe(): void {
+  restore(): void {
     const [from, to] = this.written()
     if (from >= to) return
     const { image, imageAt, memory } = this
@@ -162,14 +162,14 @@ export class Instance {
   }
 
   /** For host functions: checks that a range is within the memory, and returns its address. Throws a `CallAbort`. */
-  within(pointer: number, length: number): number {
+  checkBounds(pointer: number, length: number): number {
     if ((pointer >>> 0) + (length >>> 0) > this.memory.length) throw outOfBounds
     return pointer
   }
 
   /** For host functions: writes at most `room` bytes to the memory. Throws a `CallAbort`. */
   write(bytes: Uint8Array, pointer: number, room: number): void {
-    const at = this.within(pointer, room)
+    const at = this.checkBounds(pointer, room)
     const length = Math.min(bytes.length, room)
     if (length === 0) return
     this.mark(at)

@@ -9,10 +9,10 @@
  * - NaNs are canonicalized wherever their bits could be observed.
  * - Unreachable code is dropped.
  */
-import { stops } from './additions.ts'
+import { stopReasons } from './additions.ts'
 import type { Additions } from './additions.ts'
 import { Checker } from './check.ts'
-import type { Code } from './code.ts'
+import type { CodeWriter } from './code.ts'
 import { wasmPageBytes } from './limits.ts'
 import { accessTypes, bulkShift, f32, f64, far, i32, i64, op, voidBlock } from './opcodes.ts'
 import type { Reader } from './reader.ts'
@@ -38,22 +38,22 @@ const canonicalF64 = Uint8Array.of(op.f64Const, 0, 0, 0, 0, 0, 0, 0xf8, 0x7f)
 export class Instrumenter {
   readonly checker: Checker
   private readonly reader: Reader
-  private readonly out: Code
+  private readonly out: CodeWriter
   private readonly added: Additions
   /** The index of the first added local. */
   private readonly first: number
   private readonly fuel: number
-  private readonly lengthBlank: number
-  private readonly weightBlank: number
+  private readonly lengthPlaceholder: number
+  private readonly weightPlaceholder: number
   /** The offset of the placeholder for the current basic block's price; -1 between blocks. */
-  private priceBlank = -1
+  private pricePlaceholder = -1
   private price = 0
   /** How many more stores mark without a call. */
   private inlineMarks = inlineMarksMax
   private hasLoop = false
 
   /** Throws a `ValidationError`. */
-  constructor(module: Sections, added: Additions, reader: Reader, type: Signature, out: Code) {
+  constructor(module: Sections, added: Additions, reader: Reader, type: Signature, out: CodeWriter) {
     const checker = new Checker(module, reader, type)
     this.checker = checker
     this.reader = reader
@@ -61,7 +61,7 @@ export class Instrumenter {
     this.added = added
     this.first = checker.locals.length
     this.fuel = this.first + scratch.fuel
-    this.lengthBlank = out.blank()
+    this.lengthPlaceholder = out.placeholder()
     this.declareLocals([
       ...checker.locals.slice(type.takes.length),
       ...Array<number>(scratch.value).fill(i32),
@@ -69,11 +69,11 @@ export class Instrumenter {
     ])
     const { fuel, room } = added.globals
     out.getGlobal(room).op(op.i32Const)
-    this.weightBlank = out.blank()
+    this.weightPlaceholder = out.placeholder()
     out.op(op.sub).setGlobal(room).getGlobal(room)
-    this.stopIfNegative(stops.depth)
+    this.stopIfNegative(stopReasons.depth)
     out.getGlobal(fuel).set(this.fuel)
-    this.chargeAndLook(4 * checker.meetingPrice)
+    this.chargeAndCheck(4 * checker.mergePrice)
     // Every way out of the function ends this block.
     out.op(op.block)
     if (type.gives.length > 1) out.signed(added.resultType(type))
@@ -111,7 +111,7 @@ export class Instrumenter {
     else if (code === op.call || code === op.callIndirect) out.get(this.fuel).setGlobal(added.globals.fuel)
     else if (code === op.memoryCopy || code === op.memoryFill) this.beforeBulk(code)
     else if (code === op.unreachable) {
-      out.get(this.fuel).setGlobal(added.globals.fuel).int(stops.trap).setGlobal(added.globals.stop)
+      out.get(this.fuel).setGlobal(added.globals.fuel).int(stopReasons.trap).setGlobal(added.globals.stop)
     } else {
       if (code === op.return) out.op(op.br, checker.depth - 1)
       else if (code === op.memorySize) out.getGlobal(added.globals.pages)
@@ -125,46 +125,46 @@ export class Instrumenter {
   private after(code: number): void {
     if (code === op.call || code === op.callIndirect) this.out.getGlobal(this.added.globals.fuel).set(this.fuel)
     if (code < op.loop || code > op.return) return
-    this.endPiece()
-    if (code === op.end) this.charge(this.checker.meetingPrice)
+    this.endBasicBlock()
+    if (code === op.end) this.charge(this.checker.mergePrice)
     if (code !== op.loop) return
-    this.chargeAndLook(1 + this.checker.meetingPrice)
+    this.chargeAndCheck(1 + this.checker.mergePrice)
     this.hasLoop = true
   }
 
   private finish(): void {
     const { checker, out } = this
     const { fuel, room } = this.added.globals
-    this.endPiece()
+    this.endBasicBlock()
     out.get(this.fuel)
-    this.stopIfNegative(stops.fuel)
+    this.stopIfNegative(stopReasons.fuel)
     out.get(this.fuel).setGlobal(fuel).getGlobal(room).int(checker.weight).op(op.add).setGlobal(room)
-    out.nopsUpTo(this.lengthBlank + bodyBytesMin).op(op.end)
-    out.fill(this.weightBlank, checker.weight)
-    out.fillLength(this.lengthBlank)
+    out.nopsUpTo(this.lengthPlaceholder + bodyBytesMin).op(op.end)
+    out.fill(this.weightPlaceholder, checker.weight)
+    out.fillLength(this.lengthPlaceholder)
   }
 
   private charge(price: number): void {
-    if (price > 0 && this.priceBlank < 0) this.beginPiece(op.localSet)
+    if (price > 0 && this.pricePlaceholder < 0) this.beginBasicBlock(op.localSet)
     this.price += price
   }
 
-  private chargeAndLook(price: number): void {
-    this.beginPiece(op.localTee)
-    this.stopIfNegative(stops.fuel)
+  private chargeAndCheck(price: number): void {
+    this.beginBasicBlock(op.localTee)
+    this.stopIfNegative(stopReasons.fuel)
     this.price += price
   }
 
-  private beginPiece(keep: number): void {
+  private beginBasicBlock(keep: number): void {
     const { fuel, out } = this
     out.get(fuel).op(op.i32Const)
-    this.priceBlank = out.blank()
+    this.pricePlaceholder = out.placeholder()
     out.op(op.sub).op(keep, fuel)
   }
 
-  private endPiece(): void {
-    if (this.priceBlank >= 0) this.out.fill(this.priceBlank, this.price)
-    this.priceBlank = -1
+  private endBasicBlock(): void {
+    if (this.pricePlaceholder >= 0) this.out.fill(this.pricePlaceholder, this.price)
+    this.pricePlaceholder = -1
     this.price = 0
   }
 
@@ -215,7 +215,7 @@ export class Instrumenter {
     if (code === op.memoryCopy) this.chargeIfFar(0)
     out.set(source).tee(address)
     out.get(fuel).get(length).int(bulkShift).op(op.shrU).op(op.sub).tee(fuel)
-    this.stopIfNegative(stops.fuel)
+    this.stopIfNegative(stopReasons.fuel)
     out.get(address).op(op.call, added.functions.mark)
     out.get(address).get(length).op(op.add).int(1).op(op.sub).op(op.call, added.functions.mark)
     out.get(source).get(length)

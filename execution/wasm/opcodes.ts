@@ -80,7 +80,7 @@ export const far = { address: 1536 * 1024, shift: 5 } as const
  * Values may have to be moved at function entry and where control flow merges. That costs a unit per 2^5 locals and
  * operands.
  */
-export const meetingShift = 5
+export const mergeShift = 5
 
 /** An instruction without immediates that takes one or two values of a type and gives one. */
 export interface Operator {

@@ -8,14 +8,14 @@ import type { Wasm } from '../../base/index.ts'
 import { isMethodName, moduleLimits } from '../format/module-codec.ts'
 import type { Runnable } from '../modules/runnable.ts'
 import { hostTypes } from './host.ts'
-import { Stop, hostFailed } from './instance.ts'
+import { CallAbort, hostFailed } from './instance.ts'
 import { wasmLimits } from './limits.ts'
 import { i32, i64 } from './opcodes.ts'
 import { ModuleProgram } from './program.ts'
-import { Flaw } from './reader.ts'
-import { rewritten, whole } from './rewrite.ts'
+import { ValidationError } from './reader.ts'
+import { rewriteModule, runToCompletion } from './rewrite.ts'
 import type { Sliced } from './rewrite.ts'
-import { Sections, exportKinds, functionName, shown } from './sections.ts'
+import { Sections, exportKinds, functionName, quoteName } from './sections.ts'
 import type { Signature } from './sections.ts'
 
 /** A validated module whose start function has not run yet. */
@@ -33,10 +33,10 @@ export function* checked(bytes: Uint8Array): Sliced<CheckedModule> {
     module = new Sections(bytes, wasmLimits)
     yield
     checkImports(module)
-    const code = yield* rewritten(module)
+    const code = yield* rewriteModule(module)
     return { module, methods: methodsOf(module), code }
   } catch (error) {
-    throw error instanceof Flaw ? invalid(error, module) : error
+    throw error instanceof ValidationError ? invalid(error, module) : error
   }
 }
 
@@ -48,11 +48,14 @@ export function* started(wasm: Wasm, compiled: object, { module, methods }: Chec
   try {
     program.instance.start(module)
   } catch (error) {
-    if (!(error instanceof Stop)) throw error
-    const why = error.code === 'NoCall' ? 'uses arguments, results or the state' : `ends with ${shown(error.code)}`
-    const flaw = new Flaw(`the start function ${why}; do that work in a method`, bodyAt(module, module.start ?? 0))
-    flaw.inFunction = module.start
-    throw invalid(flaw, module)
+    if (!(error instanceof CallAbort)) throw error
+    const why = error.code === 'NoCall' ? 'uses arguments, results or the state' : `ends with ${quoteName(error.code)}`
+    const violation = new ValidationError(
+      `the start function ${why}; do that work in a method`,
+      bodyAt(module, module.start ?? 0),
+    )
+    violation.inFunction = module.start
+    throw invalid(violation, module)
   }
   return program
 }
@@ -63,14 +66,14 @@ export function* started(wasm: Wasm, compiled: object, { module, methods }: Chec
  */
 export function moduleMaker(wasm: Wasm): (bytes: Uint8Array) => Runnable {
   return (bytes) => {
-    const module = whole(checked(bytes))
+    const module = runToCompletion(checked(bytes))
     let compiled: object
     try {
       compiled = new wasm.Module(module.code)
     } catch (error) {
       throw hostFailed(error)
     }
-    return whole(started(wasm, compiled, module))
+    return runToCompletion(started(wasm, compiled, module))
   }
 }
 
@@ -80,12 +83,13 @@ function bodyAt({ bodies, imports }: Sections, index: number): number | undefine
 
 function checkImports({ functions, imports }: Sections): void {
   for (const [index, { module, name, byte }] of imports.entries()) {
-    const what = `the import ${shown(`${module}.${name}`)}`
-    if (module !== 'nitro' || !Object.hasOwn(hostTypes, name)) throw new Flaw(`${what} ${adviceOn(module, name)}`, byte)
+    const what = `the import ${quoteName(`${module}.${name}`)}`
+    if (module !== 'nitro' || !Object.hasOwn(hostTypes, name))
+      throw new ValidationError(`${what} ${adviceOn(module, name)}`, byte)
     const { takes, gives } = functions[index] as Signature
     const found = [takes, gives].map((types) => types.map(letterOf).join('')).join(':')
     if (found === hostTypes[name as keyof typeof hostTypes]) continue
-    throw new Flaw(`${what} has a wrong type; take its declaration from guest/ of this release`, byte)
+    throw new ValidationError(`${what} has a wrong type; take its declaration from guest/ of this release`, byte)
   }
 }
 
@@ -106,23 +110,29 @@ function methodsOf(module: Sections): readonly string[] {
   const exported = module.exports.filter(({ kind, name }) => kind === exportKinds.function && !name.startsWith('_'))
   for (const { name, index, byte } of exported) {
     const { takes, gives } = module.functions[index] as Signature
-    const flaw = !isMethodName(name)
-      ? new Flaw(`the method ${shown(name)} needs a name of 1 to 64 letters, digits, dots, dashes or underscores`, byte)
+    const violation = !isMethodName(name)
+      ? new ValidationError(
+          `the method ${quoteName(name)} needs a name of 1 to 64 letters, digits, dots, dashes or underscores`,
+          byte,
+        )
       : takes.length + gives.length > 0
-        ? new Flaw('a method has neither parameters nor a result; use arg and return_int, or do not export it', byte)
+        ? new ValidationError(
+            'a method has neither parameters nor a result; use arg and return_int, or do not export it',
+            byte,
+          )
         : undefined
-    if (flaw !== undefined) throw Object.assign(flaw, { inFunction: index })
+    if (violation !== undefined) throw Object.assign(violation, { inFunction: index })
   }
   if (exported.length === 0)
-    throw new Flaw('the module has no method; export a function without parameters, in C with METHOD(name)')
+    throw new ValidationError('the module has no method; export a function without parameters, in C with METHOD(name)')
   if (exported.length <= moduleLimits.methods) return exported.map(({ name }) => name)
-  throw new Flaw(`${exported.length} methods, where ${moduleLimits.methods} are allowed; split the program`)
+  throw new ValidationError(`${exported.length} methods, where ${moduleLimits.methods} are allowed; split the program`)
 }
 
-function invalid({ byte, inFunction, message }: Flaw, module: Sections | undefined): NitroError {
+function invalid({ byte, inFunction, message }: ValidationError, module: Sections | undefined): NitroError {
   const name = module === undefined || inFunction === undefined ? undefined : functionName(module, inFunction)
   const places = [
-    ...(inFunction === undefined ? [] : [`function ${inFunction}${name === undefined ? '' : ` ${shown(name)}`}`]),
+    ...(inFunction === undefined ? [] : [`function ${inFunction}${name === undefined ? '' : ` ${quoteName(name)}`}`]),
     ...(byte === undefined ? [] : [`byte ${byte}`]),
   ]
   const reason = places.length === 0 ? message : `${places.join(', ')}: ${message}`

@@ -5,12 +5,12 @@
 import { ByteWriter, NitroError, encodeValueTo, isNitroError } from '../../base/index.ts'
 import type { Wasm } from '../../base/index.ts'
 import { errorResult, okStatus } from '../format/result.ts'
-import type { Runnable, RunPlace } from '../modules/runnable.ts'
+import type { Runnable, RunContext } from '../modules/runnable.ts'
 import { programError } from '../user-programs/user-programs.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
-import { Folder, Home } from './folder.ts'
+import { ScopedState, ProgramScope } from './folder.ts'
 import { Call, Host } from './host.ts'
-import { Instance, Stop } from './instance.ts'
+import { Instance, CallAbort } from './instance.ts'
 import type { Sections } from './sections.ts'
 
 export class ModuleProgram implements Runnable {
@@ -21,8 +21,8 @@ export class ModuleProgram implements Runnable {
   /** Reused only for numeric results, since it would otherwise hold on to the memory of the largest result. */
   private readonly numbers = new ByteWriter(16)
   private readonly methods: ReadonlyMap<string, () => unknown>
-  private place: RunPlace | undefined
-  private home: Home | undefined
+  private context: RunContext | undefined
+  private scope: ProgramScope | undefined
 
   /** Throws `HostFailed`. */
   constructor(wasm: Wasm, compiled: object, module: Sections, methods: readonly string[]) {
@@ -32,34 +32,40 @@ export class ModuleProgram implements Runnable {
     this.methods = new Map(methods.map((name) => [name, instance.exported(name)]))
   }
 
-  run(place: RunPlace, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined {
+  run(
+    context: RunContext,
+    method: string,
+    args: Uint8Array,
+    times: ViewTimes,
+    isQuery: boolean,
+  ): Uint8Array | undefined {
     const { host, instance } = this
     const run = this.methods.get(method)
     if (run === undefined) return undefined
-    if (place !== this.place || this.home === undefined) {
-      this.place = place
-      this.home = new Home(place.name, place.base)
-      host.print = place.print
+    if (context !== this.context || this.scope === undefined) {
+      this.context = context
+      this.scope = new ProgramScope(context.name, context.base)
+      host.print = context.print
     }
-    const folder = new Folder(this.home, times, isQuery)
-    const call = new Call(folder, args)
+    const state = new ScopedState(this.scope, times, isQuery)
+    const call = new Call(state, args)
     host.current = call
     let result: Uint8Array
     this.failure = undefined
     try {
       instance.run(run)
-      result = this.resultOf(call, place.base.limits.resultBytes)
+      result = this.resultOf(call, context.base.limits.resultBytes)
     } catch (thrown) {
-      if (!(thrown instanceof Stop || isNitroError(thrown)) || isNitroError(thrown, 'HostFailed')) throw thrown
+      if (!(thrown instanceof CallAbort || isNitroError(thrown)) || isNitroError(thrown, 'HostFailed')) throw thrown
       this.failure = thrown.code
-      result = programError(place.name, method, thrown.code, thrown instanceof Stop ? thrown.details : null)
+      result = programError(context.name, method, thrown.code, thrown instanceof CallAbort ? thrown.details : null)
     } finally {
       host.current = undefined
-      instance.wipe()
+      instance.restore()
       this.spent = instance.spent
     }
-    folder.view.close()
-    if (this.failure === undefined && folder.changes > 0) folder.view.commit()
+    state.view.close()
+    if (this.failure === undefined && state.changes > 0) state.view.commit()
     return result
   }
 

@@ -5,7 +5,7 @@
 import { strictText } from '../../base/index.ts'
 
 /** A rule that a module breaks, and where. */
-export class Flaw extends Error {
+export class ValidationError extends Error {
   /** The offset in the module, or undefined if the error concerns the whole module. */
   readonly byte: number | undefined
   /** The index of the function that contains the error. */
@@ -36,7 +36,7 @@ export class Reader {
   }
 
   refuse(reason: string): never {
-    throw new Flaw(reason, this.mark)
+    throw new ValidationError(reason, this.mark)
   }
 
   /** Throws for bytes that no compiler would produce. */
@@ -108,15 +108,15 @@ export class Reader {
   }
 
   /** A count, which must not be above `max`. */
-  count(what: string, most: number): number {
+  count(what: string, max: number): number {
     const count = this.u32()
     if (count > this.end - this.at) this.malformed('it ends too early')
-    if (count > most) this.refuse(`${count} ${what}, where ${most} are allowed`)
+    if (count > max) this.refuse(`${count} ${what}, where ${max} are allowed`)
     return count
   }
 
-  vector<T>(what: string, most: number, read: () => T): T[] {
-    return Array.from({ length: this.count(what, most) }, () => {
+  vector<T>(what: string, max: number, read: () => T): T[] {
+    return Array.from({ length: this.count(what, max) }, () => {
       this.mark = this.at
       return read()
     })

@@ -3,9 +3,9 @@
  * it does not block a member's event loop.
  */
 import { Additions, addedFunctions } from './additions.ts'
-import { Code } from './code.ts'
+import { CodeWriter } from './code.ts'
 import { Instrumenter } from './instrument.ts'
-import { Flaw, Reader } from './reader.ts'
+import { ValidationError, Reader } from './reader.ts'
 import { exportKinds, headerBytes, sectionIds } from './sections.ts'
 import type { Sections, Signature } from './sections.ts'
 
@@ -13,7 +13,7 @@ import type { Sections, Signature } from './sections.ts'
 export type Sliced<Result> = Generator<void, Result, void>
 
 /** Runs sliced work without pausing. */
-export function whole<Result>(work: Sliced<Result>): Result {
+export function runToCompletion<Result>(work: Sliced<Result>): Result {
   for (;;) {
     const step = work.next()
     if (step.done === true) return step.value
@@ -22,57 +22,57 @@ export function whole<Result>(work: Sliced<Result>): Result {
 
 /** The number of instructions per slice. An instruction also counts for a fraction of the complexity that it adds. */
 const sliceSteps = 256
-const tanglePerStep = 64
+const complexityPerStep = 64
 
 /**
  * Validates the code of a module and returns the instrumented module. In addition to its own exports, that exports each
  * function as `~INDEX`, the added functions, and `~memory`. It has no start section: the instance calls the start
  * function itself, with fuel. Throws a `ValidationError`.
  */
-export function* rewritten(module: Sections): Sliced<Uint8Array<ArrayBuffer>> {
+export function* rewriteModule(module: Sections): Sliced<Uint8Array<ArrayBuffer>> {
   const added = new Additions(module)
-  const out = new Code(2 * module.limits.functionBytes)
+  const out = new CodeWriter(2 * module.limits.functionBytes)
   const names = Object.keys(addedFunctions)
   out.raw(module.bytes.subarray(0, headerBytes))
-  const extend = (id: number, count: number): number => extended(out, id, module.contents.get(id), count)
+  const extend = (id: number, count: number): number => beginSection(out, id, module.contents.get(id), count)
   const copy = (id: number): void => {
     if (module.contents.has(id)) out.fillLength(extend(id, 0))
   }
 
-  let blank = extend(sectionIds.types, added.types.length)
+  let placeholder = extend(sectionIds.types, added.types.length)
   for (const type of added.types) writeType(out, type)
-  out.fillLength(blank)
+  out.fillLength(placeholder)
   copy(sectionIds.imports)
-  blank = extend(sectionIds.functions, names.length)
+  placeholder = extend(sectionIds.functions, names.length)
   for (const at of names.keys()) out.uint(module.types.length + at)
-  out.fillLength(blank)
+  out.fillLength(placeholder)
   copy(sectionIds.table)
-  blank = extended(out, sectionIds.memory, undefined, 1)
+  placeholder = beginSection(out, sectionIds.memory, undefined, 1)
   out.op(1, added.pages).uint(added.pages)
-  out.fillLength(blank)
-  blank = extend(sectionIds.globals, added.globalCount)
+  out.fillLength(placeholder)
+  placeholder = extend(sectionIds.globals, added.globalCount)
   added.writeGlobals(out)
-  out.fillLength(blank)
+  out.fillLength(placeholder)
 
-  blank = extend(sectionIds.exports, module.functions.length + names.length + 1)
+  placeholder = extend(sectionIds.exports, module.functions.length + names.length + 1)
   writeExport(out, 'memory', exportKinds.memory, 0)
   for (const [name, index] of Object.entries(added.functions)) writeExport(out, name, exportKinds.function, index)
   for (const index of module.functions.keys()) {
     writeExport(out, String(index), exportKinds.function, index)
     if (index % sliceSteps === 0) yield
   }
-  out.fillLength(blank)
+  out.fillLength(placeholder)
   copy(sectionIds.elements)
 
-  blank = extended(out, sectionIds.code, undefined, module.bodies.length + names.length)
+  placeholder = beginSection(out, sectionIds.code, undefined, module.bodies.length + names.length)
   yield* writeBodies(module, added, out)
   added.writeBodies(out)
-  out.fillLength(blank)
+  out.fillLength(placeholder)
   copy(sectionIds.data)
   return new Uint8Array(out.view())
 }
 
-function* writeBodies(module: Sections, added: Additions, out: Code): Sliced<void> {
+function* writeBodies(module: Sections, added: Additions, out: CodeWriter): Sliced<void> {
   let steps = 0
   for (const [at, body] of module.bodies.entries()) {
     const index = module.imports.length + at
@@ -80,15 +80,15 @@ function* writeBodies(module: Sections, added: Additions, out: Code): Sliced<voi
     try {
       const instrumenter = new Instrumenter(module, added, reader, module.functions[index] as Signature, out)
       const { checker } = instrumenter
-      for (let tangle = 0, isOpen = true; isOpen; tangle = checker.tangle) {
+      for (let complexity = 0, isOpen = true; isOpen; complexity = checker.complexity) {
         isOpen = instrumenter.step()
-        steps += 1 + (checker.tangle - tangle) / tanglePerStep
+        steps += 1 + (checker.complexity - complexity) / complexityPerStep
         if (steps < sliceSteps) continue
         steps = 0
         yield
       }
     } catch (error) {
-      if (error instanceof Flaw) error.inFunction = index
+      if (error instanceof ValidationError) error.inFunction = index
       throw error
     }
   }
@@ -97,20 +97,20 @@ function* writeBodies(module: Sections, added: Additions, out: Code): Sliced<voi
 /**
  * Starts a section with its original entries and a count increased by `more`. Returns the placeholder for its length.
  */
-function extended(out: Code, id: number, content: Uint8Array | undefined, more: number): number {
+function beginSection(out: CodeWriter, id: number, content: Uint8Array | undefined, more: number): number {
   const reader = new Reader(content ?? Uint8Array.of(0))
-  const blank = out.op(id).blank()
+  const placeholder = out.op(id).placeholder()
   out.uint(reader.u32() + more)
   out.raw(reader.rest())
-  return blank
+  return placeholder
 }
 
-function writeType(out: Code, { takes, gives }: Signature): void {
+function writeType(out: CodeWriter, { takes, gives }: Signature): void {
   out.u8(0x60)
   for (const types of [takes, gives]) out.blob(Uint8Array.from(types))
 }
 
-function writeExport(out: Code, name: string, kind: number, index: number): void {
+function writeExport(out: CodeWriter, name: string, kind: number, index: number): void {
   out.string(`~${name}`)
   out.op(kind, index)
 }

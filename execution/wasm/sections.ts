@@ -6,7 +6,7 @@ import { concatBytes, hex } from '../../base/index.ts'
 import { wasmPageBytes } from './limits.ts'
 import type { WasmLimits } from './limits.ts'
 import { f32, f64, i32, i64, op, refusals } from './opcodes.ts'
-import { Flaw, Reader } from './reader.ts'
+import { ValidationError, Reader } from './reader.ts'
 
 export const sectionIds = {
   custom: 0,
@@ -44,7 +44,7 @@ export interface Global {
 }
 
 /** An import or an export, and its offset in the module. */
-interface Named {
+interface NamedEntry {
   readonly name: string
   readonly byte: number
 }
@@ -67,13 +67,13 @@ export class Sections {
   readonly bytes: Uint8Array
   readonly limits: WasmLimits
   types: readonly Signature[] = []
-  imports: readonly (Named & { readonly module: string })[] = []
+  imports: readonly (NamedEntry & { readonly module: string })[] = []
   /** The signatures of all functions, the imported ones first. */
   functions: readonly Signature[] = []
   table: Size | undefined
   memory: Size | undefined
   globals: readonly Global[] = []
-  exports: readonly (Named & { readonly kind: number; readonly index: number })[] = []
+  exports: readonly (NamedEntry & { readonly kind: number; readonly index: number })[] = []
   start: number | undefined
   bodies: readonly Reader[] = []
   /** Where the data segments begin and end in memory. */
@@ -81,7 +81,7 @@ export class Sections {
   /** The content of each section that is there, by id. */
   readonly contents = new Map<number, Uint8Array>()
   /** The header, and each section but the custom ones. */
-  private readonly kept: Uint8Array[] = []
+  private readonly strippedParts: Uint8Array[] = []
   private dataCount: number | undefined
   private dataSegments = 0
   private elements = 0
@@ -91,7 +91,7 @@ export class Sections {
     this.bytes = bytes
     this.limits = limits
     checkHeader(bytes)
-    this.kept.push(bytes.subarray(0, headerBytes))
+    this.strippedParts.push(bytes.subarray(0, headerBytes))
     const reader = new Reader(bytes, headerBytes)
     for (let count = 1, place = -1; !reader.isDone; count++) {
       reader.mark = reader.at
@@ -116,14 +116,14 @@ export class Sections {
 
   /** The module without its custom sections. */
   stripped(): Uint8Array {
-    return concatBytes(this.kept)
+    return concatBytes(this.strippedParts)
   }
 
   private keep(section: Uint8Array): void {
-    this.kept.push(section)
+    this.strippedParts.push(section)
     const most = this.limits.bytes
-    if (this.kept.reduce((sum, { length }) => sum + length, 0) <= most) return
-    throw new Flaw(`code and data have more than ${most} bytes; build for size, as with -Os`)
+    if (this.strippedParts.reduce((sum, { length }) => sum + length, 0) <= most) return
+    throw new ValidationError(`code and data have more than ${most} bytes; build for size, as with -Os`)
   }
 
   private read(id: number, reader: Reader): void {
@@ -175,7 +175,7 @@ export class Sections {
     const name = reader.name()
     if (reader.u8() !== exportKinds.function) {
       const advice = name === '__linear_memory' ? 'this is an object file, so link it' : 'build without --import-memory'
-      reader.refuse(`${shown(`${module}.${name}`)} is imported and no function; ${advice}`)
+      reader.refuse(`${quoteName(`${module}.${name}`)} is imported and no function; ${advice}`)
     }
     this.functions = [...this.functions, this.typeAt(reader)]
     return { module, name, byte }
@@ -206,9 +206,9 @@ export class Sections {
       const name = reader.name()
       const kind = reader.u8()
       const index = reader.u32()
-      if (index >= (counts[kind] ?? 0)) reader.malformed(`${shown(name)} is exported and not there`)
-      if (names.has(name)) reader.malformed(`${shown(name)} is exported twice`)
-      if (name.startsWith('~')) reader.refuse(`the export ${shown(name)} begins with ~; give it another name`)
+      if (index >= (counts[kind] ?? 0)) reader.malformed(`${quoteName(name)} is exported and not there`)
+      if (names.has(name)) reader.malformed(`${quoteName(name)} is exported twice`)
+      if (name.startsWith('~')) reader.refuse(`the export ${quoteName(name)} begins with ~; give it another name`)
       names.add(name)
       return { name, kind, index, byte }
     })
@@ -248,9 +248,10 @@ export class Sections {
 function checkHeader(bytes: Uint8Array): void {
   const header = hex(bytes.subarray(0, headerBytes))
   if (header === '0061736d01000000') return
-  if (header === '0061736d0d000100') throw new Flaw('this is a component; build a plain module, without WASI', 4)
-  if (bytes.length === 0) throw new Flaw('the file is empty; give the .wasm file that a compiler has made')
-  throw new Flaw('this is no WebAssembly of version 1; give the .wasm file that a compiler has made', 0)
+  if (header === '0061736d0d000100')
+    throw new ValidationError('this is a component; build a plain module, without WASI', 4)
+  if (bytes.length === 0) throw new ValidationError('the file is empty; give the .wasm file that a compiler has made')
+  throw new ValidationError('this is no WebAssembly of version 1; give the .wasm file that a compiler has made', 0)
 }
 
 function sizeAt(reader: Reader): Size {
@@ -294,7 +295,7 @@ function constant(reader: Reader, type: number): number {
 }
 
 /** Quotes a name from a module for an error message, truncated and reduced to printable ASCII. */
-export function shown(name: string): string {
+export function quoteName(name: string): string {
   const plain = name.slice(0, 80).replaceAll(/[^ !#-~]/g, '?')
   return `"${plain}${name.length > 80 ? '...' : ''}"`
 }
@@ -319,7 +320,7 @@ export function functionName({ bytes, exports }: Sections, index: number): strin
       }
     }
   } catch (error) {
-    if (!(error instanceof Flaw)) throw error
+    if (!(error instanceof ValidationError)) throw error
   }
   return exports.find((one) => one.kind === exportKinds.function && one.index === index)?.name
 }

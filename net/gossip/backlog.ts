@@ -4,7 +4,7 @@
  */
 import { overheadBytes } from './limits.ts'
 
-interface Kept {
+interface BacklogEntry {
   readonly room: string
   readonly frame: Uint8Array
 }
@@ -13,7 +13,7 @@ export class Backlog {
   bytes = 0
   private readonly capacityBytes: number
   /** Oldest first, from `first` on. */
-  private all: (Kept | undefined)[] = []
+  private all: (BacklogEntry | undefined)[] = []
   private first = 0
   private readonly rooms = new Map<string, Set<Uint8Array>>()
 
@@ -22,8 +22,8 @@ export class Backlog {
   }
 
   /** Stores a copy of the frame. Returns the number of older frames that were evicted. */
-  add(room: string, lent: Uint8Array): number {
-    const frame = new Uint8Array(lent)
+  add(room: string, borrowed: Uint8Array): number {
+    const frame = new Uint8Array(borrowed)
     this.all.push({ room, frame })
     this.rooms.set(room, (this.rooms.get(room) ?? new Set<Uint8Array>()).add(frame))
     this.bytes += overheadBytes + room.length + frame.length
@@ -33,7 +33,7 @@ export class Backlog {
   }
 
   private dropOldest(): void {
-    const { room, frame } = this.all[this.first] as Kept
+    const { room, frame } = this.all[this.first] as BacklogEntry
     this.all[this.first++] = undefined
     this.bytes -= overheadBytes + room.length + frame.length
     const frames = this.rooms.get(room)

@@ -4,34 +4,34 @@
  */
 import { emptyBytes } from '../../base/index.ts'
 import { overheadBytes } from './limits.ts'
-import type { Show } from './room-messages.ts'
+import type { ShowMessage } from './room-messages.ts'
 
-interface Posted<Source> {
+interface SeatEntry<Source> {
   readonly source: Source
-  readonly show: Show
+  readonly show: ShowMessage
 }
 
 /** Estimates the memory, in bytes, that a seat's presence state takes. */
-export function weightOf({ room, user, state }: Show): number {
+export function weightOf({ room, user, state }: ShowMessage): number {
   return state.length === 0 ? 0 : overheadBytes + room.length + user.length + state.length
 }
 
 /** The message that hides a seat. */
-export function hidden(room: string, seat: string): Show {
+export function hidden(room: string, seat: string): ShowMessage {
   return { type: 'show', room, seat, user: '', state: emptyBytes }
 }
 
-export class Boards<Source> {
+export class SeatTable<Source> {
   bytes = 0
   /** Entries by room and seat, the latest last. Empty maps, lists and states are removed. */
-  private readonly rooms = new Map<string, Map<string, readonly Posted<Source>[]>>()
+  private readonly rooms = new Map<string, Map<string, readonly SeatEntry<Source>[]>>()
 
   /**
    * Records a source's state for a seat. Returns the seat's new effective state, or undefined if it is unchanged. A
    * user cannot take over another user's seat.
    */
-  post(source: Source, show: Show): Show | undefined {
-    const seats = this.rooms.get(show.room) ?? new Map<string, readonly Posted<Source>[]>()
+  update(source: Source, show: ShowMessage): ShowMessage | undefined {
+    const seats = this.rooms.get(show.room) ?? new Map<string, readonly SeatEntry<Source>[]>()
     const before = seats.get(show.seat) ?? []
     const after = before.filter((one) => one.source !== source)
     if (show.state.length > 0 && after.every((one) => one.show.user === show.user)) after.push({ source, show })
@@ -44,16 +44,16 @@ export class Boards<Source> {
     return after.at(-1) === before.at(-1) ? undefined : (after.at(-1)?.show ?? hidden(show.room, show.seat))
   }
 
-  in(room: string): Show[] {
-    return [...(this.rooms.get(room)?.values() ?? [])].flatMap((posted) => posted.at(-1)?.show ?? [])
+  in(room: string): ShowMessage[] {
+    return [...(this.rooms.get(room)?.values() ?? [])].flatMap((entries) => entries.at(-1)?.show ?? [])
   }
 
   /** Returns each source's entry for a seat, the latest last. */
-  about(room: string, seat: string): readonly Posted<Source>[] {
+  entriesOf(room: string, seat: string): readonly SeatEntry<Source>[] {
     return this.rooms.get(room)?.get(seat) ?? []
   }
 
-  from(isWanted: (source: Source) => boolean): Show[] {
+  from(isWanted: (source: Source) => boolean): ShowMessage[] {
     const all = [...this.rooms.values()].flatMap((seats) => [...seats.values()].flat())
     return all.filter(({ source }) => isWanted(source)).map(({ show }) => show)
   }

@@ -4,7 +4,7 @@ import type { Metrics } from '../../base/index.ts'
 import { meshLimits } from './limits.ts'
 
 /** Returns the function to call for each malformed frame. */
-export function damageCounter(metrics: Metrics, end: (error: NitroError) => void): () => void {
+export function malformedFrameCounter(metrics: Metrics, end: (error: NitroError) => void): () => void {
   let count = 0
   return () => {
     metrics.add('nitrostate_mesh_damaged_total')

@@ -5,10 +5,10 @@
 import { NitroError, decodeValue, emptyBytes, fraction } from '../../base/index.ts'
 import type { Clock, Metrics, Random, Scheduler, Timer, Value } from '../../base/index.ts'
 import { hidden } from './boards.ts'
-import { damageCounter } from './damage.ts'
+import { malformedFrameCounter } from './damage.ts'
 import { meshLimits } from './limits.ts'
 import { Members, tickMs } from './members.ts'
-import type { Card } from './members.ts'
+import type { MemberRecord } from './members.ts'
 import { readFrame } from './messages.ts'
 import type { Message, MessageOf } from './messages.ts'
 import { Neighbours } from './neighbours.ts'
@@ -46,7 +46,7 @@ export interface MeshMember {
 export interface GossipOptions extends Pick<MeshMember, 'id' | 'label' | 'address'> {
   readonly join: readonly string[]
   /** Whether only the addresses of `join` are dialed. */
-  readonly isGuest: boolean
+  readonly dialsJoinOnly: boolean
   readonly protocols: readonly GossipProtocol<unknown, unknown>[]
   /** Default: `meshLimits.keptBytes`. */
   readonly keptBytes?: number
@@ -64,7 +64,7 @@ export interface GossipOptions extends Pick<MeshMember, 'id' | 'label' | 'addres
 }
 
 /** Callbacks through which the owner of a link reports its events. */
-export interface Linked {
+export interface LinkEvents {
   frame(bytes: Uint8Array): void
   /** A frame arrived that is not a mesh frame. */
   damaged(): void
@@ -102,7 +102,7 @@ export class Gossip {
     this.protocols = new Map(
       options.protocols.map((one) => [keyOf(one), new RunningProtocol(one, { ...options, neighbours })]),
     )
-    const own: Card = {
+    const own: MemberRecord = {
       type: 'alive',
       id,
       version: 1,
@@ -112,8 +112,8 @@ export class Gossip {
       links: [],
     }
     const members = new Members(own, neighbours, {
-      joined: (card) => this.joined(card),
-      gone: (card, isDead) => this.gone(card, isDead),
+      joined: (record) => this.joined(record),
+      gone: (record, isDead) => this.gone(record, isDead),
       accused: () => this.probes.slowDown(),
     })
     this.members = members
@@ -122,7 +122,7 @@ export class Gossip {
     const hangUp = (one: string): void => this.unlink(one)
     const failed = (one: string): void => {
       metrics.add('nitrostate_mesh_probes_failed_total')
-      members.doubt(one)
+      members.raiseSuspicion(one)
     }
     this.probes = new Probes({ self: id, routes, send: (ping) => this.forward(ping), failed, broken: hangUp })
     const parts = { ...options, members, neighbours, routes }
@@ -184,7 +184,7 @@ export class Gossip {
   }
 
   /** Adds a link. If two members dial each other, the link dialed by the member with the smaller id is kept. */
-  link(neighbour: Neighbour): Linked {
+  link(neighbour: Neighbour): LinkEvents {
     const { id, isDialed, wire } = neighbour
     const { neighbours, members, options } = this
     const isSecond = neighbours.all.get(id)?.isDialed === !isDialed && isDialed !== options.id < id
@@ -196,14 +196,16 @@ export class Gossip {
       this.probes.add(id)
       // Accept the neighbour's member record even if its version is old, because protocol messages may follow it
       // immediately.
-      members.graves.delete(id)
+      members.tombstones.delete(id)
       members.relinked()
       neighbours.send(id, members.own)
       neighbours.send(id, this.summary())
       this.meet(id)
     }
     const isCurrent = (): boolean => neighbours.all.get(id) === neighbour
-    const damaged = damageCounter(options.metrics, (error) => (isCurrent() ? this.unlink(id, error) : undefined))
+    const damaged = malformedFrameCounter(options.metrics, (error) =>
+      isCurrent() ? this.unlink(id, error) : undefined,
+    )
     return {
       damaged,
       frame: (bytes) => {
@@ -211,7 +213,7 @@ export class Gossip {
         options.metrics.add('nitrostate_mesh_received_bytes_total', bytes.length)
         const messages = readFrame(bytes)
         if (messages === undefined) damaged()
-        else for (const message of messages) this.hear(message, id)
+        else for (const message of messages) this.receive(message, id)
       },
       closed: () => (isCurrent() ? this.unlink(id) : undefined),
     }
@@ -233,21 +235,21 @@ export class Gossip {
     for (const key of this.members.living.get(id)?.protocols ?? []) this.protocols.get(key)?.meet(id)
   }
 
-  private joined(card: Card): void {
-    this.options.memberChanged(memberOf(card, 'alive'))
-    this.meet(card.id)
+  private joined(record: MemberRecord): void {
+    this.options.memberChanged(memberOf(record, 'alive'))
+    this.meet(record.id)
   }
 
-  private gone(card: Card, isDead: boolean): void {
+  private gone(record: MemberRecord, isDead: boolean): void {
     if (isDead) this.options.metrics.add('nitrostate_mesh_deaths_total')
-    this.unlink(card.id)
-    this.presence.forget(card.id)
-    this.options.memberChanged(memberOf(card, isDead ? 'dead' : 'left'))
+    this.unlink(record.id)
+    this.presence.forget(record.id)
+    this.options.memberChanged(memberOf(record, isDead ? 'dead' : 'left'))
   }
 
   // --- messages ---
 
-  private hear(message: Message, from: string): void {
+  private receive(message: Message, from: string): void {
     if ('path' in message && message.path.at(-1) !== this.options.id) return this.forward(message)
     switch (message.type) {
       case 'alive':
@@ -270,15 +272,15 @@ export class Gossip {
         return this.repair(message, from)
       case 'rumor':
       case 'have':
-        return this.rumors.hear(message, from)
+        return this.rumors.receive(message, from)
       case 'want':
         return this.rumors.want(message, from)
       case 'shown':
-        return this.presence.hear(message, from)
+        return this.presence.receive(message, from)
       case 'letter':
         return this.deliver(message.path[0] ?? from, unnamed, message.payload)
       case 'custom':
-        return this.withValue(message.payload, (value) => this.protocols.get(message.protocol)?.hear(from, value))
+        return this.withValue(message.payload, (value) => this.protocols.get(message.protocol)?.receive(from, value))
     }
   }
 
@@ -317,7 +319,7 @@ export class Gossip {
   private deliver(origin: string, topic: string, payload: Uint8Array): void {
     const { id, published, metrics } = this.options
     if (topic !== unnamed) this.withValue(payload, (value) => published(topic, value, origin))
-    else if (origin !== id && !this.relay.hear(origin, payload)) metrics.add('nitrostate_mesh_damaged_total')
+    else if (origin !== id && !this.relay.receive(origin, payload)) metrics.add('nitrostate_mesh_damaged_total')
   }
 
   private shown(member: string, key: string, value: Uint8Array, before: Uint8Array): void {
@@ -327,7 +329,7 @@ export class Gossip {
     } else if (value.length > 0) this.deliver(member, unnamed, value)
     else {
       const last = decode(roomMessage, before)
-      if (last?.type === 'show') this.relay.hear(member, encode(roomMessage, hidden(last.room, last.seat)))
+      if (last?.type === 'show') this.relay.receive(member, encode(roomMessage, hidden(last.room, last.seat)))
     }
   }
 
@@ -335,7 +337,7 @@ export class Gossip {
 
   list(): MeshMember[] {
     const { living, suspicions } = this.members
-    return [...living.values()].map((card) => memberOf(card, suspicions.has(card.id) ? 'suspect' : 'alive'))
+    return [...living.values()].map((record) => memberOf(record, suspicions.has(record.id) ? 'suspect' : 'alive'))
   }
 
   /** Throws `LimitExceeded`, `Overloaded`. */
@@ -368,6 +370,6 @@ export class Gossip {
   }
 }
 
-function memberOf({ id, label, address, links, protocols }: Card, state: MeshMember['state']): MeshMember {
+function memberOf({ id, label, address, links, protocols }: MemberRecord, state: MeshMember['state']): MeshMember {
   return { id, label, address, state, links: [...links], protocols: [...protocols] }
 }

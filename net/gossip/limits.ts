@@ -23,7 +23,7 @@ export const meshLimits = {
 } as const
 
 /** The largest payload of one room message. A whole document fits. */
-export const toldBytesMax: number = 2 * 1024 * 1024
+export const roomPayloadBytesMax: number = 2 * 1024 * 1024
 
 /** Estimated memory overhead of each retained message or seat. */
 export const overheadBytes = 400

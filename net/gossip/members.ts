@@ -7,7 +7,7 @@
  * ticks, so a member that was paused does not time out the others when it resumes.
  */
 import { meshLimits } from './limits.ts'
-import { markOf } from './messages.ts'
+import { versionHash } from './messages.ts'
 import type { MessageOf } from './messages.ts'
 import type { Neighbours } from './neighbours.ts'
 
@@ -18,20 +18,20 @@ const suspicionTicks: readonly number[] = [20, 16, 14, 12]
  * How long a tombstone is kept. During this time stale records cannot revive a dead member, and its address is
  * redialed.
  */
-const rememberedTicks = 3_600_000 / tickMs
+const tombstoneTicks = 3_600_000 / tickMs
 /**
  * In a larger mesh, link changes are announced only at the next tick, because each member record crosses every link.
  */
 const fewMembers = 16
 
-export type Card = MessageOf<'alive'>
+export type MemberRecord = MessageOf<'alive'>
 
 interface Suspicion {
   readonly by: Set<string>
   ticks: number
 }
 
-interface Grave {
+interface Tombstone {
   readonly version: number
   /** Empty if the member left cleanly. */
   readonly address: string
@@ -39,99 +39,100 @@ interface Grave {
 }
 
 export interface MemberEvents {
-  joined(card: Card): void
+  joined(record: MemberRecord): void
   /** The member has left cleanly, or is considered dead. */
-  gone(card: Card, isDead: boolean): void
+  gone(record: MemberRecord, isDead: boolean): void
   /** This member had to refute a suspicion. */
   accused(): void
 }
 
 export class Members {
-  own: Card
+  own: MemberRecord
   /** Includes this member and suspects. */
-  readonly living = new Map<string, Card>()
+  readonly living = new Map<string, MemberRecord>()
   readonly suspicions = new Map<string, Suspicion>()
   /** Oldest first. */
-  readonly graves = new Map<string, Grave>()
+  readonly tombstones = new Map<string, Tombstone>()
   digest = 0
   /** Incremented whenever a member record or a suspicion is added or removed. */
   changes = 0
   private ticks = 0
-  private isCardStale = false
+  private isRecordStale = false
   /** The ids of the records that still have to be forwarded, each with the members known to have it already. */
   private readonly news = new Map<string, Set<string>>()
   private readonly neighbours: Neighbours
   private readonly events: MemberEvents
 
-  constructor(own: Card, neighbours: Neighbours, events: MemberEvents) {
+  constructor(own: MemberRecord, neighbours: Neighbours, events: MemberEvents) {
     this.own = own
     this.neighbours = neighbours
     this.events = events
     this.put(own.id, own)
   }
 
-  private put(id: string, card: Card | undefined): void {
-    this.digest ^= markOf(id, this.living.get(id)?.version ?? 0) ^ markOf(id, card?.version ?? 0)
-    if (card === undefined) this.living.delete(id)
-    else this.living.set(id, card)
+  private put(id: string, record: MemberRecord | undefined): void {
+    this.digest ^= versionHash(id, this.living.get(id)?.version ?? 0) ^ versionHash(id, record?.version ?? 0)
+    if (record === undefined) this.living.delete(id)
+    else this.living.set(id, record)
     this.suspicions.delete(id)
     this.changes++
   }
 
   /** Reports that a link was added or removed. */
   relinked(): void {
-    if (this.living.size > fewMembers) this.isCardStale = true
+    if (this.living.size > fewMembers) this.isRecordStale = true
     else this.announce()
   }
 
   /** Broadcasts a new version of this member's record, which shows that it is alive and lists its links. */
   announce(above: number = this.own.version): void {
-    this.isCardStale = false
+    this.isRecordStale = false
     this.own = { ...this.own, version: above + 1, links: [...this.neighbours.all.keys()] }
     this.spread(this.own, this.own.id)
   }
 
-  private spread(card: Card, from: string): void {
-    this.put(card.id, card)
-    this.news.set(card.id, new Set([from, card.id]))
+  private spread(record: MemberRecord, from: string): void {
+    this.put(record.id, record)
+    this.news.set(record.id, new Set([from, record.id]))
     this.neighbours.wake()
   }
 
   flush(): void {
     for (const [id, knowing] of this.news) {
-      const card = this.living.get(id)
-      if (card !== undefined) this.neighbours.flood(card, (one) => knowing.has(one))
+      const record = this.living.get(id)
+      if (record !== undefined) this.neighbours.flood(record, (one) => knowing.has(one))
     }
     this.news.clear()
   }
 
-  alive(card: Card, from: string): void {
-    const { id, version } = card
+  alive(record: MemberRecord, from: string): void {
+    const { id, version } = record
     const before = this.living.get(id)
     if (version === before?.version) this.news.get(id)?.add(from)
-    if (version <= ((before ?? this.graves.get(id))?.version ?? 0)) return
+    if (version <= ((before ?? this.tombstones.get(id))?.version ?? 0)) return
     if (id === this.own.id) return this.announce(version)
     if (before === undefined && this.living.size >= meshLimits.members) return
-    this.graves.delete(id)
-    this.spread(card, from)
-    if (before === undefined) this.events.joined(card)
+    this.tombstones.delete(id)
+    this.spread(record, from)
+    if (before === undefined) this.events.joined(record)
   }
 
   /** Raises a suspicion against a member that this member cannot reach. */
-  doubt(id: string): void {
-    const card = this.living.get(id)
-    if (card !== undefined) this.suspect({ type: 'suspect', id, version: card.version, by: this.own.id }, this.own.id)
+  raiseSuspicion(id: string): void {
+    const record = this.living.get(id)
+    if (record !== undefined)
+      this.suspect({ type: 'suspect', id, version: record.version, by: this.own.id }, this.own.id)
   }
 
   suspect(message: MessageOf<'suspect'>, from: string): void {
     const { id, version, by } = message
-    const card = this.living.get(id)
-    if (card === undefined) return
+    const record = this.living.get(id)
+    if (record === undefined) return
     // Any member that has a newer record refutes the suspicion on the suspect's behalf.
-    if (version < card.version) return this.neighbours.send(from, card)
+    if (version < record.version) return this.neighbours.send(from, record)
     if (id === this.own.id) return this.refute(version)
     const suspicion = this.suspicions.get(id) ?? { by: new Set<string>(), ticks: 0 }
-    if (version > card.version || suspicion.by.has(by) || suspicion.by.size === suspicionTicks.length) return
+    if (version > record.version || suspicion.by.has(by) || suspicion.by.size === suspicionTicks.length) return
     suspicion.by.add(by)
     this.suspicions.set(id, suspicion)
     this.changes++
@@ -144,29 +145,29 @@ export class Members {
   }
 
   left(message: MessageOf<'left'>, from: string): void {
-    const card = this.living.get(message.id)
-    if (card === undefined || message.version < card.version) return
-    if (card === this.own) return this.refute(message.version)
+    const record = this.living.get(message.id)
+    if (record === undefined || message.version < record.version) return
+    if (record === this.own) return this.refute(message.version)
     this.neighbours.flood(message, (one) => one === from)
-    this.bury({ ...card, version: message.version }, false)
+    this.remove({ ...record, version: message.version }, false)
   }
 
-  private bury(card: Card, isDead: boolean): void {
-    this.put(card.id, undefined)
-    this.graves.set(card.id, { version: card.version, address: isDead ? card.address : '', tick: this.ticks })
-    this.events.gone(card, isDead)
+  private remove(record: MemberRecord, isDead: boolean): void {
+    this.put(record.id, undefined)
+    this.tombstones.set(record.id, { version: record.version, address: isDead ? record.address : '', tick: this.ticks })
+    this.events.gone(record, isDead)
   }
 
   tick(): void {
     this.ticks++
-    if (this.isCardStale) this.announce()
+    if (this.isRecordStale) this.announce()
     for (const [id, suspicion] of this.suspicions) {
       if (++suspicion.ticks > (suspicionTicks[suspicion.by.size - 1] as number))
-        this.bury(this.living.get(id) as Card, true)
+        this.remove(this.living.get(id) as MemberRecord, true)
     }
-    for (const [id, { tick }] of this.graves) {
-      if (this.graves.size <= meshLimits.members && this.ticks - tick < rememberedTicks) break
-      this.graves.delete(id)
+    for (const [id, { tick }] of this.tombstones) {
+      if (this.tombstones.size <= meshLimits.members && this.ticks - tick < tombstoneTicks) break
+      this.tombstones.delete(id)
     }
   }
 
@@ -175,11 +176,11 @@ export class Members {
    * alive but that has a tombstone here.
    */
   repair(to: string, theirs: ReadonlyMap<string, number>): void {
-    for (const card of this.living.values()) {
-      if (card.version > (theirs.get(card.id) ?? 0)) this.neighbours.send(to, card)
+    for (const record of this.living.values()) {
+      if (record.version > (theirs.get(record.id) ?? 0)) this.neighbours.send(to, record)
     }
     for (const [id, version] of theirs) {
-      if (version <= (this.graves.get(id)?.version ?? 0))
+      if (version <= (this.tombstones.get(id)?.version ?? 0))
         this.neighbours.send(to, { type: 'suspect', id, version, by: this.own.id })
     }
   }

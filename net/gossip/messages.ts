@@ -3,9 +3,9 @@
  * 32-bit checksum.
  */
 import { ByteReader, checksum32 } from '../../base/index.ts'
-import { meshLimits, overheadBytes, toldBytesMax } from './limits.ts'
-import { atMost, blob, list, oneOf, record, uint, unlessDamaged, words } from './shapes.ts'
-import type { Shape, Shaped } from './shapes.ts'
+import { meshLimits, overheadBytes, roomPayloadBytesMax } from './limits.ts'
+import { atMost, blob, list, oneOf, record, uint, unlessDamaged, boundedString } from './shapes.ts'
+import type { Shape, ValueOfShape } from './shapes.ts'
 
 /** The maximum number of broadcast origins that are tracked, including members that have left. */
 export const originsMax: number = 4 * meshLimits.members
@@ -22,9 +22,9 @@ const id: Shape<string> = {
     return String.fromCharCode(...codes)
   },
 }
-const protocol = words(meshLimits.name + 16)
+const protocol = boundedString(meshLimits.name + 16)
 /** Large enough for a room message, including the room's name. */
-const payload = blob(toldBytesMax + 16 * 1024)
+const payload = blob(roomPayloadBytesMax + 16 * 1024)
 /** The route from sender to receiver, including both. */
 const path = list(id, meshLimits.members)
 
@@ -33,8 +33,8 @@ export const meshMessage = oneOf({
   alive: {
     id,
     version: uint,
-    address: words(512),
-    label: words(meshLimits.name),
+    address: boundedString(512),
+    label: boundedString(meshLimits.name),
     protocols: list(protocol, meshLimits.protocols),
     links: list(id, meshLimits.links),
   },
@@ -49,7 +49,7 @@ export const meshMessage = oneOf({
     origins: list(record({ id, next: uint }), originsMax),
   },
   /** A broadcast message. The sender no longer has this origin's messages with numbers below `floor`. */
-  rumor: { origin: id, number: uint, floor: uint, ageMs: uint, topic: words(meshLimits.name), payload },
+  rumor: { origin: id, number: uint, floor: uint, ageMs: uint, topic: boundedString(meshLimits.name), payload },
   have: { origin: id, number: uint, floor: uint },
   want: { origin: id, number: uint },
   /**
@@ -60,14 +60,14 @@ export const meshMessage = oneOf({
     id,
     from: uint,
     to: uint,
-    entries: list(record({ key: words(32), value: payload }), Math.ceil(meshLimits.shownBytes / overheadBytes)),
+    entries: list(record({ key: boundedString(32), value: payload }), Math.ceil(meshLimits.shownBytes / overheadBytes)),
   },
   /** A room message addressed to one member. */
   letter: { path, payload },
   custom: { protocol, payload },
 })
 
-export type Message = Shaped<typeof meshMessage>
+export type Message = ValueOfShape<typeof meshMessage>
 export type MessageOf<Type extends Message['type']> = Extract<Message, { type: Type }>
 
 /** Returns undefined for a malformed frame. */
@@ -83,7 +83,7 @@ export function readFrame(frame: Uint8Array): Message[] | undefined {
 }
 
 /** Hashes a member id and a version. A digest is the XOR of these hashes. Version 0 contributes nothing. */
-export function markOf(member: string, version: number): number {
+export function versionHash(member: string, version: number): number {
   if (version === 0) return 0
   let mark = version
   for (let at = 0; at < member.length; at++) mark = Math.imul(mark ^ (mark >>> 15) ^ member.charCodeAt(at), 0x2c1b_3c6d)

@@ -9,7 +9,7 @@ import type { Message } from './messages.ts'
 import { encode } from './shapes.ts'
 
 /** A link, as the mesh uses it. */
-export interface Wire {
+export interface NeighbourLink {
   /** Returns false if the send buffer is full. */
   send(frame: Uint8Array): boolean
   close(error?: NitroError): void
@@ -17,7 +17,7 @@ export interface Wire {
 
 export interface Neighbour {
   readonly id: string
-  readonly wire: Wire
+  readonly wire: NeighbourLink
   /** Whether this end has dialed. */
   readonly isDialed: boolean
 }

@@ -3,33 +3,33 @@
  * The queue may hold more than the link accepts at once.
  */
 import { roomMessage } from './room-messages.ts'
-import type { Show } from './room-messages.ts'
+import type { ShowMessage } from './room-messages.ts'
 import { encode } from './shapes.ts'
 
-export class Owed {
+export class PresenceQueue {
   /** Undefined if the peer needs a reset followed by the full state. */
-  private shows: Map<string, Show> | undefined
+  private shows: Map<string, ShowMessage> | undefined
   /**
    * Seats removed since the queue was last empty. They need their own bound, because the relay's limits cover only
    * existing seats.
    */
   private gone = 0
-  private readonly all: () => readonly Show[]
+  private readonly all: () => readonly ShowMessage[]
   private readonly goneMax: number
 
-  constructor(all: () => readonly Show[], goneMax: number) {
+  constructor(all: () => readonly ShowMessage[], goneMax: number) {
     this.all = all
     this.goneMax = goneMax
     this.shows = bySeat(all())
   }
 
-  add(show: Show): void {
+  add(show: ShowMessage): void {
     if (show.state.length === 0 && ++this.gone > this.goneMax) this.shows = undefined
     this.shows?.set(keyOf(show), show)
   }
 
   /** Sends until `send` rejects a frame. Returns true if the queue is empty. */
-  pay(send: (frame: Uint8Array) => boolean): boolean {
+  drain(send: (frame: Uint8Array) => boolean): boolean {
     if (this.shows === undefined) {
       if (!send(encode(roomMessage, { type: 'reset' }))) return false
       this.shows = bySeat(this.all())
@@ -45,10 +45,10 @@ export class Owed {
   }
 }
 
-function bySeat(shows: readonly Show[]): Map<string, Show> {
+function bySeat(shows: readonly ShowMessage[]): Map<string, ShowMessage> {
   return new Map(shows.map((show) => [keyOf(show), show]))
 }
 
-function keyOf({ room, seat }: Show): string {
+function keyOf({ room, seat }: ShowMessage): string {
   return `${seat.length} ${seat}${room}`
 }

@@ -6,30 +6,30 @@
 import { emptyBytes, equalBytes } from '../../base/index.ts'
 import { meshLimits, overheadBytes } from './limits.ts'
 import type { Members } from './members.ts'
-import { markOf } from './messages.ts'
+import { versionHash } from './messages.ts'
 import type { MessageOf } from './messages.ts'
 import type { Neighbours } from './neighbours.ts'
 
-interface Shown {
+interface MemberPresence {
   version: number
   bytes: number
   readonly values: Map<string, Uint8Array>
 }
 
 /** Empty bytes stand for no value. */
-export type ShownChanged = (member: string, key: string, value: Uint8Array, before: Uint8Array) => void
+export type PresenceListener = (member: string, key: string, value: Uint8Array, before: Uint8Array) => void
 
 export class Presence {
   digest = 0
-  private readonly all = new Map<string, Shown>()
+  private readonly all = new Map<string, MemberPresence>()
   private readonly members: Members
   private readonly neighbours: Neighbours
-  private readonly changed: ShownChanged
+  private readonly changed: PresenceListener
   /** The values that this member has set during this turn. */
   private readonly unsent = new Map<string, Uint8Array>()
 
   /** `changed` is called only for the values of other members. */
-  constructor(members: Members, neighbours: Neighbours, changed: ShownChanged) {
+  constructor(members: Members, neighbours: Neighbours, changed: PresenceListener) {
     this.members = members
     this.neighbours = neighbours
     this.changed = changed
@@ -48,25 +48,25 @@ export class Presence {
     const { id } = this.members.own
     for (const [key, value] of this.unsent) {
       const from = this.versionOf(id)
-      this.take({ type: 'shown', id, from, to: from + 1, entries: [{ key, value }] }, id)
+      this.apply({ type: 'shown', id, from, to: from + 1, entries: [{ key, value }] }, id)
     }
     this.unsent.clear()
   }
 
-  hear(message: MessageOf<'shown'>, sender: string): void {
+  receive(message: MessageOf<'shown'>, sender: string): void {
     const { id, from, to } = message
     const version = this.versionOf(id)
     if (id === this.members.own.id || !this.members.living.has(id) || from > version || to <= version) return
     // Neighbours must receive a member's record before its presence.
     this.members.flush()
-    this.take(message, sender)
+    this.apply(message, sender)
   }
 
-  private take(message: MessageOf<'shown'>, sender: string): void {
+  private apply(message: MessageOf<'shown'>, sender: string): void {
     const { id, from, to, entries } = message
     const shown = this.all.get(id) ?? { version: 0, bytes: 0, values: new Map<string, Uint8Array>() }
     this.all.set(id, shown)
-    this.digest ^= markOf(id, shown.version) ^ markOf(id, to)
+    this.digest ^= versionHash(id, shown.version) ^ versionHash(id, to)
     shown.version = to
     this.neighbours.flood(message, (one) => one === id || this.members.isCovered(one, sender))
     if (from === 0) {
@@ -76,7 +76,7 @@ export class Presence {
     for (const { key, value } of entries) this.put(id, shown, key, value)
   }
 
-  private put(id: string, shown: Shown, key: string, value: Uint8Array): void {
+  private put(id: string, shown: MemberPresence, key: string, value: Uint8Array): void {
     const before = shown.values.get(key) ?? emptyBytes
     const bytes = shown.bytes + weightOf(value) - weightOf(before)
     if (equalBytes(before, value) || bytes > meshLimits.shownBytes) return
@@ -90,7 +90,7 @@ export class Presence {
     const shown = this.all.get(id)
     if (shown === undefined) return
     this.all.delete(id)
-    this.digest ^= markOf(id, shown.version)
+    this.digest ^= versionHash(id, shown.version)
     for (const key of shown.values.keys()) this.put(id, shown, key, emptyBytes)
   }
 

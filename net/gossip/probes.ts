@@ -18,7 +18,7 @@ const overdueTicks = 10
 const brokenTicks = 30
 const slownessMax = 3
 
-interface Watched {
+interface ProbeTarget {
   /** Since the last answer over the link itself. */
   silentTicks: number
   probe: { readonly number: number; readonly waitTicks: number; ticks: number } | undefined
@@ -34,7 +34,7 @@ export interface ProbesParts {
 
 export class Probes {
   private readonly parts: ProbesParts
-  private readonly watched = new Map<string, Watched>()
+  private readonly targets = new Map<string, ProbeTarget>()
   private ticks = 0
   /** How many ticks each of the two steps of a probe waits. */
   private slowness = 1
@@ -44,11 +44,11 @@ export class Probes {
   }
 
   add(id: string): void {
-    this.watched.set(id, { silentTicks: 0, probe: undefined })
+    this.targets.set(id, { silentTicks: 0, probe: undefined })
   }
 
   remove(id: string): void {
-    this.watched.delete(id)
+    this.targets.delete(id)
   }
 
   slowDown(): void {
@@ -56,7 +56,7 @@ export class Probes {
   }
 
   answered({ path, number }: MessageOf<'ack'>): void {
-    const one = this.watched.get(path[0] ?? '')
+    const one = this.targets.get(path[0] ?? '')
     if (one === undefined) return
     if (path.length === 2) one.silentTicks = 0
     if (one.probe?.number !== number) return
@@ -65,13 +65,13 @@ export class Probes {
   }
 
   tick(): void {
-    for (const [id, one] of this.watched) {
+    for (const [id, one] of this.targets) {
       if (++one.silentTicks > brokenTicks) this.parts.broken(id)
-      else this.goOn(id, one)
+      else this.advance(id, one)
     }
     if (++this.ticks % periodTicks !== 0) return
-    let next: [string, Watched] | undefined
-    for (const [id, one] of this.watched) {
+    let next: [string, ProbeTarget] | undefined
+    for (const [id, one] of this.targets) {
       if (one.probe !== undefined) continue
       if (one.silentTicks >= overdueTicks) this.begin(id, one)
       else if (one.silentTicks > (next?.[1].silentTicks ?? 0)) next = [id, one]
@@ -79,12 +79,12 @@ export class Probes {
     if (next !== undefined) this.begin(...next)
   }
 
-  private begin(id: string, one: Watched): void {
+  private begin(id: string, one: ProbeTarget): void {
     one.probe = { number: this.ticks, waitTicks: this.slowness, ticks: 0 }
     this.parts.send({ type: 'ping', path: [this.parts.self, id], number: this.ticks })
   }
 
-  private goOn(id: string, one: Watched): void {
+  private advance(id: string, one: ProbeTarget): void {
     const { probe } = one
     if (probe === undefined) return
     const { self, routes } = this.parts

@@ -170,7 +170,7 @@ export class RunningProtocol implements GossipContext<unknown, unknown> {
     if (this.met.delete(id)) this.parts.guard(() => this.protocol.left?.(this, id))
   }
 
-  hear(from: string, message: Value): void {
+  receive(from: string, message: Value): void {
     if (this.met.has(from)) this.parts.guard(() => this.protocol.message(this, from, message))
   }
 

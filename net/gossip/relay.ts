@@ -8,22 +8,22 @@
  * that room. When it enters again, it receives the room's full presence state.
  */
 import type { Clock, Metrics, NitroError, Scheduler } from '../../base/index.ts'
-import { Boards, hidden, weightOf } from './boards.ts'
-import { damageCounter } from './damage.ts'
+import { SeatTable, hidden, weightOf } from './boards.ts'
+import { malformedFrameCounter } from './damage.ts'
 import { meshLimits, overheadBytes } from './limits.ts'
 import { roomMessage } from './room-messages.ts'
-import type { Line, LineEnd, RoomMessage, Show, Tell } from './room-messages.ts'
+import type { RelayConnection, RelayHandle, RoomMessage, ShowMessage, TellMessage } from './room-messages.ts'
 import { decode, encode } from './shapes.ts'
 
 export interface Rights {
   user(): string
-  may(wish: 'read' | 'write', room: string): boolean
+  may(access: 'read' | 'write', room: string): boolean
   /** The number of users on this connection. The presence and rate quotas are multiplied by it. Default 1. */
   shares?(): number
 }
 
 /** The connection to a relay client. */
-export interface GuestPort extends Rights {
+export interface RelayClientPort extends Rights {
   /** Returns false if the send buffer is full. */
   hasRoom(): boolean
   send(frame: Uint8Array): void
@@ -35,15 +35,15 @@ export interface RelayParts {
   readonly scheduler: Scheduler
   readonly metrics: Metrics
   /** Sends to one peer, or to all. */
-  spread(frame: Uint8Array, message: Show | Tell, peer: string | undefined): void
+  spread(frame: Uint8Array, message: ShowMessage | TellMessage, peer: string | undefined): void
   /** Stores a change that was broadcast to a whole room. */
   keep?(room: string, frame: Uint8Array): void
   /** Returns the stored changes, to replay to a client that enters the room. */
   kept?(room: string): Iterable<Uint8Array>
 }
 
-interface Guest {
-  readonly port: GuestPort
+interface RelayClient {
+  readonly port: RelayClientPort
   /** The estimated size of each presence state in bytes, by room and seat. */
   readonly seats: Map<string, Map<string, number>>
   bytes: number
@@ -61,8 +61,8 @@ const everything: Rights = { user: () => '', may: () => true }
 
 export class Relay {
   private readonly parts: RelayParts
-  private readonly boards = new Boards<Guest | string>()
-  private readonly rooms = new Map<string, Set<Guest>>()
+  private readonly seatTable = new SeatTable<RelayClient | string>()
+  private readonly rooms = new Map<string, Set<RelayClient>>()
   private seats = 0
   private seatsBytes = 0
   private isClosed = false
@@ -72,27 +72,27 @@ export class Relay {
   }
 
   /** Adds a client. Returns the handle through which its frames are passed in. */
-  attend(port: GuestPort): LineEnd {
-    const guest: Guest = { port, seats: new Map(), bytes: 0, busyUntilMs: -Infinity }
-    const damaged = damageCounter(this.parts.metrics, (error) => port.close(error))
+  addClient(port: RelayClientPort): RelayHandle {
+    const client: RelayClient = { port, seats: new Map(), bytes: 0, busyUntilMs: -Infinity }
+    const damaged = malformedFrameCounter(this.parts.metrics, (error) => port.close(error))
     return {
       send: (frame) => {
         if (this.isClosed) return
         const message = decode(roomMessage, frame)
-        if (message === undefined || !this.fromGuest(guest, message)) damaged()
+        if (message === undefined || !this.fromClient(client, message)) damaged()
       },
       close: () => {
-        for (const room of guest.seats.keys()) this.vacate(guest, room)
+        for (const room of client.seats.keys()) this.vacate(client, room)
       },
     }
   }
 
   /** Returns a connection for clients in this process. */
-  line(kind: Line['kind'], rights: Rights = everything): Line {
+  localConnection(kind: RelayConnection['kind'], rights: Rights = everything): RelayConnection {
     return {
       kind,
       open: (listener) =>
-        this.attend({
+        this.addClient({
           ...rights,
           hasRoom: () => true,
           send: (frame) => this.parts.scheduler.endOfTurn(() => listener.frame(frame)),
@@ -102,9 +102,9 @@ export class Relay {
   }
 
   /** Handles a frame from a peer relay. Returns false if it is malformed. */
-  hear(peer: string, frame: Uint8Array): boolean {
+  receive(peer: string, frame: Uint8Array): boolean {
     const message = decode(roomMessage, frame)
-    if (message?.type === 'reset') this.lose(peer)
+    if (message?.type === 'reset') this.removePeer(peer)
     else if (message?.type === 'tell') this.pass(message, frame, undefined)
     else if (message?.type !== 'show') return false
     else this.post(peer, this.isFull ? hidden(message.room, message.seat) : message)
@@ -112,18 +112,18 @@ export class Relay {
   }
 
   /** Removes all seats of a peer relay. */
-  lose(peer: string): void {
-    for (const { room, seat } of this.boards.from((source) => source === peer)) this.post(peer, hidden(room, seat))
+  removePeer(peer: string): void {
+    for (const { room, seat } of this.seatTable.from((source) => source === peer)) this.post(peer, hidden(room, seat))
   }
 
   /** Returns the presence state of this relay's own clients. */
-  shows(): Show[] {
-    return this.boards.from((source) => typeof source !== 'string')
+  localPresence(): ShowMessage[] {
+    return this.seatTable.from((source) => typeof source !== 'string')
   }
 
   /** Returns the presence state of this relay's own clients, as frames for a peer. */
-  shownHere(): Uint8Array[] {
-    return this.shows().map((show) => encode(roomMessage, show))
+  localPresenceFrames(): Uint8Array[] {
+    return this.localPresence().map((show) => encode(roomMessage, show))
   }
 
   /** Stops answering clients in this process, so that their timers end. */
@@ -132,156 +132,156 @@ export class Relay {
   }
 
   private get isFull(): boolean {
-    return this.seatsBytes + this.boards.bytes > seatsBytesMax
+    return this.seatsBytes + this.seatTable.bytes > seatsBytesMax
   }
 
   /** Handles a client's message. Returns false for message types that only relays may send. */
-  private fromGuest(guest: Guest, message: RoomMessage): boolean {
+  private fromClient(client: RelayClient, message: RoomMessage): boolean {
     if (!('seat' in message)) return false
     const { room, seat } = message
     // Ignore a repeated `enter`, and messages that were in flight when the client lost its seats.
-    if ((guest.seats.get(room)?.has(seat) === true) === (message.type === 'enter')) return true
-    if (message.type === 'leave') this.leave(guest, room, seat)
-    else if (!this.admits(guest, message)) this.refuse(guest, room)
-    else if (message.type === 'enter') this.enter(guest, room, seat)
-    else if (message.type === 'show') this.show(guest, { ...message, user: guest.port.user() })
-    else if (!message.isChange || guest.port.may('write', room)) this.tell(guest, message)
+    if ((client.seats.get(room)?.has(seat) === true) === (message.type === 'enter')) return true
+    if (message.type === 'leave') this.leave(client, room, seat)
+    else if (!this.admits(client, message)) this.refuse(client, room)
+    else if (message.type === 'enter') this.enter(client, room, seat)
+    else if (message.type === 'show') this.show(client, { ...message, user: client.port.user() })
+    else if (!message.isChange || client.port.may('write', room)) this.tell(client, message)
     return true
   }
 
-  private admits(guest: Guest, { type, room }: { readonly type: string; readonly room: string }): boolean {
-    if (type !== 'tell' && (this.isFull || guest.bytes > meshLimits.shownBytes * sharesOf(guest))) return false
-    if (guest.busyUntilMs > this.parts.clock.monotonicMs() + burstMs) return false
-    return guest.port.hasRoom() && guest.port.may('read', room)
+  private admits(client: RelayClient, { type, room }: { readonly type: string; readonly room: string }): boolean {
+    if (type !== 'tell' && (this.isFull || client.bytes > meshLimits.shownBytes * sharesOf(client))) return false
+    if (client.busyUntilMs > this.parts.clock.monotonicMs() + burstMs) return false
+    return client.port.hasRoom() && client.port.may('read', room)
   }
 
-  private charge(guest: Guest, frame: Uint8Array, times: number): void {
-    const ms = (times * (overheadBytes + frame.length)) / (shareBytesPerMs * sharesOf(guest))
-    guest.busyUntilMs = Math.max(guest.busyUntilMs, this.parts.clock.monotonicMs()) + ms
+  private charge(client: RelayClient, frame: Uint8Array, times: number): void {
+    const ms = (times * (overheadBytes + frame.length)) / (shareBytesPerMs * sharesOf(client))
+    client.busyUntilMs = Math.max(client.busyUntilMs, this.parts.clock.monotonicMs()) + ms
   }
 
-  private enter(guest: Guest, room: string, seat: string): void {
-    const seats = guest.seats.get(room) ?? new Map<string, number>()
-    guest.seats.set(room, seats.set(seat, 0))
-    this.count(guest, room, 1)
+  private enter(client: RelayClient, room: string, seat: string): void {
+    const seats = client.seats.get(room) ?? new Map<string, number>()
+    client.seats.set(room, seats.set(seat, 0))
+    this.count(client, room, 1)
     if (seats.size > 1) return
-    this.rooms.set(room, (this.rooms.get(room) ?? new Set<Guest>()).add(guest))
+    this.rooms.set(room, (this.rooms.get(room) ?? new Set<RelayClient>()).add(client))
     const send = (frame: Uint8Array): void => {
-      this.charge(guest, frame, 1)
-      guest.port.send(frame)
+      this.charge(client, frame, 1)
+      client.port.send(frame)
     }
     send(encode(roomMessage, { type: 'entered', room, wallMs: Math.max(0, Math.floor(this.parts.clock.wallMs())) }))
-    for (const show of this.boards.in(room)) {
-      if (!guest.port.hasRoom()) return this.refuse(guest, room)
-      send(forGuests(show))
+    for (const show of this.seatTable.in(room)) {
+      if (!client.port.hasRoom()) return this.refuse(client, room)
+      send(forClients(show))
     }
     for (const frame of this.parts.kept?.(room) ?? []) {
-      if (!guest.port.hasRoom()) return
+      if (!client.port.hasRoom()) return
       send(frame)
     }
   }
 
-  private leave(guest: Guest, room: string, seat: string): void {
-    const seats = guest.seats.get(room)
+  private leave(client: RelayClient, room: string, seat: string): void {
+    const seats = client.seats.get(room)
     const weight = seats?.get(seat)
     if (seats === undefined || weight === undefined) return
     seats.delete(seat)
-    guest.bytes -= weight
-    this.count(guest, room, -1)
+    client.bytes -= weight
+    this.count(client, room, -1)
     if (seats.size === 0) {
-      guest.seats.delete(room)
-      this.unlist(guest, room)
+      client.seats.delete(room)
+      this.unlist(client, room)
     }
-    if (weight > 0) this.publish(guest, hidden(room, seat))
+    if (weight > 0) this.publish(client, hidden(room, seat))
   }
 
-  private unlist(guest: Guest, room: string): void {
-    const guests = this.rooms.get(room)
-    guests?.delete(guest)
-    if (guests?.size === 0) this.rooms.delete(room)
+  private unlist(client: RelayClient, room: string): void {
+    const clients = this.rooms.get(room)
+    clients?.delete(client)
+    if (clients?.size === 0) this.rooms.delete(room)
   }
 
-  private count(guest: Guest, room: string, seats: 1 | -1): void {
+  private count(client: RelayClient, room: string, seats: 1 | -1): void {
     const bytes = seats * (overheadBytes + room.length)
-    guest.bytes += bytes
+    client.bytes += bytes
     this.seatsBytes += bytes
     this.seats += seats
     this.parts.metrics.set('nitrostate_mesh_seats', this.seats)
   }
 
-  private vacate(guest: Guest, room: string): void {
-    this.unlist(guest, room)
-    for (const seat of guest.seats.get(room)?.keys() ?? []) this.leave(guest, room, seat)
+  private vacate(client: RelayClient, room: string): void {
+    this.unlist(client, room)
+    for (const seat of client.seats.get(room)?.keys() ?? []) this.leave(client, room, seat)
   }
 
-  private refuse(guest: Guest, room: string): void {
+  private refuse(client: RelayClient, room: string): void {
     this.parts.metrics.add('nitrostate_mesh_refused_total')
-    this.vacate(guest, room)
-    guest.port.send(encode(roomMessage, { type: 'refused', room }))
+    this.vacate(client, room)
+    client.port.send(encode(roomMessage, { type: 'refused', room }))
   }
 
-  private show(guest: Guest, show: Show): void {
-    const seats = guest.seats.get(show.room)
-    guest.bytes += weightOf(show) - (seats?.get(show.seat) ?? 0)
+  private show(client: RelayClient, show: ShowMessage): void {
+    const seats = client.seats.get(show.room)
+    client.bytes += weightOf(show) - (seats?.get(show.seat) ?? 0)
     seats?.set(show.seat, weightOf(show))
-    this.publish(guest, show)
+    this.publish(client, show)
   }
 
   /**
    * Peers see all clients of this relay as one source, so they are sent the latest state that any local client has for
    * the seat.
    */
-  private publish(guest: Guest, show: Show): void {
+  private publish(client: RelayClient, show: ShowMessage): void {
     const { room, seat } = show
-    this.post(guest, show)
-    const own = this.boards.about(room, seat).findLast(({ source }) => typeof source !== 'string')
+    this.post(client, show)
+    const own = this.seatTable.entriesOf(room, seat).findLast(({ source }) => typeof source !== 'string')
     const latest = own?.show ?? hidden(room, seat)
     const frame = encode(roomMessage, latest)
-    this.charge(guest, frame, this.rooms.get(room)?.size ?? 1)
+    this.charge(client, frame, this.rooms.get(room)?.size ?? 1)
     this.parts.spread(frame, latest, undefined)
   }
 
-  private post(source: Guest | string, show: Show): void {
-    const shown = this.boards.post(source, show)
-    if (shown !== undefined && this.rooms.has(show.room)) this.deliver(show.room, forGuests(shown), () => true)
+  private post(source: RelayClient | string, show: ShowMessage): void {
+    const shown = this.seatTable.update(source, show)
+    if (shown !== undefined && this.rooms.has(show.room)) this.deliver(show.room, forClients(shown), () => true)
   }
 
-  private tell(guest: Guest, tell: Tell): void {
+  private tell(client: RelayClient, tell: TellMessage): void {
     const frame = encode(roomMessage, tell)
-    const reached = this.pass(tell, frame, guest)
-    this.charge(guest, frame, reached + 1)
+    const reached = this.pass(tell, frame, client)
+    this.charge(client, frame, reached + 1)
     if (tell.to !== '' && reached > 0) return
-    const source = this.boards.about(tell.room, tell.to).at(-1)?.source
+    const source = this.seatTable.entriesOf(tell.room, tell.to).at(-1)?.source
     this.parts.spread(frame, tell, typeof source === 'string' ? source : undefined)
   }
 
-  private pass({ room, to, isChange }: Tell, frame: Uint8Array, from: Guest | undefined): number {
+  private pass({ room, to, isChange }: TellMessage, frame: Uint8Array, from: RelayClient | undefined): number {
     if (isChange) this.parts.metrics.add('nitrostate_mesh_changes_total')
     if (to !== '') return this.deliver(room, frame, ({ seats }) => seats.get(room)?.has(to) === true)
     if (isChange) this.parts.keep?.(room, frame)
-    return this.deliver(room, frame, (guest) => guest !== from || guest.seats.get(room)?.size !== 1)
+    return this.deliver(room, frame, (client) => client !== from || client.seats.get(room)?.size !== 1)
   }
 
   /** Returns the number of clients that the frame was addressed to. */
-  private deliver(room: string, frame: Uint8Array, isFor: (guest: Guest) => boolean): number {
-    const guests = [...(this.rooms.get(room) ?? [])].filter(isFor)
-    const unfit: Guest[] = []
-    for (const guest of guests) {
-      if (guest.port.hasRoom() && guest.port.may('read', room)) guest.port.send(frame)
-      else unfit.push(guest)
+  private deliver(room: string, frame: Uint8Array, isFor: (client: RelayClient) => boolean): number {
+    const clients = [...(this.rooms.get(room) ?? [])].filter(isFor)
+    const unfit: RelayClient[] = []
+    for (const client of clients) {
+      if (client.port.hasRoom() && client.port.may('read', room)) client.port.send(frame)
+      else unfit.push(client)
     }
     // Unlist all of them first. Each eviction is broadcast, which would otherwise evict the next client, recursing once
     // per client.
-    for (const guest of unfit) this.unlist(guest, room)
-    for (const guest of unfit) this.refuse(guest, room)
-    return guests.length
+    for (const client of unfit) this.unlist(client, room)
+    for (const client of unfit) this.refuse(client, room)
+    return clients.length
   }
 }
 
-function sharesOf({ port }: Guest): number {
+function sharesOf({ port }: RelayClient): number {
   return port.shares?.() ?? 1
 }
 
-function forGuests(show: Show): Uint8Array {
+function forClients(show: ShowMessage): Uint8Array {
   return encode(roomMessage, { ...show, user: '' })
 }

@@ -45,7 +45,7 @@ export class Routes {
 
   /** Returns the route from this member to `id`, including both, or an empty list if there is none. */
   to(id: string): string[] {
-    return climb(this.tree, id).reverse()
+    return pathToRoot(this.tree, id).reverse()
   }
 
   /** Returns indirect routes to a neighbour, each through a different first hop, shortest first. */
@@ -53,7 +53,7 @@ export class Routes {
     const { own } = this.members
     const tree = this.treeFrom(id, own.id)
     const first = own.links.filter((one) => one !== id && tree.has(one))
-    return first.map((one) => [own.id].concat(climb(tree, one))).sort((a, b) => a.length - b.length)
+    return first.map((one) => [own.id].concat(pathToRoot(tree, one))).sort((a, b) => a.length - b.length)
   }
 
   tick(): void {
@@ -63,14 +63,14 @@ export class Routes {
     for (const id of members.living.keys()) {
       if (tree.has(id) || members.suspicions.has(id)) continue
       const ticks = (before.get(id) ?? 0) + 1
-      if (ticks > graceTicks) members.doubt(id)
+      if (ticks > graceTicks) members.raiseSuspicion(id)
       else this.cutOff.set(id, ticks)
     }
   }
 }
 
 /** Returns the path from a member to the root of the tree. */
-function climb(tree: Tree, id: string): string[] {
+function pathToRoot(tree: Tree, id: string): string[] {
   if (!tree.has(id)) return []
   const way = [id]
   for (let at = id; tree.get(at) !== at; way.push(at)) at = tree.get(at) as string

@@ -12,7 +12,7 @@ import { NitroError } from '../../base/index.ts'
 import type { Clock, Metrics } from '../../base/index.ts'
 import { overheadBytes } from './limits.ts'
 import type { Members } from './members.ts'
-import { markOf, originsMax } from './messages.ts'
+import { versionHash, originsMax } from './messages.ts'
 import type { Message, MessageOf } from './messages.ts'
 import type { Neighbours } from './neighbours.ts'
 
@@ -97,7 +97,7 @@ export class Rumors {
     return undefined
   }
 
-  hear(message: MessageOf<'rumor' | 'have'>, from: string): void {
+  receive(message: MessageOf<'rumor' | 'have'>, from: string): void {
     const { number } = message
     const origin = this.originOf(message.origin)
     if (origin === undefined || origin === this.own) return
@@ -208,7 +208,7 @@ export class Rumors {
   get digest(): number {
     const sinceMs = this.parts.clock.monotonicMs() - keptMs
     let digest = 0
-    for (const { id, next, latestMs } of this.origins.values()) if (latestMs > sinceMs) digest ^= markOf(id, next)
+    for (const { id, next, latestMs } of this.origins.values()) if (latestMs > sinceMs) digest ^= versionHash(id, next)
     return digest
   }
 

@@ -10,11 +10,11 @@ export interface Shape<T> {
   read(from: ByteReader): T
 }
 
-export type Shaped<S> = S extends Shape<infer T> ? T : never
+export type ValueOfShape<S> = S extends Shape<infer T> ? T : never
 type Fields = Readonly<Record<string, Shape<unknown>>>
-type Filled<F extends Fields> = { readonly [Name in keyof F]: Shaped<F[Name]> }
+type FieldValues<F extends Fields> = { readonly [Name in keyof F]: ValueOfShape<F[Name]> }
 type Tagged<Kinds extends Record<string, Fields>> = {
-  [Type in keyof Kinds]: { readonly type: Type } & Filled<Kinds[Type]>
+  [Type in keyof Kinds]: { readonly type: Type } & FieldValues<Kinds[Type]>
 }[keyof Kinds]
 
 export function atMost(count: number, most: number): number {
@@ -33,7 +33,7 @@ export const flag: Shape<boolean> = {
   read: (from) => atMost(from.u8(), 1) === 1,
 }
 
-export function words(lengthMax: number): Shape<string> {
+export function boundedString(lengthMax: number): Shape<string> {
   return {
     write: (out, value) => out.string(value),
     read(from) {
@@ -67,7 +67,7 @@ export function list<T>(item: Shape<T>, lengthMax: number): Shape<readonly T[]> 
 }
 
 /** Fields in the order in which they are given. */
-export function record<F extends Fields>(fields: F): Shape<Filled<F>> {
+export function record<F extends Fields>(fields: F): Shape<FieldValues<F>> {
   const entries = Object.entries(fields)
   return {
     write(out, value) {
@@ -76,7 +76,7 @@ export function record<F extends Fields>(fields: F): Shape<Filled<F>> {
     read(from) {
       const value: Record<string, unknown> = {}
       for (const [name, shape] of entries) value[name] = shape.read(from)
-      return value as Filled<F>
+      return value as FieldValues<F>
     },
   }
 }

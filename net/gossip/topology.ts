@@ -6,7 +6,7 @@
  */
 import { below } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
-import type { Card, Members } from './members.ts'
+import type { MemberRecord, Members } from './members.ts'
 import type { Neighbours } from './neighbours.ts'
 import type { Routes } from './routes.ts'
 
@@ -26,7 +26,7 @@ export interface TopologyParts {
   readonly routes: Routes
   readonly join: readonly string[]
   /** Whether to dial all addresses of `join` and no others. */
-  readonly isGuest: boolean
+  readonly dialsJoinOnly: boolean
   dial(address: string): void
   hangUp(id: string): void
 }
@@ -39,7 +39,7 @@ export class Topology {
   private readonly pauses = new Map<string, { readonly ticks: number; readonly until: number }>()
   private ticks = 0
   /** The value of `members.changes` when the links were last found to be balanced. */
-  private contentAt = -1
+  private balancedAt = -1
 
   constructor(parts: TopologyParts) {
     this.parts = parts
@@ -54,47 +54,47 @@ export class Topology {
   }
 
   tick(): void {
-    const { join, isGuest, members, neighbours, routes } = this.parts
+    const { join, dialsJoinOnly, members, neighbours, routes } = this.parts
     this.ticks++
     for (const [address, { until }] of this.pauses) if (this.ticks > until + forgottenTicks) this.pauses.delete(address)
     for (const address of join) {
       const id = this.met.get(address) ?? ''
-      if (!(isGuest ? neighbours.all.has(id) : routes.reaches(id))) this.dialSome([address], 1)
+      if (!(dialsJoinOnly ? neighbours.all.has(id) : routes.reaches(id))) this.dialSome([address], 1)
     }
-    if (isGuest) return
-    if (this.contentAt !== members.changes && this.balance()) this.contentAt = members.changes
-    if (this.ticks % 4 === 0 && members.suspicions.size + members.graves.size > 0) this.dialSome(this.lost(), 1)
+    if (dialsJoinOnly) return
+    if (this.balancedAt !== members.changes && this.balance()) this.balancedAt = members.changes
+    if (this.ticks % 4 === 0 && members.suspicions.size + members.tombstones.size > 0) this.dialSome(this.lost(), 1)
   }
 
   /** Dials and closes links as needed. Returns true if the links were already balanced. */
   private balance(): boolean {
     const { members, neighbours, routes, random } = this.parts
-    const others = [...members.living.values()].filter((card) => card !== members.own)
-    const isDialed = ({ id }: Card): boolean => neighbours.all.get(id)?.isDialed === true
-    const isCrowded = ({ links }: Card): boolean => links.length > crowdedLinks
-    const spare = new Set(others.filter((card) => isDialed(card) && isCrowded(card)))
-    let isContent = true
+    const others = [...members.living.values()].filter((record) => record !== members.own)
+    const isDialed = ({ id }: MemberRecord): boolean => neighbours.all.get(id)?.isDialed === true
+    const isCrowded = ({ links }: MemberRecord): boolean => links.length > crowdedLinks
+    const spare = new Set(others.filter((record) => isDialed(record) && isCrowded(record)))
+    let isBalanced = true
     const groups = members.own.protocols.map((name) => others.filter(({ protocols }) => protocols.includes(name)))
     for (const group of [...groups, others]) {
       const dialed = group.filter(isDialed)
-      const lacking = dialedLinks - dialed.filter((card) => !isCrowded(card)).length
+      const lacking = dialedLinks - dialed.filter((record) => !isCrowded(record)).length
       if (lacking <= 0) continue
-      for (const card of dialed) spare.delete(card)
+      for (const record of dialed) spare.delete(record)
       const free = group.filter(({ id, address }) => address !== '' && !neighbours.all.has(id))
-      const roomy = free.filter((card) => !isCrowded(card))
+      const roomy = free.filter((record) => !isCrowded(record))
       const [choice, count] = roomy.length > 0 ? [roomy, lacking] : [free, dialedLinks - dialed.length]
       const addresses = choice.map(({ address }) => address)
       this.dialSome(addresses, count - addresses.filter((address) => this.dialing.has(address)).length)
-      isContent &&= choice.length === 0 || count <= 0
+      isBalanced &&= choice.length === 0 || count <= 0
     }
     // Disconnect at random, so that the crowded member does not lose all of its links at once.
     for (const { id } of spare) if (below(random, 4) === 0 && routes.detours(id).length > 0) this.parts.hangUp(id)
-    return isContent && spare.size === 0
+    return isBalanced && spare.size === 0
   }
 
   private lost(): string[] {
     const { members, routes } = this.parts
-    const lost = new Set([...members.graves.values(), ...members.living.values()].map(({ address }) => address))
+    const lost = new Set([...members.tombstones.values(), ...members.living.values()].map(({ address }) => address))
     for (const { id, address } of members.living.values()) if (routes.reaches(id)) lost.delete(address)
     lost.delete('')
     return [...lost]

@@ -3,7 +3,7 @@ import { headerBlock } from '../http2/index.ts'
 import type { HeaderBlock, Headers, Http2Stream, StreamListener } from '../http2/index.ts'
 import { Deframer, messageHeadBytes, messageOf, writeMessageHead } from './framing.ts'
 import { RpcError, encodeRpcMessage, rpcCodes } from './rpc-error.ts'
-import { Waiting } from './wire.ts'
+import { CallbackList } from './wire.ts'
 import type { CallWire, WireHandlers } from './wire.ts'
 
 const answerHeaders = [
@@ -22,12 +22,12 @@ export class GrpcWire implements CallWire, StreamListener {
   /** Created when a message first arrives in several chunks. */
   private deframer: Deframer | undefined
   private handlers: WireHandlers | undefined
-  private whenDrained: Waiting | undefined
-  private whenClosed: Waiting | undefined
+  private whenDrained: CallbackList | undefined
+  private whenClosed: CallbackList | undefined
   private isBegun = false
-  private isOver = false
+  private isFinished = false
   /** Whether reading from the caller is paused until the caller has read its messages. */
-  private isSilenced = false
+  private isBackpressured = false
   /** Whether it is paused until {@link resume}. */
   private isPaused = false
   private moreHeaders: Headers = []
@@ -39,7 +39,7 @@ export class GrpcWire implements CallWire, StreamListener {
   }
 
   /** Whether there are handlers for the caller's messages. */
-  get isHeard(): boolean {
+  get hasHandlers(): boolean {
     return this.handlers !== undefined
   }
 
@@ -65,39 +65,39 @@ export class GrpcWire implements CallWire, StreamListener {
   }
 
   private listen(): void {
-    if (this.isHeard && !this.isSilenced && !this.isPaused) this.stream.resume()
+    if (this.hasHandlers && !this.isBackpressured && !this.isPaused) this.stream.resume()
   }
 
   closed(run: () => void): void {
     if (this.stream.isGone) return run()
-    this.whenClosed ??= new Waiting()
+    this.whenClosed ??= new CallbackList()
     this.whenClosed.add(run)
   }
 
   get isGone(): boolean {
-    return this.isOver || this.stream.isGone
+    return this.isFinished || this.stream.isGone
   }
 
   send(message: Uint8Array): void {
     if (this.isGone) return
     this.put(message)
-    if (!this.stream.isFull || this.isSilenced) return
-    this.isSilenced = true
+    if (!this.stream.isFull || this.isBackpressured) return
+    this.isBackpressured = true
     this.stream.pause()
     this.drained(() => {
-      this.isSilenced = false
+      this.isBackpressured = false
       this.listen()
     })
   }
 
   get isFull(): boolean {
-    return !this.isOver && this.stream.isFull
+    return !this.isFinished && this.stream.isFull
   }
 
   drained(run: () => void): void {
     if (!this.isFull || this.stream.isGone) return run()
     if (this.whenDrained === undefined) {
-      this.whenDrained = new Waiting()
+      this.whenDrained = new CallbackList()
       this.stream.whenRoom()
     }
     this.whenDrained.add(run)
@@ -107,17 +107,17 @@ export class GrpcWire implements CallWire, StreamListener {
     if (this.isGone) return
     this.put(message)
     if (isLent) this.stream.keep(message)
-    this.over(doneTrailers)
+    this.complete(doneTrailers)
   }
 
   /** `metadata` follows the status. */
   finish(error: RpcError | undefined, metadata: Headers = []): void {
-    if (this.isOver) return
+    if (this.isFinished) return
     if (error !== undefined) {
-      return this.over(headerBlock([...(this.isBegun ? [] : answerHeaders), ...statusOf(error), ...metadata]))
+      return this.complete(headerBlock([...(this.isBegun ? [] : answerHeaders), ...statusOf(error), ...metadata]))
     }
     this.begin()
-    this.over(metadata.length === 0 ? doneTrailers : headerBlock([['grpc-status', '0'], ...metadata]))
+    this.complete(metadata.length === 0 ? doneTrailers : headerBlock([['grpc-status', '0'], ...metadata]))
   }
 
   /**
@@ -125,7 +125,7 @@ export class GrpcWire implements CallWire, StreamListener {
    */
   data(bytes: Buffer): void {
     const { handlers } = this
-    if (handlers === undefined || this.isOver) return
+    if (handlers === undefined || this.isFinished) return
     try {
       // The request of most calls is one message in one frame.
       const message = this.deframer === undefined ? messageOf(bytes, this.messageBytesMax) : undefined
@@ -138,7 +138,7 @@ export class GrpcWire implements CallWire, StreamListener {
 
   end(): void {
     const { handlers, deframer } = this
-    if (handlers === undefined || this.isOver) return
+    if (handlers === undefined || this.isFinished) return
     if (deframer === undefined || deframer.heldBytes === 0) handlers.end()
     else handlers.broken(new RpcError('internal', 'grpc: the stream ended within a message'))
   }
@@ -157,7 +157,7 @@ export class GrpcWire implements CallWire, StreamListener {
   private pieces(handlers: WireHandlers, bytes: Buffer): void {
     this.deframer ??= new Deframer(this.messageBytesMax)
     this.deframer.push(bytes, (message) => {
-      if (!this.isOver) handlers.message(message)
+      if (!this.isFinished) handlers.message(message)
     })
   }
 
@@ -174,8 +174,8 @@ export class GrpcWire implements CallWire, StreamListener {
     this.stream.send(message, messageHead)
   }
 
-  private over(tail: HeaderBlock): void {
-    this.isOver = true
+  private complete(tail: HeaderBlock): void {
+    this.isFinished = true
     this.stream.finish(tail)
     this.room()
   }

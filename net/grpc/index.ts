@@ -2,6 +2,6 @@
 export { rpcHeadOf, rpcTimeoutOf, type RpcHead } from './call-head.ts'
 export { messageBytesMax } from './framing.ts'
 export type { GrpcWire } from './grpc-wire.ts'
-export { httpStatusOf, printed, rpcCodes, RpcError, type RpcCode } from './rpc-error.ts'
+export { httpStatusOf, formatRpcError, rpcCodes, RpcError, type RpcCode } from './rpc-error.ts'
 export { GrpcServer, type GrpcServerOptions, type OtherHandler } from './server.ts'
-export { unsentBytesMax, Waiting, type CallWire, type WireHandlers } from './wire.ts'
+export { unsentBytesMax, CallbackList, type CallWire, type WireHandlers } from './wire.ts'

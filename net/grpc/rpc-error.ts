@@ -34,7 +34,7 @@ export class RpcError extends Error {
 }
 
 /** An error in the form that gRPC's Go client prints. etcd uses this form for some errors within messages. */
-export function printed({ code, message }: RpcError): string {
+export function formatRpcError({ code, message }: RpcError): string {
   const name = code === 'cancelled' ? 'Canceled' : `${code.slice(0, 1).toUpperCase()}${code.slice(1)}`
   return `rpc error: code = ${name} desc = ${message}`
 }

@@ -42,7 +42,7 @@ export interface GrpcServerOptions<Head> {
 }
 
 /** The result of reading headers: the head of a call, an error, or a handler for a plain HTTP request. */
-type Reading<Head> =
+type ParsedRequest<Head> =
   | { readonly kind: 'call'; readonly head: Head }
   | { readonly kind: 'error'; readonly error: RpcError }
   | { readonly kind: 'http'; readonly take: OtherHandler }
@@ -92,16 +92,16 @@ export class GrpcServer<Head> {
   private begin(stream: Http2Stream, peer: Duplex): StreamListener {
     const { headers } = stream
     headers.derived ??= this.read(headers)
-    const reading = headers.derived as Reading<Head>
-    if (reading.kind === 'http') return reading.take(stream, peer)
+    const parsed = headers.derived as ParsedRequest<Head>
+    if (parsed.kind === 'http') return parsed.take(stream, peer)
     const wire = new GrpcWire(stream, this.messageBytesMax)
-    if (reading.kind === 'call') this.options.take(wire, reading.head, peer)
-    else wire.finish(reading.error)
-    if (!wire.isHeard) stream.pause()
+    if (parsed.kind === 'call') this.options.take(wire, parsed.head, peer)
+    else wire.finish(parsed.error)
+    if (!wire.hasHandlers) stream.pause()
     return wire
   }
 
-  private read(headers: HeaderList): Reading<Head> {
+  private read(headers: HeaderList): ParsedRequest<Head> {
     const method = headers.get(':method')
     const { other } = this.options
     if (other !== undefined && (method !== 'POST' || !isRpc(headers))) return { kind: 'http', take: other }

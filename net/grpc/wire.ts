@@ -43,7 +43,7 @@ export interface CallWire<In = Buffer, Out = Uint8Array> {
 }
 
 /** Callbacks that run once. */
-export class Waiting {
+export class CallbackList {
   private runs: (() => void)[] = []
 
   add(run: () => void): void {

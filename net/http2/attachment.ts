@@ -7,21 +7,21 @@ import type { Http2Connection } from './connection.ts'
 /** The time that a client has to read the reason why its connection ends. */
 const goodbyeMs = 1_000
 
-export interface AttachmentOptions {
+export interface SocketAdapterOptions {
   readonly scheduler: Scheduler
   readonly connect: (wake: () => void) => Http2Connection
   /** Called when output becomes pending, so that {@link SocketAdapter.flush} can be scheduled. */
-  readonly wake: (attachment: Attachment) => void
+  readonly wake: (adapter: SocketAdapter) => void
 }
 
 /** One connection and its transport. */
-export class Attachment {
+export class SocketAdapter {
   private readonly transport: Duplex
   private readonly scheduler: Scheduler
   private readonly connection: Http2Connection
   private isEnding = false
 
-  constructor(transport: Duplex, { scheduler, connect, wake }: AttachmentOptions) {
+  constructor(transport: Duplex, { scheduler, connect, wake }: SocketAdapterOptions) {
     this.transport = transport
     this.scheduler = scheduler
     const connection = connect(() => wake(this))

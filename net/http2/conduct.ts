@@ -5,38 +5,38 @@
  */
 import type { Clock } from '../../base/index.ts'
 import { ConnectionError, errorCodes } from './frames.ts'
-import { Allowance } from './limits.ts'
+import { TokenBucket } from './limits.ts'
 import type { Http2Limits } from './limits.ts'
 
 /**
  * The cost of a stream that is reset in the same chunk that opened it (a rapid reset), before the server could respond.
  */
-const hastyCost = 10
+const rapidResetCost = 10
 /** An update that enlarges a window by less than this is small. */
 const smallUpdateBytes = 256
 
 /** The rate limits of one connection. Each method throws ConnectionError when its limit is exceeded. */
-export class Conduct {
-  private readonly cancels: Allowance
-  private readonly faults: Allowance
-  private readonly pings: Allowance
-  private readonly settings: Allowance
-  private readonly idleFrames: Allowance
-  private readonly smallUpdates: Allowance
+export class FloodGuard {
+  private readonly cancels: TokenBucket
+  private readonly faults: TokenBucket
+  private readonly pings: TokenBucket
+  private readonly settings: TokenBucket
+  private readonly idleFrames: TokenBucket
+  private readonly smallUpdates: TokenBucket
 
   constructor(clock: Clock, limits: Http2Limits) {
-    this.cancels = new Allowance(clock, limits.cancels)
-    this.faults = new Allowance(clock, limits.faults)
-    this.pings = new Allowance(clock, limits.pings)
-    this.settings = new Allowance(clock, limits.settings)
-    this.idleFrames = new Allowance(clock, limits.idleFrames)
-    this.smallUpdates = new Allowance(clock, limits.smallUpdates)
+    this.cancels = new TokenBucket(clock, limits.cancels)
+    this.faults = new TokenBucket(clock, limits.faults)
+    this.pings = new TokenBucket(clock, limits.pings)
+    this.settings = new TokenBucket(clock, limits.settings)
+    this.idleFrames = new TokenBucket(clock, limits.idleFrames)
+    this.smallUpdates = new TokenBucket(clock, limits.smallUpdates)
   }
 
   /** Counts a stream reset by the client. */
   canceled({ isBegun, isHasty }: { readonly isBegun: boolean; readonly isHasty: boolean }): void {
     if (isBegun) return
-    check(this.cancels.spend(isHasty ? hastyCost : 1), 'streams are opened only to be given up')
+    check(this.cancels.spend(isHasty ? rapidResetCost : 1), 'streams are opened only to be given up')
   }
 
   /** Counts a stream error that the client caused. */

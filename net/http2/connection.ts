@@ -3,7 +3,7 @@
  * when it has bytes to send. It uses no sockets or timers.
  */
 import type { Clock } from '../../base/index.ts'
-import { Conduct } from './conduct.ts'
+import { FloodGuard } from './conduct.ts'
 import { FrameReader } from './frame-reader.ts'
 import {
   ConnectionError,
@@ -11,15 +11,15 @@ import {
   flags,
   frameTypes,
   settings,
-  windowBytesAtFirst,
-  windowBytesMost,
-  wrong,
+  initialWindowBytes,
+  windowBytesMax,
+  protocolError,
 } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
 import { HeaderDecoder } from './header-decoder.ts'
 import { HeaderFrames, paddingOf, priorityOf } from './header-frames.ts'
 import type { Http2Limits } from './limits.ts'
-import type { Pieces } from './output.ts'
+import type { BufferPool } from './output.ts'
 import { Sender } from './sender.ts'
 import { readSettings, writeSettings } from './settings.ts'
 import { Streams } from './streams.ts'
@@ -28,7 +28,7 @@ import type { RequestHandler } from './streams.ts'
 export interface Http2ConnectionOptions {
   readonly clock: Clock
   readonly limits: Http2Limits
-  readonly pieces: Pieces
+  readonly pool: BufferPool
   readonly request: RequestHandler
   /** Called when there are bytes to {@link Http2Connection.take}, and there were none before. */
   readonly wake: () => void
@@ -47,7 +47,7 @@ export class Http2Connection {
   private readonly limits: Http2Limits
   private readonly sender: Sender
   private readonly streams: Streams
-  private readonly conduct: Conduct
+  private readonly floodGuard: FloodGuard
   private readonly decoder: HeaderDecoder
   private readonly reader = new FrameReader((type, flag, id, bytes, at, end) =>
     this.frame(type, flag, id, bytes, at, end),
@@ -59,11 +59,11 @@ export class Http2Connection {
   /** Streams with a higher id were opened by the bytes that are being read. */
   private lastBefore = 0
 
-  constructor({ clock, limits, pieces, request, wake }: Http2ConnectionOptions) {
+  constructor({ clock, limits, pool, request, wake }: Http2ConnectionOptions) {
     this.limits = limits
-    this.sender = new Sender(pieces, limits, wake)
-    this.conduct = new Conduct(clock, limits)
-    this.streams = new Streams(this.sender, limits, this.conduct, request)
+    this.sender = new Sender(pool, limits, wake)
+    this.floodGuard = new FloodGuard(clock, limits)
+    this.streams = new Streams(this.sender, limits, this.floodGuard, request)
     this.decoder = new HeaderDecoder({ listBytes: limits.headerListBytes })
     this.headerFrames = new HeaderFrames(limits, (id, isEnd, bytes, at, end) => this.headers(id, isEnd, bytes, at, end))
     writeSettings(this.sender, [
@@ -71,7 +71,7 @@ export class Http2Connection {
       [settings.initialWindowSize, limits.streamWindowBytes],
       [settings.maxHeaderListSize, limits.headerListBytes],
     ])
-    const more = limits.connectionWindowBytes - windowBytesAtFirst
+    const more = limits.connectionWindowBytes - initialWindowBytes
     if (more > 0) this.sender.windowUpdate(0, more)
   }
 
@@ -130,7 +130,7 @@ export class Http2Connection {
   drain(): void {
     if (this.isOver || this.isLeaving) return
     this.isLeaving = true
-    this.sender.goaway(windowBytesMost, errorCodes.noError, '')
+    this.sender.goaway(windowBytesMax, errorCodes.noError, '')
   }
 
   /** The transport is gone. */
@@ -159,45 +159,45 @@ export class Http2Connection {
     if (this.isOver) return
     const { openStream } = this.headerFrames
     if (openStream !== undefined && (type !== frameTypes.continuation || id !== openStream)) {
-      throw wrong('a block of headers is not continued')
+      throw protocolError('a block of headers is not continued')
     }
-    if (!this.hasSettings && type !== frameTypes.settings) throw wrong('the first frame is not of settings')
+    if (!this.hasSettings && type !== frameTypes.settings) throw protocolError('the first frame is not of settings')
     switch (type) {
       case frameTypes.data:
         return this.data(flag, id, bytes, at, end)
       case frameTypes.headers:
         return this.headerFrames.begin(flag, id, bytes, at, end)
       case frameTypes.continuation:
-        return this.headerFrames.goOn(flag, bytes, at, end)
+        return this.headerFrames.continuation(flag, bytes, at, end)
       case frameTypes.reset:
-        sized(end - at === 4)
+        checkFrameSize(end - at === 4)
         return this.reset(id)
       case frameTypes.windowUpdate:
-        sized(end - at === 4)
-        return this.windowUpdate(id, bytes.readUInt32BE(at) & windowBytesMost)
+        checkFrameSize(end - at === 4)
+        return this.windowUpdate(id, bytes.readUInt32BE(at) & windowBytesMax)
       case frameTypes.settings:
         return this.settings(flag, id, bytes, at, end)
       case frameTypes.ping:
         return this.pinged(flag, id, bytes, at, end)
       case frameTypes.goaway:
-        if (id !== 0) throw wrong('a goodbye is not for one stream')
+        if (id !== 0) throw protocolError('a goodbye is not for one stream')
         this.isLeaving = true
         return
       case frameTypes.pushPromise:
-        throw wrong('a client promises nothing')
+        throw protocolError('a client promises nothing')
       case frameTypes.priority:
-        if (id === 0) throw wrong('there is no stream 0')
+        if (id === 0) throw protocolError('there is no stream 0')
         if (end - at !== 5) return this.wrongPriority(id)
         priorityOf(id, bytes, at)
     }
     // Priorities, and kinds of frames that are unknown here.
-    this.conduct.idle()
+    this.floodGuard.idle()
   }
 
   private data(flag: number, id: number, bytes: Buffer, at: number, end: number): void {
     const padding = (flag & flags.padded) === 0 ? 0 : paddingOf(bytes, at, end)
     const isEnd = (flag & flags.endStream) !== 0
-    if (end - at === padding && !isEnd) this.conduct.idle()
+    if (end - at === padding && !isEnd) this.floodGuard.idle()
     const from = padding > 0 ? at + 1 : at
     this.streams.data(id, bytes, from, from + end - at - padding, padding, isEnd)
   }
@@ -208,7 +208,10 @@ export class Http2Connection {
 
   private reset(id: number): void {
     const stream = this.streams.get(id)
-    this.conduct.canceled({ isBegun: stream?.isBegun === true, isHasty: stream !== undefined && id > this.lastBefore })
+    this.floodGuard.canceled({
+      isBegun: stream?.isBegun === true,
+      isHasty: stream !== undefined && id > this.lastBefore,
+    })
     stream?.lose(false)
   }
 
@@ -216,14 +219,14 @@ export class Http2Connection {
     const { sender, streams } = this
     const stream = id === 0 ? undefined : streams.get(id)
     const isIdle = id !== 0 && stream === undefined
-    if (this.conduct.grown(isIdle ? 0 : bytes, sender.wholeFrames > 0)) sender.wholeFrames--
+    if (this.floodGuard.grown(isIdle ? 0 : bytes, sender.wholeFrames > 0)) sender.wholeFrames--
     if (stream !== undefined) {
       if (bytes === 0) streams.fail(stream, errorCodes.protocolError)
       else streams.grow(stream, bytes)
     } else if (id === 0) {
-      if (bytes === 0) throw wrong('a window grows by nothing')
+      if (bytes === 0) throw protocolError('a window grows by nothing')
       sender.window += bytes
-      if (sender.window > windowBytesMost) {
+      if (sender.window > windowBytesMax) {
         throw new ConnectionError(errorCodes.flowControlError, 'the window of the connection is too large')
       }
     }
@@ -231,12 +234,12 @@ export class Http2Connection {
   }
 
   private settings(flag: number, id: number, bytes: Buffer, at: number, end: number): void {
-    if (id !== 0) throw wrong('settings are not for one stream')
+    if (id !== 0) throw protocolError('settings are not for one stream')
     const isAnswer = (flag & flags.ack) !== 0
-    sized(isAnswer ? end === at : (end - at) % 6 === 0)
+    checkFrameSize(isAnswer ? end === at : (end - at) % 6 === 0)
     if (isAnswer) return this.streams.settle()
     this.hasSettings = true
-    this.conduct.configured()
+    this.floodGuard.configured()
     const { sender, streams } = this
     const before = sender.streamWindow
     readSettings(sender, bytes, at, end)
@@ -246,19 +249,19 @@ export class Http2Connection {
   }
 
   private pinged(flag: number, id: number, bytes: Buffer, at: number, end: number): void {
-    if (id !== 0) throw wrong('a ping is not for one stream')
-    sized(end - at === 8)
+    if (id !== 0) throw protocolError('a ping is not for one stream')
+    checkFrameSize(end - at === 8)
     if ((flag & flags.ack) !== 0) return
-    this.conduct.pinged()
+    this.floodGuard.pinged()
     this.sender.ping(bytes.subarray(at, end), true)
   }
 
   private wrongPriority(id: number): void {
     this.sender.reset(id, errorCodes.frameSizeError)
-    this.conduct.faulty()
+    this.floodGuard.faulty()
   }
 }
 
-function sized(isRight: boolean): void {
+function checkFrameSize(isRight: boolean): void {
   if (!isRight) throw new ConnectionError(errorCodes.frameSizeError, 'a frame is not as long as it has to be')
 }

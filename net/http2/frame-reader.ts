@@ -1,20 +1,20 @@
 /** Splits the incoming bytes of an HTTP/2 connection into frames, after checking the connection preface. */
-import { ConnectionError, errorCodes, frameBytesAtFirst, frameHeadBytes, preface } from './frames.ts'
+import { ConnectionError, errorCodes, initialFrameBytes, frameHeadBytes, preface } from './frames.ts'
 
 /** Takes a frame whose content is `bytes[at, end)`. The bytes are never changed afterwards. */
-export type TakeFrame = (type: number, flags: number, stream: number, bytes: Buffer, at: number, end: number) => void
+export type FrameHandler = (type: number, flags: number, stream: number, bytes: Buffer, at: number, end: number) => void
 
 const nothing = Buffer.alloc(0)
 
 /** Reads a connection from its first byte. */
 export class FrameReader {
-  private readonly take: TakeFrame
+  private readonly take: FrameHandler
   private prefaceBytes = 0
   /** The beginning of an incomplete frame. As soon as the frame's length is known, this buffer has that length. */
   private held = nothing
   private heldBytes = 0
 
-  constructor(take: TakeFrame) {
+  constructor(take: FrameHandler) {
     this.take = take
   }
 
@@ -83,6 +83,6 @@ export class FrameReader {
 
 function lengthOf(bytes: Buffer, at: number): number {
   const length = bytes.readUIntBE(at, 3)
-  if (length > frameBytesAtFirst) throw new ConnectionError(errorCodes.frameSizeError, `a frame has ${length} bytes`)
+  if (length > initialFrameBytes) throw new ConnectionError(errorCodes.frameSizeError, `a frame has ${length} bytes`)
   return length
 }

@@ -58,13 +58,13 @@ export class ConnectionError extends Error {
 }
 
 /** The error for a client that breaks the protocol. */
-export function wrong(why: string): ConnectionError {
+export function protocolError(why: string): ConnectionError {
   return new ConnectionError(errorCodes.protocolError, why)
 }
 
 /** The initial flow-control window of a stream and of the connection, in bytes. */
-export const windowBytesAtFirst = 65_535
+export const initialWindowBytes = 65_535
 /** The largest size that a window may get. */
-export const windowBytesMost = 0x7fff_ffff
+export const windowBytesMax = 0x7fff_ffff
 /** The longest frame that may be sent to a side that has not asked for longer ones. */
-export const frameBytesAtFirst = 16_384
+export const initialFrameBytes = 16_384

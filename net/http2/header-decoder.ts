@@ -6,7 +6,7 @@ import { emptyBytes, latin1 } from '../../base/index.ts'
 import { ConnectionError, errorCodes } from './frames.ts'
 import { HeaderField, HeaderList } from './header-list.ts'
 import { readHuffman } from './huffman.ts'
-import { SeenBlocks } from './seen-blocks.ts'
+import { HeaderCache } from './seen-blocks.ts'
 import { staticTable } from './static-table.ts'
 
 export interface HeaderDecoderOptions {
@@ -20,7 +20,7 @@ export interface HeaderDecoderOptions {
 export class HeaderDecoder {
   private readonly tableBytesMax: number
   private readonly listBytesMax: number
-  private readonly seen = new SeenBlocks()
+  private readonly cache = new HeaderCache()
   /** The dynamic table. The newest header is last in this array, and has the first index after the static table. */
   private readonly table: HeaderField[] = []
   private sizeBytes = 0
@@ -37,7 +37,7 @@ export class HeaderDecoder {
 
   /** Reads the block `bytes[at, end)`. Equal blocks may give the same list, while the table is unchanged. Throws ConnectionError. */
   read(bytes: Uint8Array, at: number, end: number): HeaderList {
-    const known = this.seen.find(bytes, at, end)
+    const known = this.cache.find(bytes, at, end)
     if (known !== undefined) return known
     this.bytes = bytes
     this.at = at
@@ -55,8 +55,8 @@ export class HeaderDecoder {
     }
     this.bytes = emptyBytes
     const list = new HeaderList(fields, listBytes > this.listBytesMax)
-    if (changes) this.seen.clear()
-    else this.seen.keep(bytes, at, end, list)
+    if (changes) this.cache.clear()
+    else this.cache.keep(bytes, at, end, list)
     return list
   }
 
@@ -64,17 +64,17 @@ export class HeaderDecoder {
   private resize(): void {
     while (this.at < this.end && ((this.bytes[this.at] as number) & 0xe0) === 0x20) {
       const size = this.number(0x1f)
-      if (size > this.tableBytesMax) throw broken('the table is larger than allowed')
+      if (size > this.tableBytesMax) throw compressionError('the table is larger than allowed')
       this.tableBytes = size
       this.evict(0)
-      this.seen.clear()
+      this.cache.clear()
     }
   }
 
   private field(first: number): HeaderField {
     if (first >= 0x80) return this.entry(this.number(0x7f))
     if (first >= 0x40) return this.add(this.literal(0x3f))
-    if (first >= 0x20) throw broken('the size of the table changes within a block')
+    if (first >= 0x20) throw compressionError('the size of the table changes within a block')
     return this.literal(0x0f)
   }
 
@@ -87,7 +87,7 @@ export class HeaderDecoder {
   private entry(number: number): HeaderField {
     const { length } = staticTable
     const field = number <= length ? staticTable[number - 1] : this.table[this.table.length - (number - length)]
-    if (field === undefined) throw broken(`there is no header with the number ${number}`)
+    if (field === undefined) throw compressionError(`there is no header with the number ${number}`)
     return field
   }
 
@@ -115,26 +115,26 @@ export class HeaderDecoder {
     for (let factor = 1; ; factor *= 128) {
       const byte = this.at < this.end ? (this.bytes[this.at++] as number) : -1
       // No valid number here has more than 28 bits.
-      if (byte < 0 || factor > 2 ** 21) throw broken('a number has no end')
+      if (byte < 0 || factor > 2 ** 21) throw compressionError('a number has no end')
       value += (byte & 0x7f) * factor
       if (byte < 0x80) return value
     }
   }
 
   private text(): string {
-    if (this.at >= this.end) throw broken('the block ends within a header')
+    if (this.at >= this.end) throw compressionError('the block ends within a header')
     const isHuffman = (this.bytes[this.at] as number) >= 0x80
     const length = this.number(0x7f)
     const { bytes, at } = this
-    if (length > this.end - at) throw broken('a text runs past the end')
+    if (length > this.end - at) throw compressionError('a text runs past the end')
     this.at += length
     if (!isHuffman) return latin1(bytes, at, this.at)
     const text = readHuffman(bytes, at, this.at)
-    if (text === undefined) throw broken('a text is not in the code')
+    if (text === undefined) throw compressionError('a text is not in the code')
     return text
   }
 }
 
-function broken(what: string): ConnectionError {
+function compressionError(what: string): ConnectionError {
   return new ConnectionError(errorCodes.compressionError, `header block: ${what}`)
 }

@@ -1,10 +1,10 @@
 /** Reassembles HTTP/2 header blocks from HEADERS and CONTINUATION frames, skipping padding and priority fields. */
 import { ByteWriter } from '../../base/index.ts'
-import { ConnectionError, errorCodes, flags, windowBytesMost, wrong } from './frames.ts'
+import { ConnectionError, errorCodes, flags, windowBytesMax, protocolError } from './frames.ts'
 import type { Http2Limits } from './limits.ts'
 
 /** Takes a complete block, which is `bytes[at, end)`. */
-export type TakeBlock = (stream: number, isEnd: boolean, bytes: Uint8Array, at: number, end: number) => void
+export type BlockHandler = (stream: number, isEnd: boolean, bytes: Uint8Array, at: number, end: number) => void
 
 /** A block that is not complete yet. */
 interface OpenBlock {
@@ -17,10 +17,10 @@ interface OpenBlock {
 /** Reads the frames of one connection that hold headers. All methods may throw ConnectionError. */
 export class HeaderFrames {
   private readonly limits: Pick<Http2Limits, 'headerListBytes' | 'continuations'>
-  private readonly take: TakeBlock
+  private readonly take: BlockHandler
   private open: OpenBlock | undefined
 
-  constructor(limits: Pick<Http2Limits, 'headerListBytes' | 'continuations'>, take: TakeBlock) {
+  constructor(limits: Pick<Http2Limits, 'headerListBytes' | 'continuations'>, take: BlockHandler) {
     this.limits = limits
     this.take = take
   }
@@ -31,7 +31,7 @@ export class HeaderFrames {
   }
 
   begin(flag: number, id: number, bytes: Buffer, at: number, end: number): void {
-    if (id === 0) throw wrong('there is no stream 0')
+    if (id === 0) throw protocolError('there is no stream 0')
     let from = at
     let to = end
     if ((flag & flags.padded) !== 0) {
@@ -39,7 +39,7 @@ export class HeaderFrames {
       from++
     }
     const hasPriority = (flag & flags.priority) !== 0
-    if (from + (hasPriority ? 5 : 0) > to) throw wrong('there is less than the frame says')
+    if (from + (hasPriority ? 5 : 0) > to) throw protocolError('there is less than the frame says')
     if (hasPriority) from += priorityOf(id, bytes, from)
     const isEnd = (flag & flags.endStream) !== 0
     if ((flag & flags.endHeaders) !== 0) return this.take(id, isEnd, bytes, from, to)
@@ -47,9 +47,9 @@ export class HeaderFrames {
     this.open.bytes.raw(bytes.subarray(from, to))
   }
 
-  goOn(flag: number, bytes: Buffer, at: number, end: number): void {
+  continuation(flag: number, bytes: Buffer, at: number, end: number): void {
     const { open } = this
-    if (open === undefined) throw wrong('there is no block of headers to continue')
+    if (open === undefined) throw protocolError('there is no block of headers to continue')
     const isTooLong = open.bytes.length + end - at > this.limits.headerListBytes
     if (isTooLong || ++open.frames > this.limits.continuations) {
       throw new ConnectionError(errorCodes.enhanceYourCalm, 'a block of headers is too long')
@@ -64,12 +64,12 @@ export class HeaderFrames {
 /** Number of padding bytes in a frame, including the byte that holds their number. */
 export function paddingOf(bytes: Buffer, at: number, end: number): number {
   const padding = 1 + (bytes[at] ?? 0)
-  if (at === end || padding > end - at) throw wrong('the filling is longer than the frame')
+  if (at === end || padding > end - at) throw protocolError('the filling is longer than the frame')
   return padding
 }
 
 /** Priorities are ignored, except that a stream must not depend on itself. Returns the length of a priority. */
 export function priorityOf(id: number, bytes: Buffer, at: number): number {
-  if ((bytes.readUInt32BE(at) & windowBytesMost) === id) throw wrong('a stream depends on itself')
+  if ((bytes.readUInt32BE(at) & windowBytesMax) === id) throw protocolError('a stream depends on itself')
   return 5
 }

@@ -20,7 +20,7 @@ export interface StreamListener {
 }
 
 /** What the receiving half of a stream needs from its connection. */
-export interface IncomingHome {
+export interface RequestOwner {
   readonly sender: Sender
   readonly limits: Http2Limits
   /** The initial receive window of a stream, in bytes. */
@@ -31,20 +31,20 @@ export interface IncomingHome {
    * Reports that the request is complete. The connection calls {@link IncomingRequest.notifyEnd} once it has read the
    * current chunk.
    */
-  end(request: Incoming): void
+  end(request: IncomingRequest): void
 }
 
-export class Incoming {
+export class IncomingRequest {
   /** Whether the client has finished the request, or the rest of the request is not wanted. */
   hasEnded = false
   listener: StreamListener | undefined
   private readonly id: number
-  private readonly home: IncomingHome
+  private readonly owner: RequestOwner
   private isPaused = false
   /** Data that arrived while there was no listener, or during a pause. */
   private held: ByteWriter | undefined
   private trailers: HeaderList | undefined
-  private hasToldEnd = false
+  private hasNotifiedEnd = false
   /** Whether the response was finished, so that the listener is no longer called. */
   private isSilent = false
   /** `credit`: bytes that the client may still send. `owed`: consumed bytes not yet returned in a WINDOW_UPDATE. */
@@ -52,10 +52,10 @@ export class Incoming {
   private owed = 0
   private contentLeft: number
 
-  constructor(id: number, home: IncomingHome, contentBytes = Infinity) {
+  constructor(id: number, owner: RequestOwner, contentBytes = Infinity) {
     this.id = id
-    this.home = home
-    this.credit = home.streamCredit
+    this.owner = owner
+    this.credit = owner.streamCredit
     this.contentLeft = contentBytes
   }
 
@@ -74,8 +74,8 @@ export class Incoming {
     const { held } = this
     if (this.listener === undefined) return
     this.held = undefined
-    if (held !== undefined) this.hear(Buffer.from(held.bytes.buffer, held.bytes.byteOffset, held.length))
-    if (this.hasEnded) this.home.end(this)
+    if (held !== undefined) this.deliver(Buffer.from(held.bytes.buffer, held.bytes.byteOffset, held.length))
+    if (this.hasEnded) this.owner.end(this)
   }
 
   /** Stops calling the listener. */
@@ -89,7 +89,7 @@ export class Incoming {
     this.hasEnded = true
     this.isSilent = true
     this.held = undefined
-    if (held !== undefined) this.home.giveBack(held.length)
+    if (held !== undefined) this.owner.giveBack(held.length)
   }
 
   /** Reduces the window after the client has acknowledged a setting below the protocol's initial window. */
@@ -109,13 +109,13 @@ export class Incoming {
     if (this.contentLeft < 0 || (isEnd && this.isShort)) return false
     this.hasEnded = isEnd
     if (at < end) {
-      if (this.listener !== undefined && !this.isPaused) this.hear(bytes.subarray(at, end))
+      if (this.listener !== undefined && !this.isPaused) this.deliver(bytes.subarray(at, end))
       else {
         this.held ??= new ByteWriter(end - at)
         this.held.raw(bytes.subarray(at, end))
       }
     }
-    if (isEnd) this.home.end(this)
+    if (isEnd) this.owner.end(this)
     return true
   }
 
@@ -124,18 +124,18 @@ export class Incoming {
     if (this.isShort) return false
     this.hasEnded = true
     this.trailers = trailers
-    this.home.end(this)
+    this.owner.end(this)
     return true
   }
 
   /** Records consumed bytes, and returns them to the client's window in batches. */
   taken(bytes: number): void {
-    const { home } = this
-    home.giveBack(bytes)
+    const { owner } = this
+    owner.giveBack(bytes)
     if (this.hasEnded) return
     this.owed += bytes
-    if (2 * this.owed < home.limits.streamWindowBytes) return
-    home.sender.windowUpdate(this.id, this.owed)
+    if (2 * this.owed < owner.limits.streamWindowBytes) return
+    owner.sender.windowUpdate(this.id, this.owed)
     this.credit += this.owed
     this.owed = 0
   }
@@ -144,14 +144,15 @@ export class Incoming {
    * Reports the end of the request to the listener, once, after all data has been delivered and the stream is not
    * paused.
    */
-  tellEnd(): void {
+  notifyEnd(): void {
     const { listener } = this
-    if (listener === undefined || this.hasToldEnd || this.held !== undefined || this.isPaused || this.isSilent) return
-    this.hasToldEnd = true
+    if (listener === undefined || this.hasNotifiedEnd || this.held !== undefined || this.isPaused || this.isSilent)
+      return
+    this.hasNotifiedEnd = true
     listener.end(this.trailers)
   }
 
-  private hear(bytes: Buffer): void {
+  private deliver(bytes: Buffer): void {
     if (!this.isSilent) this.listener?.data(bytes)
     this.taken(bytes.length)
   }

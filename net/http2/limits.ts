@@ -66,7 +66,7 @@ export const defaultHttp2Limits: Http2Limits = {
 }
 
 /** A token bucket. The clock is read only when the tokens run out. */
-export class Allowance {
+export class TokenBucket {
   private readonly clock: Clock
   private readonly rate: Rate
   private left: number

@@ -1,5 +1,5 @@
 /** A FIFO queue with amortized constant-time `shift`, for the HTTP/2 streams that wait to start or to send. */
-export class Line<T> {
+export class Queue<T> {
   private all: T[] = []
   private next = 0
 

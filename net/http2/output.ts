@@ -6,7 +6,7 @@
 import { frameHeadBytes } from './frames.ts'
 
 /** The pool of output buffers that all connections share. A connection with nothing to send holds no buffer. */
-export class Pieces {
+export class BufferPool {
   private readonly firstBytes: number
   private readonly moreBytes: number
   private readonly keptBytesMax: number
@@ -29,9 +29,9 @@ export class Pieces {
   }
 
   /** Returns a buffer to the pool. Nothing may read it afterwards. */
-  giveBack(piece: Buffer): void {
-    const free = piece.length === this.firstBytes ? this.first : this.more
-    if (free.length * piece.length < this.keptBytesMax) free.push(piece)
+  giveBack(buffer: Buffer): void {
+    const free = buffer.length === this.firstBytes ? this.first : this.more
+    if (free.length * buffer.length < this.keptBytesMax) free.push(buffer)
   }
 }
 
@@ -39,39 +39,39 @@ export class Pieces {
 export class Output {
   /** Number of bytes that wait to be taken. */
   sizeBytes = 0
-  private readonly pieces: Pieces
+  private readonly pool: BufferPool
   private chunks: Uint8Array[] = []
   /** `used`: buffers that are full. `leaving`: the buffers behind the result of the last `take`. */
   private used: Buffer[] = []
   private leaving: Buffer[] = []
-  private piece: Buffer | undefined
+  private buffer: Buffer | undefined
   private start = 0
   private at = 0
 
-  constructor(pieces: Pieces) {
-    this.pieces = pieces
+  constructor(pool: BufferPool) {
+    this.pool = pool
   }
 
   /** Writes the head of a frame. The frame's content has to follow. */
   frame(length: number, type: number, flags: number, stream: number): void {
-    const piece = this.room(frameHeadBytes)
+    const buffer = this.room(frameHeadBytes)
     const { at } = this
-    piece[at] = length >>> 16
-    piece[at + 1] = length >>> 8
-    piece[at + 2] = length
-    piece[at + 3] = type
-    piece[at + 4] = flags
-    piece[at + 5] = stream >>> 24
-    piece[at + 6] = stream >>> 16
-    piece[at + 7] = stream >>> 8
-    piece[at + 8] = stream
+    buffer[at] = length >>> 16
+    buffer[at + 1] = length >>> 8
+    buffer[at + 2] = length
+    buffer[at + 3] = type
+    buffer[at + 4] = flags
+    buffer[at + 5] = stream >>> 24
+    buffer[at + 6] = stream >>> 16
+    buffer[at + 7] = stream >>> 8
+    buffer[at + 8] = stream
     this.at = at + frameHeadBytes
     this.sizeBytes += frameHeadBytes
   }
 
   u32(value: number): void {
-    const piece = this.room(4)
-    piece.writeUInt32BE(value, this.at)
+    const buffer = this.room(4)
+    buffer.writeUInt32BE(value, this.at)
     this.at += 4
     this.sizeBytes += 4
   }
@@ -80,9 +80,9 @@ export class Output {
     let from = 0
     this.sizeBytes += bytes.length
     while (from < bytes.length) {
-      const piece = this.room(1)
-      const size = Math.min(bytes.length - from, piece.length - this.at)
-      piece.set(size === bytes.length ? bytes : bytes.subarray(from, from + size), this.at)
+      const buffer = this.room(1)
+      const size = Math.min(bytes.length - from, buffer.length - this.at)
+      buffer.set(size === bytes.length ? bytes : bytes.subarray(from, from + size), this.at)
       this.at += size
       from += size
     }
@@ -91,9 +91,9 @@ export class Output {
   /** Returns and clears all pending output, in order. */
   take(): readonly Uint8Array[] {
     this.cut()
-    const { chunks, piece } = this
-    if (piece !== undefined) this.used.push(piece)
-    this.piece = undefined
+    const { chunks, buffer } = this
+    if (buffer !== undefined) this.used.push(buffer)
+    this.buffer = undefined
     this.leaving = this.used
     this.used = []
     this.chunks = []
@@ -103,25 +103,25 @@ export class Output {
 
   /** To be called after each {@link take}. `hasLeft`: the bytes taken have been sent already, so their memory can be used again. */
   taken(hasLeft: boolean): void {
-    if (hasLeft) for (const piece of this.leaving) this.pieces.giveBack(piece)
+    if (hasLeft) for (const buffer of this.leaving) this.pool.giveBack(buffer)
     this.leaving = []
   }
 
   /** Returns a buffer with room for this many bytes from `at` on. */
   private room(bytes: number): Buffer {
-    const { piece } = this
-    if (piece !== undefined && this.at + bytes <= piece.length) return piece
+    const { buffer } = this
+    if (buffer !== undefined && this.at + bytes <= buffer.length) return buffer
     this.cut()
-    if (piece !== undefined) this.used.push(piece)
-    const next = this.pieces.take(piece === undefined)
-    this.piece = next
+    if (buffer !== undefined) this.used.push(buffer)
+    const next = this.pool.take(buffer === undefined)
+    this.buffer = next
     this.start = 0
     this.at = 0
     return next
   }
 
   private cut(): void {
-    if (this.piece !== undefined && this.at > this.start) this.chunks.push(this.piece.subarray(this.start, this.at))
+    if (this.buffer !== undefined && this.at > this.start) this.chunks.push(this.buffer.subarray(this.start, this.at))
     this.start = this.at
   }
 }

@@ -4,16 +4,16 @@
  */
 import type { HeaderList } from './header-list.ts'
 
-interface Seen {
+interface CachedBlock {
   readonly bytes: Uint8Array
   readonly list: HeaderList
 }
 
 /** The last few blocks of one connection. */
-export class SeenBlocks {
+export class HeaderCache {
   private readonly blocksMax: number
   private readonly blockBytesMax: number
-  private blocks: Seen[] = []
+  private blocks: CachedBlock[] = []
   /** Index of the oldest block, which is replaced next when the cache is full. */
   private oldest = 0
 
@@ -27,7 +27,7 @@ export class SeenBlocks {
   find(bytes: Uint8Array, at: number, end: number): HeaderList | undefined {
     const { blocks } = this
     for (let i = 0; i < blocks.length; i++) {
-      const one = blocks[i] as Seen
+      const one = blocks[i] as CachedBlock
       if (one.bytes.length === end - at && isSame(one.bytes, bytes, at)) return one.list
     }
     return undefined

@@ -2,16 +2,16 @@
  * Writes the frames of an HTTP/2 connection. Frames are written immediately while there is room. Otherwise the streams
  * are served round-robin, one frame each, as fast as the client reads and flow control allows.
  */
-import { flags, frameBytesAtFirst, frameTypes, windowBytesAtFirst } from './frames.ts'
+import { flags, initialFrameBytes, frameTypes, initialWindowBytes } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
 import type { HeaderBlock } from './header-block.ts'
 import type { Http2Limits } from './limits.ts'
-import { Line } from './line.ts'
+import { Queue } from './line.ts'
 import { Output } from './output.ts'
-import type { Pieces } from './output.ts'
+import type { BufferPool } from './output.ts'
 
 /** A stream that has something to send. */
-export interface Sending {
+export interface PendingStream {
   /**
    * Sends one DATA frame, plus headers or trailers if due. Returns true if more data is pending and the stream's own
    * window is open.
@@ -25,10 +25,10 @@ const emptyTable = Uint8Array.of(0x20)
 export class Sender {
   readonly output: Output
   /** The send window of the connection, in bytes. */
-  window = windowBytesAtFirst
+  window = initialWindowBytes
   /** The initial send window of a stream, in bytes. */
-  streamWindow = windowBytesAtFirst
-  frameBytesMax = frameBytesAtFirst
+  streamWindow = initialWindowBytes
+  frameBytesMax = initialFrameBytes
   /** Whether the transport can take more. */
   isOpen = true
   /** Unsent data of all streams, in bytes. Each stream counts for at most `limits.streamUnsentBytes`. */
@@ -39,12 +39,12 @@ export class Sender {
   mustEmptyTable = false
   private readonly limits: Http2Limits
   private readonly wake: () => void
-  private readonly forRoom = new Line<Sending>()
-  private readonly forWindow = new Line<Sending>()
+  private readonly forRoom = new Queue<PendingStream>()
+  private readonly forWindow = new Queue<PendingStream>()
 
   /** `wake` is called when there are bytes to take from `output`, and there were none before. */
-  constructor(pieces: Pieces, limits: Http2Limits, wake: () => void) {
-    this.output = new Output(pieces)
+  constructor(pool: BufferPool, limits: Http2Limits, wake: () => void) {
+    this.output = new Output(pool)
     this.limits = limits
     this.wake = wake
   }
@@ -113,9 +113,9 @@ export class Sender {
   }
 
   /** Queues a stream until the connection allows it to send. */
-  later(stream: Sending): void {
-    const line = this.window > 0 ? this.forRoom : this.forWindow
-    line.push(stream)
+  later(stream: PendingStream): void {
+    const queue = this.window > 0 ? this.forRoom : this.forWindow
+    queue.push(stream)
   }
 
   /**

@@ -1,11 +1,11 @@
 /** Serves HTTP/2 requests on connections that were accepted elsewhere. */
 import type { Duplex } from 'node:stream'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
-import { Attachment } from './attachment.ts'
+import { SocketAdapter } from './attachment.ts'
 import { Http2Connection } from './connection.ts'
 import { defaultHttp2Limits } from './limits.ts'
 import type { Http2Limits } from './limits.ts'
-import { Pieces } from './output.ts'
+import { BufferPool } from './output.ts'
 import type { Http2Stream } from './stream.ts'
 import type { RequestHandler } from './streams.ts'
 
@@ -24,10 +24,10 @@ export interface Http2ServerOptions {
 export class Http2Server {
   private readonly options: Http2ServerOptions
   private readonly limits: Http2Limits
-  private readonly pieces = new Pieces()
-  private readonly all = new Set<Attachment>()
+  private readonly pool = new BufferPool()
+  private readonly all = new Set<SocketAdapter>()
   /** Connections that have something to send in this turn. */
-  private awake: Attachment[] = []
+  private awake: SocketAdapter[] = []
   /** Runs while there are connections. */
   private pinging: Timer | undefined
 
@@ -39,11 +39,11 @@ export class Http2Server {
   /** Takes a connection over, from its first byte. */
   connection(transport: Duplex): void {
     const { clock, scheduler, request } = this.options
-    const { limits, pieces, all } = this
-    const one = new Attachment(transport, {
+    const { limits, pool, all } = this
+    const one = new SocketAdapter(transport, {
       scheduler,
       connect: (wake) =>
-        new Http2Connection({ clock, limits, pieces, wake, request: (stream) => request(stream, transport) }),
+        new Http2Connection({ clock, limits, pool, wake, request: (stream) => request(stream, transport) }),
       wake: this.wake,
     })
     all.add(one)
@@ -62,7 +62,7 @@ export class Http2Server {
     for (const one of this.all) one.destroy()
   }
 
-  private readonly wake = (one: Attachment): void => {
+  private readonly wake = (one: SocketAdapter): void => {
     if (this.awake.length === 0) this.options.scheduler.endOfTurn(this.flush)
     this.awake.push(one)
   }

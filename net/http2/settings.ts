@@ -1,5 +1,5 @@
 /** Writes and applies HTTP/2 SETTINGS frames (RFC 9113, section 6.5). */
-import { ConnectionError, errorCodes, frameBytesAtFirst, frameTypes, settings, windowBytesMost } from './frames.ts'
+import { ConnectionError, errorCodes, initialFrameBytes, frameTypes, settings, windowBytesMax } from './frames.ts'
 import type { Sender } from './sender.ts'
 
 /** The largest value for the length of a frame that a client may ask for. */
@@ -27,11 +27,11 @@ export function readSettings(sender: Sender, bytes: Buffer, at: number, end: num
         check(value <= 1, errorCodes.protocolError)
         break
       case settings.initialWindowSize:
-        check(value <= windowBytesMost, errorCodes.flowControlError)
+        check(value <= windowBytesMax, errorCodes.flowControlError)
         sender.streamWindow = value
         break
       case settings.maxFrameSize:
-        check(value >= frameBytesAtFirst && value <= frameBytesMost, errorCodes.protocolError)
+        check(value >= initialFrameBytes && value <= frameBytesMost, errorCodes.protocolError)
         break
       case settings.headerTableSize:
         // This side does not use the dynamic table. But a client that makes its table smaller must be told the new size.

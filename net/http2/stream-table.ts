@@ -13,47 +13,47 @@ export class StreamTable<T extends Numbered> {
   size = 0
   private readonly ids: number[] = []
   /** The items, with a gap for each one that was deleted. When more than half are gaps, the gaps are closed. */
-  private readonly places: (T | undefined)[] = []
+  private readonly slots: (T | undefined)[] = []
 
   get(id: number): T | undefined {
-    return this.places[this.find(id)]
+    return this.slots[this.find(id)]
   }
 
   /** Adds an item, whose number must be higher than all before. */
   add(one: T): void {
     this.ids.push(one.id)
-    this.places.push(one)
+    this.slots.push(one)
     this.size++
   }
 
   delete(id: number): void {
-    const { ids, places } = this
+    const { ids, slots } = this
     const at = this.find(id)
-    if (places[at] === undefined) return
+    if (slots[at] === undefined) return
     this.size--
-    places[at] = undefined
-    while (places.length > 0 && places[places.length - 1] === undefined) {
-      places.pop()
+    slots[at] = undefined
+    while (slots.length > 0 && slots[slots.length - 1] === undefined) {
+      slots.pop()
       ids.pop()
     }
-    if (2 * this.size < places.length) this.close()
+    if (2 * this.size < slots.length) this.compact()
   }
 
   all(): T[] {
-    return this.places.filter((one) => one !== undefined)
+    return this.slots.filter((one) => one !== undefined)
   }
 
   /** Closes the gaps. */
-  private close(): void {
-    const { ids, places } = this
+  private compact(): void {
+    const { ids, slots } = this
     let kept = 0
-    for (const one of places) {
+    for (const one of slots) {
       if (one === undefined) continue
       ids[kept] = one.id
-      places[kept++] = one
+      slots[kept++] = one
     }
     ids.length = kept
-    places.length = kept
+    slots.length = kept
   }
 
   /** The index of a number; -1 if it is not there. */

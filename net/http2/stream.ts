@@ -4,18 +4,18 @@ import { errorCodes, flags, frameTypes } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
 import type { HeaderBlock } from './header-block.ts'
 import type { HeaderList } from './header-list.ts'
-import { Incoming } from './incoming.ts'
-import type { IncomingHome } from './incoming.ts'
-import type { Sending } from './sender.ts'
+import { IncomingRequest } from './incoming.ts'
+import type { RequestOwner } from './incoming.ts'
+import type { PendingStream } from './sender.ts'
 
 /** What a stream needs from its connection. */
-export interface StreamHome extends IncomingHome {
+export interface StreamOwner extends RequestOwner {
   /** Removes a closed stream. With `isReset`, the client may not know yet that it is closed. */
   leave(stream: Http2Stream, isReset: boolean): void
 }
 
 /** A stream that a client has opened. Anything sent on a closed stream is dropped. */
-export class Http2Stream implements Sending {
+export class Http2Stream implements PendingStream {
   readonly id: number
   readonly headers: HeaderList
   /** Bytes of data that wait to be sent. */
@@ -25,8 +25,8 @@ export class Http2Stream implements Sending {
   /** The send window in bytes. It can be negative after the client has reduced its initial window size. */
   window: number
   /** The request half of the stream. Only for the connection. */
-  readonly request: Incoming
-  private readonly home: StreamHome
+  readonly request: IncomingRequest
+  private readonly owner: StreamOwner
   private unsent: Uint8Array[] | undefined
   private head: HeaderBlock | undefined
   private tail: HeaderBlock | undefined
@@ -37,12 +37,12 @@ export class Http2Stream implements Sending {
   private isQueued = false
   private wantsMore = false
 
-  constructor(id: number, headers: HeaderList, home: StreamHome, contentBytes = Infinity) {
+  constructor(id: number, headers: HeaderList, owner: StreamOwner, contentBytes = Infinity) {
     this.id = id
     this.headers = headers
-    this.home = home
-    this.window = home.sender.streamWindow
-    this.request = new Incoming(id, home, contentBytes)
+    this.owner = owner
+    this.window = owner.sender.streamWindow
+    this.request = new IncomingRequest(id, owner, contentBytes)
   }
 
   /** Whether a part of the answer has been sent. */
@@ -56,8 +56,8 @@ export class Http2Stream implements Sending {
    * not read its other streams.
    */
   get isFull(): boolean {
-    const { unsentBytes, home } = this
-    return unsentBytes >= home.limits.streamUnsentBytes || (unsentBytes > 0 && home.sender.isFull)
+    const { unsentBytes, owner } = this
+    return unsentBytes >= owner.limits.streamUnsentBytes || (unsentBytes > 0 && owner.sender.isFull)
   }
 
   /** Calls the listener's `room` once, when everything that waits on this stream has been sent. */
@@ -70,7 +70,7 @@ export class Http2Stream implements Sending {
   respond(head: HeaderBlock): void {
     if (this.isAnswered || this.isFinished || this.isGone) return
     this.isAnswered = true
-    const { sender } = this.home
+    const { sender } = this.owner
     if (sender.hasRoom) return sender.headers(this.id, head, false)
     this.head = head
     this.queue()
@@ -80,7 +80,7 @@ export class Http2Stream implements Sending {
   send(bytes: Uint8Array, lead = emptyBytes): void {
     if (!this.isAnswered || this.isFinished || this.isGone) return
     const length = lead.length + bytes.length
-    const { sender } = this.home
+    const { sender } = this.owner
     if (!this.isQueued && this.unsentBytes === 0 && sender.hasRoom && length <= this.fits()) {
       this.beginData(length)
       sender.wholeFrames++
@@ -109,14 +109,14 @@ export class Http2Stream implements Sending {
     this.isFinished = true
     this.request.silence()
     this.tail = tail
-    if (!this.isQueued && this.unsentBytes === 0 && this.home.sender.hasRoom) this.end()
+    if (!this.isQueued && this.unsentBytes === 0 && this.owner.sender.hasRoom) this.end()
     else this.queue()
   }
 
   /** Ends the stream without an answer, or in the middle of one. */
   reset(code: ErrorCode = errorCodes.cancel): void {
     if (this.isGone) return
-    this.home.sender.reset(this.id, code)
+    this.owner.sender.reset(this.id, code)
     this.isFinished = true
     this.leave(true)
   }
@@ -161,26 +161,26 @@ export class Http2Stream implements Sending {
   private queue(): void {
     if (this.isQueued) return
     this.isQueued = true
-    const { sender } = this.home
+    const { sender } = this.owner
     sender.later(this)
     sender.flow()
   }
 
   /** The length of the longest data frame that may be sent at this moment. */
   private fits(): number {
-    const { sender } = this.home
+    const { sender } = this.owner
     return Math.min(this.window, sender.window, sender.frameBytesMax)
   }
 
   private beginData(length: number): void {
-    const { sender } = this.home
+    const { sender } = this.owner
     this.window -= length
     sender.window -= length
     sender.frame(length, frameTypes.data, 0, this.id)
   }
 
   private sendSome(): boolean {
-    const { sender } = this.home
+    const { sender } = this.owner
     if (this.head !== undefined) sender.headers(this.id, this.head, false)
     this.head = undefined
     if (this.unsentBytes > 0) {
@@ -202,7 +202,7 @@ export class Http2Stream implements Sending {
    * block all others.
    */
   private count(bytes: number): void {
-    const { limits, sender } = this.home
+    const { limits, sender } = this.owner
     const most = limits.streamUnsentBytes
     const before = Math.min(this.unsentBytes, most)
     this.unsentBytes += bytes
@@ -210,7 +210,7 @@ export class Http2Stream implements Sending {
   }
 
   private sendData(length: number): void {
-    const { sender } = this.home
+    const { sender } = this.owner
     const unsent = this.unsent as Uint8Array[]
     this.beginData(length)
     this.count(-length)
@@ -218,18 +218,18 @@ export class Http2Stream implements Sending {
     let left = length
     let done = 0
     while (left > 0) {
-      const piece = unsent[done] as Uint8Array
-      const part = piece.length > left ? piece.subarray(0, left) : piece
+      const buffer = unsent[done] as Uint8Array
+      const part = buffer.length > left ? buffer.subarray(0, left) : buffer
       sender.output.copy(part)
       left -= part.length
-      if (part.length === piece.length) done++
-      else unsent[done] = piece.subarray(part.length)
+      if (part.length === buffer.length) done++
+      else unsent[done] = buffer.subarray(part.length)
     }
     if (done > 0) unsent.splice(0, done)
   }
 
   private end(): void {
-    const { sender } = this.home
+    const { sender } = this.owner
     if (this.tail !== undefined) sender.headers(this.id, this.tail, true)
     else sender.frame(0, frameTypes.data, flags.endStream, this.id)
     // The rest of the request is not wanted. The reset tells the client so; it does not count as the client's fault.
@@ -239,13 +239,13 @@ export class Http2Stream implements Sending {
   }
 
   private leave(isReset: boolean): void {
-    const { home } = this
+    const { owner } = this
     this.isGone = true
     this.count(-this.unsentBytes)
     this.unsent = undefined
     this.head = undefined
     this.tail = undefined
     this.request.close()
-    home.leave(this, isReset)
+    owner.leave(this, isReset)
   }
 }

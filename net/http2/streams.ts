@@ -2,19 +2,19 @@
  * Manages the streams of an HTTP/2 connection: opening them, their shared receive window, and the ids of recently reset
  * streams.
  */
-import type { Conduct } from './conduct.ts'
-import { ConnectionError, errorCodes, windowBytesAtFirst, windowBytesMost } from './frames.ts'
+import type { FloodGuard } from './conduct.ts'
+import { ConnectionError, errorCodes, initialWindowBytes, windowBytesMax } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
 import { headerBlock } from './header-block.ts'
 import type { HeaderList } from './header-list.ts'
-import type { Incoming, StreamListener } from './incoming.ts'
+import type { IncomingRequest, StreamListener } from './incoming.ts'
 import type { Http2Limits } from './limits.ts'
-import { Line } from './line.ts'
+import { Queue } from './line.ts'
 import { requestFactsOf, trailersFaultOf } from './request-rules.ts'
 import type { Sender } from './sender.ts'
 import { StreamTable } from './stream-table.ts'
 import { Http2Stream } from './stream.ts'
-import type { StreamHome } from './stream.ts'
+import type { StreamOwner } from './stream.ts'
 
 /** Takes a request, and returns the listener for the rest of it. It may answer at once. */
 export type RequestHandler = (stream: Http2Stream) => StreamListener
@@ -26,23 +26,23 @@ export type RequestHandler = (stream: Http2Stream) => StreamListener
 const rememberedMax = 256
 const tooManyHeaders = headerBlock([[':status', '431']])
 
-const deaf: StreamListener = { data: ignore, end: ignore, gone: ignore, room: ignore }
+const noopListener: StreamListener = { data: ignore, end: ignore, gone: ignore, room: ignore }
 function ignore(): void {}
 
-export class Streams implements StreamHome {
+export class Streams implements StreamOwner {
   readonly sender: Sender
   readonly limits: Http2Limits
   /** Until the client has read the settings, this is at least the window that HTTP/2 itself defines. */
   streamCredit: number
   /** The id of the last stream that the client has opened. */
   lastId = 0
-  private readonly conduct: Conduct
+  private readonly floodGuard: FloodGuard
   private readonly request: RequestHandler
   private readonly open = new StreamTable<Http2Stream>()
   /** Requests that are deferred because the client has not read enough of the earlier responses. */
-  private readonly waiting = new Line<Http2Stream>()
+  private readonly waiting = new Queue<Http2Stream>()
   /** Requests that were completed by the bytes that are being read. */
-  private whole: Incoming[] = []
+  private whole: IncomingRequest[] = []
   private isReading = false
   private readonly ended: number[] = []
   private nextEnded = 0
@@ -50,13 +50,13 @@ export class Streams implements StreamHome {
   private credit: number
   private owed = 0
 
-  constructor(sender: Sender, limits: Http2Limits, conduct: Conduct, request: RequestHandler) {
+  constructor(sender: Sender, limits: Http2Limits, floodGuard: FloodGuard, request: RequestHandler) {
     this.sender = sender
     this.limits = limits
-    this.conduct = conduct
+    this.floodGuard = floodGuard
     this.request = request
     this.credit = limits.connectionWindowBytes
-    this.streamCredit = Math.max(limits.streamWindowBytes, windowBytesAtFirst)
+    this.streamCredit = Math.max(limits.streamWindowBytes, initialWindowBytes)
   }
 
   /** Number of open streams. */
@@ -78,7 +78,7 @@ export class Streams implements StreamHome {
     const { whole } = this
     if (whole.length === 0) return
     this.whole = []
-    for (const request of whole) request.tellEnd()
+    for (const request of whole) request.notifyEnd()
   }
 
   /**
@@ -136,21 +136,21 @@ export class Streams implements StreamHome {
 
   /** Ends a stream on which the client has broken a rule. */
   fail(stream: Http2Stream, code: ErrorCode): void {
-    if (stream.isGone) return this.conduct.faulty()
+    if (stream.isGone) return this.floodGuard.faulty()
     this.sender.reset(stream.id, code)
     stream.lose(true)
-    this.conduct.faulty()
+    this.floodGuard.faulty()
   }
 
   grow(stream: Http2Stream, bytes: number): void {
-    if (stream.window + bytes > windowBytesMost) return this.fail(stream, errorCodes.flowControlError)
+    if (stream.window + bytes > windowBytesMax) return this.fail(stream, errorCodes.flowControlError)
     stream.grow(bytes)
   }
 
   /** The windows of all streams change. Throws ConnectionError. */
   growAll(bytes: number): void {
     const all = this.open.all()
-    if (all.some(({ window }) => window + bytes > windowBytesMost)) {
+    if (all.some(({ window }) => window + bytes > windowBytesMax)) {
       throw new ConnectionError(errorCodes.flowControlError, 'the window of a stream is too large')
     }
     for (const stream of all) stream.grow(bytes)
@@ -186,9 +186,9 @@ export class Streams implements StreamHome {
     this.owed = 0
   }
 
-  end(request: Incoming): void {
+  end(request: IncomingRequest): void {
     if (this.isReading) this.whole.push(request)
-    else request.tellEnd()
+    else request.notifyEnd()
   }
 
   leave(stream: Http2Stream, isReset: boolean): void {
@@ -202,7 +202,7 @@ export class Streams implements StreamHome {
 
   private begin(stream: Http2Stream): void {
     if (!stream.headers.isCut) return stream.request.begin(this.request(stream))
-    stream.request.begin(deaf)
+    stream.request.begin(noopListener)
     stream.finish(tooManyHeaders)
   }
 
@@ -216,7 +216,7 @@ export class Streams implements StreamHome {
   private refuse(id: number, code: ErrorCode): void {
     this.sender.reset(id, code)
     this.remember(id)
-    this.conduct.faulty()
+    this.floodGuard.faulty()
   }
 
   private remember(id: number): void {

@@ -18,19 +18,19 @@ export function reasonOf(error: NitroError): string {
 }
 
 /** The inverse of {@link reasonOf}. Returns undefined for any other text. */
-export function saidReason(said: string): NitroError | undefined {
-  const name = said.split(':', 1)[0] ?? ''
-  return isErrorCode(name) ? new NitroError(name, said.slice(name.length + 2)) : undefined
+export function parseReason(text: string): NitroError | undefined {
+  const name = text.split(':', 1)[0] ?? ''
+  return isErrorCode(name) ? new NitroError(name, text.slice(name.length + 2)) : undefined
 }
 
 /** Converts a close frame to an error. Returns undefined for a normal closure (RFC 6455, section 7.4.1). */
-export function closeError(code: number, said: string): NitroError | undefined {
+export function closeError(code: number, text: string): NitroError | undefined {
   if (code === 1000 || code === 1005) return undefined
-  const own = code === ownCloseCode ? saidReason(said) : undefined
+  const own = code === ownCloseCode ? parseReason(text) : undefined
   if (own !== undefined) return own
   if (code === 1009) return tooLarge('the other side refused a frame above its limit')
   if (code === 1002 || code === 1003 || code === 1007) {
     return new NitroError('MalformedFrame', `the other side could not decode a frame (${code})`)
   }
-  return new NitroError('ConnectionClosed', `the connection broke (${code}${said === '' ? '' : `: ${said}`})`)
+  return new NitroError('ConnectionClosed', `the connection broke (${code}${text === '' ? '' : `: ${text}`})`)
 }

@@ -101,7 +101,7 @@ export function judgePage(rules: PageRules, request: PageRequest): PageVerdict {
  * Returns the reason to reject a WebSocket upgrade from an unlisted origin, or undefined to allow it. Only browsers
  * send an origin.
  */
-export function foreignPage(allowOrigin: ReadonlySet<string>, request: PageRequest): string | undefined {
+export function upgradeRefusal(allowOrigin: ReadonlySet<string>, request: PageRequest): string | undefined {
   const origin = request.header('origin')
   if (origin === undefined) return undefined
   const verdict = judgePage({ allowOrigin, hosts: 'any', option: '--allow-origin' }, request)

@@ -13,7 +13,7 @@ export class Inbox {
   /** Whether a call of `drain` is scheduled. Until it has run, new frames are queued behind the held ones. */
   private draining = false
   private ending: { readonly error: NitroError | undefined } | undefined
-  private told = false
+  private closeReported = false
   private silent = false
 
   constructor(scheduler: Scheduler) {
@@ -85,8 +85,8 @@ export class Inbox {
     }
     this.held = this.held.slice(at)
     this.draining = false
-    if (this.ending !== undefined && !this.told && this.held.length === 0) {
-      this.told = true
+    if (this.ending !== undefined && !this.closeReported && this.held.length === 0) {
+      this.closeReported = true
       handlers.close(this.ending.error)
     }
   }

@@ -15,14 +15,14 @@ export interface Passed {
   readonly isPublic: boolean
 }
 
-const asked = /^\?from=([0-9a-fA-F.:]{1,45})(&read-only)?(&public)?$/
+const queryPattern = /^\?from=([0-9a-fA-F.:]{1,45})(&read-only)?(&public)?$/
 
-export function passedPath({ from, isReadOnly, isPublic }: Passed): string {
+export function proxiedPath({ from, isReadOnly, isPublic }: Passed): string {
   return `${linkPath}?from=${from}${isReadOnly ? '&read-only' : ''}${isPublic ? '&public' : ''}`
 }
 
 /** The inverse of {@link passedPath}; undefined for any other path, also for one with a restriction that this release does not know. */
-export function readPassed(path: string): Passed | undefined {
-  const [, from, readOnly, open] = (path.startsWith(linkPath) && asked.exec(path.slice(linkPath.length))) || []
+export function parseProxiedPath(path: string): Passed | undefined {
+  const [, from, readOnly, open] = (path.startsWith(linkPath) && queryPattern.exec(path.slice(linkPath.length))) || []
   return from === undefined ? undefined : { from, isReadOnly: readOnly !== undefined, isPublic: open !== undefined }
 }

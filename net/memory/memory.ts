@@ -75,7 +75,7 @@ export class MemoryNetwork {
   /** How often each host was killed. A dial that began before the last kill never completes. */
   private readonly lives = new Map<string, number>()
   /** The intercepting host of each route, by `from>to`. */
-  private readonly inTheWay = new Map<string, string>()
+  private readonly interceptors = new Map<string, string>()
   private nextPort = 40_000
 
   constructor(options: MemoryNetworkOptions) {
@@ -97,13 +97,13 @@ export class MemoryNetwork {
 
   /** Makes `host` a man in the middle: from now on, dials from `from` to `to` reach `host`. Existing links break. */
   intercept(from: string, to: string, host: string): void {
-    this.inTheWay.set(`${from}>${to}`, host)
+    this.interceptors.set(`${from}>${to}`, host)
     this.cut(from, to)
   }
 
   /** Ends all interceptions by this host. */
   letPass(host: string): void {
-    for (const [way, one] of this.inTheWay) if (one === host) this.inTheWay.delete(way)
+    for (const [way, one] of this.interceptors) if (one === host) this.interceptors.delete(way)
   }
 
   /** Delay of frames from one host to another: uniform in [minMs, maxMs). */
@@ -145,7 +145,7 @@ export class MemoryNetwork {
 
   /** Heals all partitions, and ends all packet loss and interception. Delays stay. */
   healAll(): void {
-    this.inTheWay.clear()
+    this.interceptors.clear()
     for (const route of this.routes.values()) {
       this.open(route)
       route.lossRate = 0
@@ -205,7 +205,7 @@ export class MemoryNetwork {
   private dial(host: string, address: string, options: DialOptions, encryption?: Encryption): Promise<Link> {
     return new Promise((resolve, reject) => {
       const asked = parseAddress(address)
-      const target = { ...asked, host: this.inTheWay.get(`${host}>${asked.host}`) ?? asked.host }
+      const target = { ...asked, host: this.interceptors.get(`${host}>${asked.host}`) ?? asked.host }
       const { signal } = options
       const details = { address }
       const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)

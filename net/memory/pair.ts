@@ -25,11 +25,11 @@ export interface PairOptions {
 export function linkPair(options: PairOptions): readonly [Link, Link] {
   pairRules.check(options, 'linkPair')
   const { scheduler, limits } = options
-  const turns = new Turns(scheduler)
+  const deliveries = new DeliveryScheduler(scheduler)
   checkOverrides(limits, defaultLinkLimits, 'limits')
   const all = { ...defaultLinkLimits, ...limits }
-  const near = new PairedLink(scheduler, turns, all)
-  const far = new PairedLink(scheduler, turns, all)
+  const near = new PairedLink(scheduler, deliveries, all)
+  const far = new PairedLink(scheduler, deliveries, all)
   near.peer = far
   far.peer = near
   return [near, far]
@@ -46,7 +46,7 @@ function joined(parts: readonly Uint8Array[], length: number): Uint8Array {
 }
 
 /** Chooses the moment of each delivery. */
-class Turns {
+class DeliveryScheduler {
   private readonly scheduler: Scheduler
   private left = deliveriesMax
 
@@ -66,7 +66,7 @@ class PairedLink implements Link {
   readonly remote = 'this process'
   bufferedBytes = 0
   peer: PairedLink | undefined
-  private readonly turns: Turns
+  private readonly deliveries: DeliveryScheduler
   private readonly limits: LinkLimits
   private readonly inbox: Inbox
   /** Frames for the peer. */
@@ -75,10 +75,10 @@ class PairedLink implements Link {
   private isRefusing = false
   private isClosed = false
   /** The reason for which this end was closed. It is delivered to the peer after the last frame. */
-  private farewell: { readonly error: NitroError | undefined } | undefined
+  private closeReason: { readonly error: NitroError | undefined } | undefined
 
-  constructor(scheduler: Scheduler, turns: Turns, limits: LinkLimits) {
-    this.turns = turns
+  constructor(scheduler: Scheduler, deliveries: DeliveryScheduler, limits: LinkLimits) {
+    this.deliveries = deliveries
     this.limits = limits
     this.inbox = new Inbox(scheduler)
   }
@@ -131,7 +131,7 @@ class PairedLink implements Link {
 
   close(error?: NitroError): void {
     if (this.isClosed) return
-    this.farewell = { error }
+    this.closeReason = { error }
     this.end(error, true)
     this.wake()
   }
@@ -139,9 +139,9 @@ class PairedLink implements Link {
   /** Schedules delivery of the queued frames to the peer. */
   private wake(): void {
     if (this.isMoving || this.isStuck) return
-    if (this.queue.length === 0 && this.farewell === undefined) return
+    if (this.queue.length === 0 && this.closeReason === undefined) return
     this.isMoving = true
-    this.turns.next(this.move)
+    this.deliveries.next(this.move)
   }
 
   /**
@@ -162,9 +162,9 @@ class PairedLink implements Link {
     }
     frames.splice(0, at)
     this.isMoving = false
-    if (frames.length === 0 && this.farewell !== undefined) {
-      peer.end(this.farewell.error, false)
-      this.farewell = undefined
+    if (frames.length === 0 && this.closeReason !== undefined) {
+      peer.end(this.closeReason.error, false)
+      this.closeReason = undefined
     }
     if (this.isRefusing && this.bufferedBytes <= this.limits.maxBufferedBytes / 2) {
       this.isRefusing = false

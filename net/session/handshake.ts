@@ -61,9 +61,9 @@ export function connectSession(link: Link, mine: Hello, options: ConnectOptions)
     link,
     options,
     (frame, fail) => {
-      if (frame.kind === 'refusal') return fail(believed(link, frame.error, options), false)
+      if (frame.kind === 'refusal') return fail(authenticatedRefusal(link, frame.error, options), false)
       if (frame.kind === 'foreign') return fail(unsupported(mine, frame), false)
-      const wrong = misfit(frame.hello, mine, link.remote) ?? options.verify(frame.hello)
+      const wrong = roleMismatch(frame.hello, mine, link.remote) ?? options.verify(frame.hello)
       if (wrong !== undefined) return fail(wrong, false)
       const version = present(commonVersion(mine, frame.hello), 'common version')
       return new Session(link, frame.hello, version, options.scheduler, false)
@@ -83,7 +83,7 @@ export function acceptSession(link: Link, options: AcceptOptions): Promise<Sessi
     if (frame.kind === 'foreign') return fail(unsupported(ours, frame), true)
     const mine = options.answer(frame.hello)
     if (mine instanceof NitroError) return fail(mine, true)
-    const wrong = misfit(mine, frame.hello, 'this address')
+    const wrong = roleMismatch(mine, frame.hello, 'this address')
     if (wrong !== undefined) return fail(wrong, true)
     const version = commonVersion(mine, frame.hello)
     if (version === undefined) return fail(unsupported(mine, frame.hello), true)
@@ -96,7 +96,7 @@ export function acceptSession(link: Link, options: AcceptOptions): Promise<Sessi
  * Downgrades an unauthenticated refusal to `Unavailable`. Anyone could have sent it, so it must not stop this side
  * permanently.
  */
-function believed(link: Link, refusal: NitroError, options: ConnectOptions): NitroError {
+function authenticatedRefusal(link: Link, refusal: NitroError, options: ConnectOptions): NitroError {
   if (options.believes?.(refusal) !== false) return refusal
   const message = `${link.remote} refuses without proof that it is a member: ${refusal.code}, ${refusal.message}`
   return new NitroError('Unavailable', message)
@@ -177,7 +177,7 @@ const owners = { peer: 'a node', client: 'a node', service: 'an app', device: 'a
  * Returns an error if the two roles do not match. Apps connect only to apps, and meshes only to meshes: a node cannot
  * serve calls, nor an app commands.
  */
-function misfit(acceptor: Hello, dialer: Hello, address: string): NitroError | undefined {
+function roleMismatch(acceptor: Hello, dialer: Hello, address: string): NitroError | undefined {
   const owner = owners[acceptor.role]
   const wanted = owners[dialer.role]
   if (owner === wanted) return undefined

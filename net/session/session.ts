@@ -37,10 +37,10 @@ export class Session {
   private delivering = false
   /** Whether the owner has paused the session. Before delivery begins, the link is paused in any case. */
   private paused = false
-  private told = false
+  private closeReported = false
   private goodbye: NitroError | undefined
   /** Whether a goodbye was sent or received; nothing is delivered after it. */
-  private parted = false
+  private isClosing = false
   private readonly closeListeners: ((error: NitroError | undefined) => void)[] = []
 
   constructor(link: Link, remote: Hello, version: number, scheduler: Scheduler, hasDialed = false) {
@@ -85,7 +85,7 @@ export class Session {
       this.delivering = true
       for (const frame of this.early) this.frame(frame)
       this.early = []
-      if (this.ended !== undefined) this.tellEnd()
+      if (this.ended !== undefined) this.reportClose()
       else if (!this.paused) this.link.resume()
     })
   }
@@ -129,8 +129,8 @@ export class Session {
 
   /** Sends a goodbye, with the complete error, and closes the link. */
   close(error?: NitroError): void {
-    if (this.parted) return
-    this.parted = true
+    if (this.isClosing) return
+    this.isClosing = true
     const out = new ByteWriter()
     out.u8(this.version)
     out.u8(frameKinds.goodbye)
@@ -151,13 +151,13 @@ export class Session {
       this.early.push(frame)
       return
     }
-    if (this.parted) return
+    if (this.isClosing) return
     try {
       if (frame[0] !== this.version) throw malformed(`frame of version ${frame[0]} in a session of ${this.version}`)
       const kind = frame[1]
       if (kind === undefined) throw malformed('frame without a kind')
       if (kind >= firstFreeKind) handlers.message(kind, frame.subarray(2))
-      else if (kind === frameKinds.goodbye) this.farewell(frame)
+      else if (kind === frameKinds.goodbye) this.receiveGoodbye(frame)
       else throw malformed(`kind ${kind} is not allowed here`)
     } catch (thrown) {
       if (!isNitroError(thrown, 'MalformedFrame')) throw thrown
@@ -174,7 +174,7 @@ export class Session {
   end(error: NitroError | undefined): void {
     this.ended = { error }
     // The owner may have closed the session before starting it. Then there may never be a start, but the listeners must be told.
-    if (this.delivering || this.parted) this.tellEnd()
+    if (this.delivering || this.isClosing) this.reportClose()
   }
 
   private header(kind: number): Uint8Array {
@@ -187,20 +187,20 @@ export class Session {
     return header
   }
 
-  private tellEnd(): void {
+  private reportClose(): void {
     const ended = this.ended
     if (ended === undefined) return
     const error = this.goodbye ?? ended.error
-    if (this.handlers !== undefined && !this.told) {
-      this.told = true
+    if (this.handlers !== undefined && !this.closeReported) {
+      this.closeReported = true
       this.handlers.close(error)
     }
     for (const listener of this.closeListeners.splice(0)) listener(error)
   }
 
-  private farewell(frame: Uint8Array): void {
+  private receiveGoodbye(frame: Uint8Array): void {
     if (frame.length > 2) this.goodbye = readError(new ByteReader(frame, 2))
-    this.parted = true
+    this.isClosing = true
     this.link.close()
   }
 }

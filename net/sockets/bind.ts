@@ -14,10 +14,10 @@ const unixPrefix = 'unix:'
 const pathBytesMax = 103
 
 /** A TCP address or the path of a Unix socket. */
-export type Place = { readonly host: string; readonly port: number } | { readonly path: string }
+export type SocketAddress = { readonly host: string; readonly port: number } | { readonly path: string }
 
 /** Reads `host:port` or `unix:path`. Throws `InvalidArgument`. */
-export function placeOf(address: string): Place {
+export function socketAddressOf(address: string): SocketAddress {
   if (!address.startsWith(unixPrefix)) return parseAddress(address)
   const path = address.slice(unixPrefix.length)
   const bytes = utf8(path).length
@@ -33,11 +33,11 @@ export function placeOf(address: string): Place {
  * Throws `InsecureAddress` for an address that other machines can reach, unless it accepts TLS or `insecure` is set.
  */
 export function mustBeSafe(
-  place: Place,
+  target: SocketAddress,
   address: string,
   { insecure, encryption }: { readonly insecure?: boolean | undefined; readonly encryption?: Encryption | undefined },
 ): void {
-  if (insecure === true || 'path' in place || isLoopback(place.host) || (encryption?.accepts() ?? 'only') !== 'only')
+  if (insecure === true || 'path' in target || isLoopback(target.host) || (encryption?.accepts() ?? 'only') !== 'only')
     return
   const message =
     `will not listen on ${address}: links are not encrypted here, so anyone who reaches this address could read and change ` +
@@ -48,27 +48,27 @@ export function mustBeSafe(
 /** Binds a server, and returns its real address. Throws `AddressInUse` or `Unavailable`. */
 export async function bind(
   server: Server,
-  place: Place,
+  target: SocketAddress,
   address: string,
   options: ListenOptions = {},
 ): Promise<string> {
   // Without this, all workers of node:cluster that ask for a free port would get the same one.
-  const exclusive = options.exclusive === true || ('port' in place && place.port === 0)
-  if ('host' in place) {
-    await listen(server, place, address, exclusive)
-    return formatAddress(place.host, (server.address() as AddressInfo).port)
+  const exclusive = options.exclusive === true || ('port' in target && target.port === 0)
+  if ('host' in target) {
+    await listen(server, target, address, exclusive)
+    return formatAddress(target.host, (server.address() as AddressInfo).port)
   }
-  const { path } = place
+  const { path } = target
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   } catch (error) {
-    throw cannot(address, error)
+    throw listenError(address, error)
   }
   try {
-    await listen(server, place, address, exclusive)
+    await listen(server, target, address, exclusive)
   } catch (error) {
     if (!(await removeDead(path))) throw error
-    await listen(server, place, address, exclusive)
+    await listen(server, target, address, exclusive)
   }
   // In a worker of node:cluster the primary creates the file, so it did not exist yet when `listen` looked for it.
   chmodSync(path, 0o600)
@@ -77,7 +77,7 @@ export async function bind(
   return unixPrefix + (utf8(whole).length <= pathBytesMax ? whole : path)
 }
 
-function listen(server: Server, place: Place, address: string, exclusive: boolean): Promise<void> {
+function listen(server: Server, target: SocketAddress, address: string, exclusive: boolean): Promise<void> {
   return new Promise((resolve, reject) => {
     const failed = (error: NodeJS.ErrnoException): void => {
       const isTaken = error.code === 'EADDRINUSE'
@@ -85,18 +85,18 @@ function listen(server: Server, place: Place, address: string, exclusive: boolea
       reject(
         isTaken
           ? new NitroError('AddressInUse', `${address} is already in use`, { details, cause: error })
-          : cannot(address, error),
+          : listenError(address, error),
       )
     }
     // This listener stays: after binding, a failed accept (no file descriptors left) must not become an uncaught error.
     server.on('error', failed)
-    server.listen({ ...place, exclusive }, resolve)
+    server.listen({ ...target, exclusive }, resolve)
     // Restrict the socket file right away, before any connection is accepted.
-    if ('path' in place && server.listening) chmodSync(place.path, 0o600)
+    if ('path' in target && server.listening) chmodSync(target.path, 0o600)
   })
 }
 
-function cannot(address: string, error: unknown): NitroError {
+function listenError(address: string, error: unknown): NitroError {
   return new NitroError('Unavailable', `cannot listen on ${address}: ${messageOf(error)}`, {
     details: { address },
     cause: error,

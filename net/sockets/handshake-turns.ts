@@ -5,7 +5,7 @@
  */
 import type { Clock, Scheduler } from '../../base/index.ts'
 
-export interface HandshakeTurnsOptions {
+export interface HandshakeLimiterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly scheduler: Scheduler
   /** The length of a window. Default 50. */
@@ -15,7 +15,7 @@ export interface HandshakeTurnsOptions {
 }
 
 /** Starts a handshake. Returns false if the peer has disconnected meanwhile. */
-export type Begin = () => boolean
+export type BeginHandshake = () => boolean
 
 /** Only the first half of a handshake runs immediately and can be timed, so the measured time is doubled. */
 const halves = 2
@@ -26,19 +26,19 @@ const costMsMin = 0.5
  * Serves members first, because elections depend on them. Within each group the newest go first, because the oldest
  * have mostly given up.
  */
-export class HandshakeTurns {
+export class HandshakeLimiter {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly scheduler: Scheduler
   private readonly windowMs: number
   private readonly shareMs: number
   private windowEndMs = 0
   private usedMs = 0
-  private readonly members: Begin[] = []
-  private readonly others: Begin[] = []
+  private readonly members: BeginHandshake[] = []
+  private readonly others: BeginHandshake[] = []
   /** Whether `run` will be called again: after the handshake that has begun, or in the next window. */
   private isPlanned = false
 
-  constructor({ clock, scheduler, windowMs = 50, shareMs = 25 }: HandshakeTurnsOptions) {
+  constructor({ clock, scheduler, windowMs = 50, shareMs = 25 }: HandshakeLimiterOptions) {
     this.clock = clock
     this.scheduler = scheduler
     this.windowMs = windowMs
@@ -51,9 +51,9 @@ export class HandshakeTurns {
   }
 
   /** Calls `begin` as soon as the budget allows, possibly immediately. */
-  take(begin: Begin, isMember: boolean): void {
-    const line = isMember ? this.members : this.others
-    line.push(begin)
+  take(begin: BeginHandshake, isMember: boolean): void {
+    const queue = isMember ? this.members : this.others
+    queue.push(begin)
     if (!this.isPlanned) this.run()
   }
 
@@ -69,7 +69,7 @@ export class HandshakeTurns {
       return
     }
     while (this.waiting > 0) {
-      const begin = (this.members.pop() ?? this.others.pop()) as Begin
+      const begin = (this.members.pop() ?? this.others.pop()) as BeginHandshake
       if (begin()) return this.plan(() => this.afterTask(() => this.count(startMs)))
     }
   }

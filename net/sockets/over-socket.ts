@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import { NitroError, type Scheduler } from '../../base/index.ts'
 import type { Link } from '../link/transport.ts'
 import { dial } from './ws-dial.ts'
-import { linkSettings, upgrades } from './ws.ts'
+import { linkSettings, handleUpgrades } from './ws.ts'
 
 /** A placeholder where an address is needed; it is never looked up or connected to. */
 const otherEnd = 'localhost:1'
@@ -14,7 +14,7 @@ export function acceptOver(socket: Socket, scheduler: Scheduler): Promise<Link> 
   return new Promise((resolve, reject) => {
     const server = createServer()
     socket.once('close', () => reject(new NitroError('ConnectionClosed', 'the other end left before there was a link')))
-    upgrades(server, linkSettings({ scheduler }), { link: resolve })
+    handleUpgrades(server, linkSettings({ scheduler }), { link: resolve })
     server.emit('connection', socket)
   })
 }

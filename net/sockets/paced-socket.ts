@@ -12,7 +12,7 @@ const linesPerTurn = 800
 const lineFeed = 0x0a
 
 /** Shared by all paced connections: counts the lines that may still be passed on in this turn. */
-export class Pace {
+export class ParseBudget {
   private readonly scheduler: Scheduler
   private readonly linesMax: number
   private left: number
@@ -61,7 +61,7 @@ export function needsPace(first: Buffer): boolean {
 /** Takes the place of a socket in a server for HTTP/1. */
 export class PacedSocket extends Duplex {
   private readonly socket: Socket
-  private readonly pace: Pace
+  private readonly pace: ParseBudget
   /** Bytes that were read from the socket and not passed on yet. */
   private held: Buffer | undefined
   private isWanted = false
@@ -74,11 +74,11 @@ export class PacedSocket extends Duplex {
     ['timeout', () => this.emit('timeout')],
   ]
 
-  constructor(socket: Socket, pace: Pace) {
+  constructor(socket: Socket, pace: ParseBudget) {
     super({ allowHalfOpen: true })
     this.socket = socket
     this.pace = pace
-    for (const [event, hear] of this.taps) socket.on(event, hear)
+    for (const [event, listener] of this.taps) socket.on(event, listener)
   }
 
   get remoteAddress(): string | undefined {
@@ -98,9 +98,9 @@ export class PacedSocket extends Duplex {
   }
 
   /** As `setTimeout` of the socket. */
-  setTimeout(ms: number, hear?: () => void): this {
+  setTimeout(ms: number, listener?: () => void): this {
     this.socket.setTimeout(ms)
-    if (hear !== undefined) this.once('timeout', hear)
+    if (listener !== undefined) this.once('timeout', listener)
     return this
   }
 
@@ -108,7 +108,7 @@ export class PacedSocket extends Duplex {
   release(): Socket {
     const { socket } = this
     socket.pause()
-    for (const [event, hear] of this.taps) socket.off(event, hear)
+    for (const [event, listener] of this.taps) socket.off(event, listener)
     if (this.held !== undefined) socket.unshift(this.held)
     this.held = undefined
     const rest = this.read() as Buffer | null

@@ -38,7 +38,7 @@ export class PlainFrames {
   /** Bytes still to come of a frame that goes to `ws`. */
   private passing = 0
   /** Whether all further bytes go to `ws`, because it may be in the middle of a message, or at the end of the connection. */
-  private given = false
+  private isBypassed = false
 
   constructor(socket: Socket, options: PlainFramesOptions) {
     this.socket = socket
@@ -60,7 +60,7 @@ export class PlainFrames {
   }
 
   private readonly read = (data: Buffer): void => {
-    if (this.given) return this.pass(data)
+    if (this.isBypassed) return this.pass(data)
     let chunk = data
     if (this.held !== undefined) {
       chunk = Buffer.concat([this.held, data])
@@ -70,7 +70,7 @@ export class PlainFrames {
     let at = 0
     // Bytes from this offset on still have to be passed to `ws`.
     let from = 0
-    while (at < length && !this.given) {
+    while (at < length && !this.isBypassed) {
       if (this.passing > 0) {
         const here = Math.min(this.passing, length - at)
         this.passing -= here
@@ -88,7 +88,7 @@ export class PlainFrames {
         at = from
       } else this.give(chunk, at, end)
     }
-    const upTo = this.given ? length : at
+    const upTo = this.isBypassed ? length : at
     if (upTo > from) this.pass(chunk.subarray(from, upTo))
     if (upTo < length) this.held = chunk.subarray(upTo)
   }
@@ -105,13 +105,13 @@ export class PlainFrames {
 
   /** The payload's length if the frame at `at` is a plain one; -1 for any other frame. */
   private plainLength(chunk: Buffer, at: number, end: number): number {
-    if (chunk[at] !== plainHead || !this.isOfTheirKind(chunk, at)) return -1
+    if (chunk[at] !== plainHead || !this.hasExpectedMask(chunk, at)) return -1
     if (this.options.masked) for (let key = end - keyBytes; key < end; key++) if (chunk[key] !== 0) return -1
     const payload = payloadLength(chunk, at)
     return payload <= this.options.maxBytes ? payload : -1
   }
 
-  private isOfTheirKind(chunk: Buffer, at: number): boolean {
+  private hasExpectedMask(chunk: Buffer, at: number): boolean {
     return (((chunk[at + 1] as number) & maskBit) !== 0) === this.options.masked
   }
 
@@ -123,8 +123,8 @@ export class PlainFrames {
       first === plainHead
         ? payload <= this.options.maxBytes
         : (first === pingHead || first === pongHead) && payload <= controlMaxBytes
-    if (isAlone && this.isOfTheirKind(chunk, at)) this.passing = end - at + payload
-    else this.given = true
+    if (isAlone && this.hasExpectedMask(chunk, at)) this.passing = end - at + payload
+    else this.isBypassed = true
   }
 
   private pass(chunk: Buffer): void {

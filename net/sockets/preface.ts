@@ -7,13 +7,13 @@ import type { Scheduler } from '../../base/index.ts'
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 /** These bytes are enough: no request line of HTTP/1 begins like this, nor does any other protocol. */
-const telling = preface.subarray(0, 'PRI * HTTP/2.0'.length)
+const signature = preface.subarray(0, 'PRI * HTTP/2.0'.length)
 
 /** The first byte of TLS. No request line begins with it. */
 const handshakeRecord = 0x16
 
 /** One handler per protocol, and the timeout for the first bytes. */
-export interface TellApartOptions {
+export interface DetectProtocolOptions {
   readonly scheduler: Scheduler
   readonly timeoutMs: number
   /** Gets the bytes that were read so far; they can be read from the socket again. */
@@ -24,7 +24,10 @@ export interface TellApartOptions {
 }
 
 /** Hands a connection on, with all its bytes, as soon as its protocol is known. Ends a connection that is silent for too long. */
-export function tellApart(socket: Socket, { scheduler, timeoutMs, http1, http2, tls }: TellApartOptions): void {
+export function detectProtocol(
+  socket: Socket,
+  { scheduler, timeoutMs, http1, http2, tls }: DetectProtocolOptions,
+): void {
   const destroy = (): void => void socket.destroy()
   const timer = scheduler.after(timeoutMs, destroy)
   const leave = (): void => {
@@ -39,9 +42,9 @@ export function tellApart(socket: Socket, { scheduler, timeoutMs, http1, http2, 
     const more = socket.read() as Buffer | null
     if (more === null) return
     bytes = bytes.length === 0 ? more : Buffer.concat([bytes, more])
-    const known = Math.min(bytes.length, telling.length)
-    const mayBe = bytes.subarray(0, known).equals(telling.subarray(0, known))
-    if (mayBe && known < telling.length) return
+    const known = Math.min(bytes.length, signature.length)
+    const mayBe = bytes.subarray(0, known).equals(signature.subarray(0, known))
+    if (mayBe && known < signature.length) return
     leave()
     socket.unshift(bytes)
     if (tls !== undefined && bytes[0] === handshakeRecord) tls(bytes)

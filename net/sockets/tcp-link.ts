@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import { NitroError, text } from '../../base/index.ts'
 import { type Arena, Outbox } from './outbox.ts'
-import { reasonOf, saidReason, tooLarge } from '../link/endings.ts'
+import { reasonOf, parseReason, tooLarge } from '../link/endings.ts'
 import { SocketLink } from './socket-link.ts'
 import type { WsLinkOptions } from './wslink-options.ts'
 
@@ -15,7 +15,7 @@ export const wordBytes = 4
 /** The maximum length of a close reason. */
 export const reasonBytesMax = 1024
 /** When closing, the socket is destroyed if the peer reads nothing for this long. */
-const partingMs = 1_000
+const lingerMs = 1_000
 
 /** Encodes a ping, pong or close. */
 export function controlWord(kind: number, content = ''): Buffer {
@@ -79,7 +79,7 @@ export class TcpLink extends SocketLink {
   /** Keeps the closing socket open for as long as the peer keeps reading the pending data. */
   private awaitEnd(): void {
     const left = this.socket.writableLength
-    const timer = this.scheduler.after(partingMs, () => {
+    const timer = this.scheduler.after(lingerMs, () => {
       if (this.socket.writableLength < left) this.awaitEnd()
       else this.socket.destroy()
     })
@@ -133,7 +133,7 @@ export class TcpLink extends SocketLink {
     if (kind === wordKinds.ping && this.socket.writable) this.socket.write(controlWord(wordKinds.pong))
     if (kind !== wordKinds.close) return
     const said = text(content)
-    this.fail(said === '' ? undefined : (saidReason(said) ?? broken(said)))
+    this.fail(said === '' ? undefined : (parseReason(said) ?? broken(said)))
     this.socket.end()
   }
 }

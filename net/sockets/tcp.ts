@@ -10,8 +10,8 @@ import { dialRules, listenRules } from '../link/transport.ts'
 import { bind, mustBeSafe } from './bind.ts'
 import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
 import { securityOf } from '../link/encryption.ts'
-import { tellApart } from './preface.ts'
-import { saidReason } from '../link/endings.ts'
+import { detectProtocol } from './preface.ts'
+import { parseReason } from '../link/endings.ts'
 import { controlWord, reasonBytesMax, TcpLink, wordBytes, wordKinds } from './tcp-link.ts'
 import type { TlsListener } from './tls.ts'
 import type { DialOptions, Link, Listener, ListenOptions, Transport } from '../link/transport.ts'
@@ -56,9 +56,9 @@ async function listen(
   listenOptions: ListenOptions | undefined,
 ): Promise<Listener> {
   listenRules.check(listenOptions, 'listen')
-  const place = parseAddress(bareOf(address))
+  const target = parseAddress(bareOf(address))
   const { scheduler, encryption } = options
-  mustBeSafe(place, address, options)
+  mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
   const sockets = new Set<Socket>()
   const plainSockets = new Set<Socket>()
@@ -97,10 +97,10 @@ async function listen(
     }
     const takesTls = encryption !== undefined && encryption.accepts() !== 'only'
     const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
-    tellApart(socket, { scheduler, timeoutMs, http1: plain, http2: plain, tls: takesTls ? begin : undefined })
+    detectProtocol(socket, { scheduler, timeoutMs, http1: plain, http2: plain, tls: takesTls ? begin : undefined })
   })
   server.maxConnections = options.maxConnections ?? 16_384
-  const bound = await bind(server, place, address, listenOptions)
+  const bound = await bind(server, target, address, listenOptions)
   encryption?.listening?.({
     plainConnections: () => plainSockets.size,
     endPlain: () => plainSockets.forEach((socket) => socket.destroy()),
@@ -131,17 +131,17 @@ function dial(
   return new Promise((resolve, reject) => {
     const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
     const socket = connected()
-    const give = (error: NitroError): void => {
+    const giveUp = (error: NitroError): void => {
       settle()
       socket.on('error', () => undefined)
       socket.destroy()
       reject(error)
     }
-    const fail = (error: Error): void => give(unreachable(address, messageOf(error), error))
-    const ended = (): void => give(unreachable(address, 'it hung up'))
-    const abort = (): void => give(cancelled())
+    const fail = (error: Error): void => giveUp(unreachable(address, messageOf(error), error))
+    const ended = (): void => giveUp(unreachable(address, 'it hung up'))
+    const abort = (): void => giveUp(cancelled())
     const timer = settings.scheduler.after(timeoutMs, () =>
-      give(unreachable(address, `no answer within ${timeoutMs} ms`)),
+      giveUp(unreachable(address, `no answer within ${timeoutMs} ms`)),
     )
     const settle = (): void => {
       timer.cancel()
@@ -153,7 +153,7 @@ function dial(
     signal?.addEventListener('abort', abort, { once: true })
     socket.write(controlWord(wordKinds.ping))
     firstWord(socket, settings.scheduler, timeoutMs, (word) => {
-      if (word !== wordKinds.pong) return give(refusal(address, socket, word))
+      if (word !== wordKinds.pong) return giveUp(refusal(address, socket, word))
       settle()
       resolve(new TcpLink(socket, { ...settings, remote: address, security }))
     })
@@ -191,7 +191,7 @@ function refusal(address: string, socket: Socket, word: number): NitroError {
   const length = word >>> 2
   const said =
     (word & 3) === wordKinds.close && length <= reasonBytesMax ? (socket.read(length) as Buffer | null) : null
-  const reason = said === null ? undefined : saidReason(text(said))
+  const reason = said === null ? undefined : parseReason(text(said))
   if (reason?.code === 'EncryptionRequired')
     return new NitroError(reason.code, `${address} takes no plain text`, { details: { address } })
   return unreachable(address, reason?.message ?? 'it takes no links of this kind')

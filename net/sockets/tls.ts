@@ -10,7 +10,7 @@ import type { Clock, Scheduler } from '../../base/index.ts'
 import { parseAddress } from '../link/address.ts'
 import { noteSecurity } from '../link/encryption.ts'
 import type { Credentials, Encryption, LinkSecurity, ListenerCredentials } from '../link/encryption.ts'
-import { HandshakeTurns } from './handshake-turns.ts'
+import { HandshakeLimiter } from './handshake-turns.ts'
 import type { DialOptions } from '../link/transport.ts'
 
 /** Versions before TLS 1.3 (RFC 8446) send certificates unencrypted. */
@@ -42,7 +42,7 @@ const plainAnswer = /wrong version number|packet length too long/i
 const noAuthorities = { ca: [] }
 
 /** Collects the TLS details of a connection whose handshake has completed. */
-function facts(socket: TLSSocket): LinkSecurity {
+function readSecurity(socket: TLSSocket): LinkSecurity {
   const certificates: Uint8Array[] = []
   // The last certificate of a chain names itself as its issuer.
   let next = socket.getPeerX509Certificate()
@@ -62,7 +62,7 @@ function facts(socket: TLSSocket): LinkSecurity {
  * Browsers must not be asked for a client certificate: Chromium then aborts a WebSocket, and may prompt the user on
  * other requests.
  */
-export function isOfBrowser(hello: Buffer): boolean {
+export function isBrowserHello(hello: Buffer): boolean {
   const cipherAt = sessionIdAt + 1 + (hello[sessionIdAt] ?? 0) + 2
   const [high = 0, low] = hello.subarray(cipherAt, cipherAt + 2)
   return high === low && (high & 0x0f) === 0x0a
@@ -85,14 +85,14 @@ export class TlsListener {
   private readonly options: TlsListenerOptions
   /** The TLS servers and their current credentials, keyed by whether they request a client certificate. */
   private readonly servers = new Map<boolean, { readonly server: Server; shown?: ListenerCredentials }>()
-  private readonly turns: HandshakeTurns
+  private readonly limiter: HandshakeLimiter
   private readonly contexts = new WeakMap<ListenerCredentials, SecureContext>()
   /** How many handshakes are done. */
   done = 0
 
   constructor(options: TlsListenerOptions) {
     this.options = options
-    this.turns = new HandshakeTurns(options)
+    this.limiter = new HandshakeLimiter(options)
   }
 
   private makeServer(requestCert: boolean): Server {
@@ -112,7 +112,7 @@ export class TlsListener {
     })
     server.on('secureConnection', (socket) => {
       this.done++
-      noteSecurity(socket, facts(socket))
+      noteSecurity(socket, readSecurity(socket))
       options.secured(socket)
     })
     // The peer gave up, lacks TLS 1.3 or timed out. Node would leave the connection open.
@@ -121,7 +121,7 @@ export class TlsListener {
 
   /** How many connections wait for their handshake. */
   get waiting(): number {
-    return this.turns.waiting
+    return this.limiter.waiting
   }
 
   /** Queues a connection for its handshake. */
@@ -139,12 +139,12 @@ export class TlsListener {
     }
     read()
     socket.on('readable', read).on('error', destroy).on('end', destroy)
-    this.turns.take(() => {
+    this.limiter.take(() => {
       if (socket.destroyed) return false
       socket.off('readable', read).off('error', destroy).off('end', destroy)
       const hello = Buffer.concat(held)
       socket.unshift(hello)
-      this.serverFor(this.options.encryption.isPublic !== true && !isOfBrowser(hello)).emit('connection', socket)
+      this.serverFor(this.options.encryption.isPublic !== true && !isBrowserHello(hello)).emit('connection', socket)
       return true
     }, first.includes(memberProtocol))
   }
@@ -184,14 +184,14 @@ function contextOptions({ key, certificates: cert, authorities }: ListenerCreden
 }
 
 /** A resumable TLS session, with the certificates that the server presented in the full handshake. */
-interface Resumable {
+interface ResumableSession {
   readonly ticket: Buffer
   readonly own: Credentials | undefined
   readonly certificates: readonly Uint8Array[]
 }
 
 /** A dialed connection whose handshake is done. */
-export interface Secured {
+export interface SecureConnection {
   readonly socket: TLSSocket
   readonly security: LinkSecurity
 }
@@ -201,12 +201,12 @@ export interface Secured {
  * connection, which is 40% of the cost of a handshake. Node releases without this algorithm fall back to their default
  * list.
  */
-const agreement = { ecdhCurve: 'X25519MLKEM768:X25519:P-256' }
+const keyExchange = { ecdhCurve: 'X25519MLKEM768:X25519:P-256' }
 
 function contextFor(own: Credentials | undefined): SecureContext {
   const options = { key: own?.key, cert: own?.certificates, minVersion, ...noAuthorities } as const
   try {
-    return createSecureContext({ ...options, ...agreement })
+    return createSecureContext({ ...options, ...keyExchange })
   } catch {
     return createSecureContext(options)
   }
@@ -218,7 +218,7 @@ const dialers = new WeakMap<Encryption, TlsDialer>()
 export class TlsDialer {
   private readonly encryption: Encryption
   private context: { readonly own: Credentials | undefined; readonly made: SecureContext } | undefined
-  private session: Resumable | undefined
+  private session: ResumableSession | undefined
 
   private constructor(encryption: Encryption) {
     this.encryption = encryption
@@ -238,7 +238,11 @@ export class TlsDialer {
    * Connects to `host:port`. Resolves with undefined if the other end answered in plain text. Throws `Unavailable`, `Cancelled` or what
    * `judge` returns.
    */
-  dial(address: string, { timeoutMs, signal }: DialOptions, scheduler: Scheduler): Promise<Secured | undefined> {
+  dial(
+    address: string,
+    { timeoutMs, signal }: DialOptions,
+    scheduler: Scheduler,
+  ): Promise<SecureConnection | undefined> {
     return new Promise((resolve, reject) => {
       const cancelled = (): NitroError => new NitroError('Cancelled', `dialing ${address} was cancelled`)
       if (signal?.aborted === true) return reject(cancelled())
@@ -251,17 +255,17 @@ export class TlsDialer {
         ALPNProtocols: this.encryption.isMember === true ? [memberProtocol, 'http/1.1'] : ['http/1.1'],
         ...(resumable === undefined ? {} : { session: resumable.ticket }),
       })
-      const give = (error: NitroError | undefined): void => {
+      const giveUp = (error: NitroError | undefined): void => {
         settle()
         socket.on('error', () => undefined)
         socket.destroy()
         if (error === undefined) resolve(undefined)
         else reject(error)
       }
-      const timer = scheduler.after(timeoutMs, () => give(unreachable(address, `no answer within ${timeoutMs} ms`)))
-      const abort = (): void => give(cancelled())
+      const timer = scheduler.after(timeoutMs, () => giveUp(unreachable(address, `no answer within ${timeoutMs} ms`)))
+      const abort = (): void => giveUp(cancelled())
       const fail = (error: Error): void =>
-        give(plainAnswer.test(error.message) ? undefined : unreachable(address, messageOf(error), error))
+        giveUp(plainAnswer.test(error.message) ? undefined : unreachable(address, messageOf(error), error))
       const settle = (): void => {
         timer.cancel()
         signal?.removeEventListener('abort', abort)
@@ -273,12 +277,12 @@ export class TlsDialer {
       let certificates: readonly Uint8Array[] = []
       socket.on('session', (ticket) => (this.session = { ticket, own, certificates }))
       socket.once('secureConnect', () => {
-        const seen = facts(socket)
+        const seen = readSecurity(socket)
         // The server sends no certificates on resumption, so use those of the original handshake.
         certificates = socket.isSessionReused() ? (resumable?.certificates ?? []) : seen.certificates
         const security = { ...seen, certificates }
         const wrong = this.encryption.judge?.(security)
-        if (wrong !== undefined) return give(wrong)
+        if (wrong !== undefined) return giveUp(wrong)
         settle()
         resolve({ socket, security })
       })

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { type ClientOptions, WebSocket } from 'ws'
 import { messageOf, NitroError, present } from '../../base/index.ts'
-import { placeOf } from './bind.ts'
+import { socketAddressOf } from './bind.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
 import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import type { DialOptions, Link } from '../link/transport.ts'
@@ -35,7 +35,7 @@ export function dial(
     }
     const ws = new WebSocket(urlOf(address, over !== undefined), wsOptions)
     let socket: Socket | undefined
-    const give = (error: NitroError): void => {
+    const giveUp = (error: NitroError): void => {
       settle()
       reject(error)
       ws.on('error', () => {})
@@ -47,10 +47,10 @@ export function dial(
         cause,
       })
     const timer = settings.scheduler.after(options.timeoutMs, () => {
-      give(unavailable(`no answer within ${options.timeoutMs} ms`))
+      giveUp(unavailable(`no answer within ${options.timeoutMs} ms`))
     })
-    const abort = (): void => give(cancelled())
-    const fail = (error: Error): void => give(unavailable(messageOf(error), error))
+    const abort = (): void => giveUp(cancelled())
+    const fail = (error: Error): void => giveUp(unavailable(messageOf(error), error))
     const settle = (): void => {
       timer.cancel()
       signal?.removeEventListener('abort', abort)
@@ -62,7 +62,7 @@ export function dial(
     })
     ws.once('unexpected-response', (_request, { statusCode }) => {
       const needsTls = new NitroError('EncryptionRequired', `${address} takes no plain text`, { details: { address } })
-      give(statusCode === plainRefused ? needsTls : unavailable(`it answers with status ${statusCode}`))
+      giveUp(statusCode === plainRefused ? needsTls : unavailable(`it answers with status ${statusCode}`))
     })
     ws.on('error', fail)
     ws.once('open', () => {
@@ -85,7 +85,7 @@ function zeroMask(key: Buffer): void {
 }
 
 function urlOf(address: string, isConnected: boolean): string {
-  if (!isUrl(address)) return `ws://${'path' in placeOf(address) ? 'localhost' : address}${linkPath}`
+  if (!isUrl(address)) return `ws://${'path' in socketAddressOf(address) ? 'localhost' : address}${linkPath}`
   // An existing socket already does its own encryption, so `ws` must not add TLS.
   return isConnected && readEndpoint(address).isSecure === true ? `ws${address.slice('wss'.length)}` : address
 }

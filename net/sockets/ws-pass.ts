@@ -11,13 +11,13 @@ import type { Scheduler } from '../../base/index.ts'
 import { parseAddress } from '../link/address.ts'
 import type { Encryption } from '../link/encryption.ts'
 import { ownCloseCode, reasonOf } from '../link/endings.ts'
-import { passedPath } from '../link/passed.ts'
+import { proxiedPath } from '../link/passed.ts'
 import type { Passed } from '../link/passed.ts'
 import type { DialOptions } from '../link/transport.ts'
 import { loadTls } from './ws.ts'
 import { closeTimeoutMs, plainRefused } from './wslink-options.ts'
 
-export interface PassOnOptions extends DialOptions {
+export interface ProxyLinkOptions extends DialOptions {
   readonly scheduler: Scheduler
   /** Default: plain text. */
   readonly encryption: Encryption | undefined
@@ -40,18 +40,18 @@ export function webSocketKey({ method, headers }: IncomingMessage): string | und
  * Resolves with a socket on which the node has accepted the WebSocket upgrade. Throws `Unavailable`, `Cancelled`, or
  * the error from `Encryption.judge`.
  */
-export async function askForLink(address: string, options: PassOnOptions): Promise<Socket> {
+export async function dialUpstream(address: string, options: ProxyLinkOptions): Promise<Socket> {
   const { encryption, scheduler } = options
   const plain = encryption?.dials(address) ?? 'only'
   if (encryption !== undefined && plain !== 'only') {
     const secured = await (await loadTls(encryption)).TlsDialer.of(encryption).dial(address, options, scheduler)
-    if (secured !== undefined) return agreed(secured.socket, address, options)
+    if (secured !== undefined) return requestUpgrade(secured.socket, address, options)
     if (plain === 'never') throw unreachable(address, 'it does not speak TLS')
   }
-  return agreed(connect({ ...parseAddress(address), noDelay: true }), address, options)
+  return requestUpgrade(connect({ ...parseAddress(address), noDelay: true }), address, options)
 }
 
-function agreed(socket: Socket, address: string, options: PassOnOptions): Promise<Socket> {
+function requestUpgrade(socket: Socket, address: string, options: ProxyLinkOptions): Promise<Socket> {
   const { scheduler, timeoutMs, signal, key, passed } = options
   return new Promise((resolve, reject) => {
     let head: Buffer = Buffer.alloc(0)
@@ -60,7 +60,7 @@ function agreed(socket: Socket, address: string, options: PassOnOptions): Promis
       signal?.removeEventListener('abort', abort)
       socket.off('data', read).off('close', closed)
     }
-    const give = (error: NitroError): void => {
+    const giveUp = (error: NitroError): void => {
       settle()
       socket.destroy()
       reject(error)
@@ -68,22 +68,22 @@ function agreed(socket: Socket, address: string, options: PassOnOptions): Promis
     const read = (chunk: Buffer): void => {
       head = Buffer.concat([head, chunk])
       const end = head.indexOf('\r\n\r\n')
-      if (end < 0) return head.length > headBytesMax ? give(unreachable(address, 'it is no node')) : undefined
+      if (end < 0) return head.length > headBytesMax ? giveUp(unreachable(address, 'it is no node')) : undefined
       const status = Number(/^HTTP\/1\.1 (\d{3}) /.exec(head.toString('latin1', 0, end))?.[1])
-      if (status !== 101) return give(unreachable(address, whyRefused(status)))
+      if (status !== 101) return giveUp(unreachable(address, whyRefused(status)))
       settle()
       socket.pause()
       if (head.length > end + 4) socket.unshift(head.subarray(end + 4))
       resolve(socket)
     }
-    const timer = scheduler.after(timeoutMs, () => give(unreachable(address, `no answer within ${timeoutMs} ms`)))
-    const abort = (): void => give(new NitroError('Cancelled', `dialing ${address} was cancelled`))
-    const closed = (): void => give(unreachable(address, socket.errored ? messageOf(socket.errored) : 'it hangs up'))
+    const timer = scheduler.after(timeoutMs, () => giveUp(unreachable(address, `no answer within ${timeoutMs} ms`)))
+    const abort = (): void => giveUp(new NitroError('Cancelled', `dialing ${address} was cancelled`))
+    const closed = (): void => giveUp(unreachable(address, socket.errored ? messageOf(socket.errored) : 'it hangs up'))
     socket.on('error', ignore).on('data', read).on('close', closed)
     if (signal?.aborted === true) return abort()
     signal?.addEventListener('abort', abort, { once: true })
     socket.write(
-      `GET ${passedPath(passed)} HTTP/1.1\r\nHost: ${address}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
+      `GET ${proxiedPath(passed)} HTTP/1.1\r\nHost: ${address}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
         `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${key}\r\n\r\n`,
     )
   })
@@ -99,8 +99,8 @@ function whyRefused(status: number): string {
  * Accepts the page's upgrade and pipes bytes both ways. `head` holds the bytes that followed its request. When one
  * socket closes, so does the other.
  */
-export function joinLink(page: Socket, node: Socket, key: string, head: Buffer): void {
-  page.write(switching(key))
+export function pipeLink(page: Socket, node: Socket, key: string, head: Buffer): void {
+  page.write(upgradeResponse(key))
   if (head.length > 0) node.write(head)
   for (const [from, to] of [
     [page, node],
@@ -118,7 +118,7 @@ export function joinLink(page: Socket, node: Socket, key: string, head: Buffer):
 export function refuseLink(page: Socket, key: string, error: NitroError, scheduler: Scheduler): void {
   const reason = Buffer.from(reasonOf(error))
   const close = Buffer.of(0x88, 2 + reason.length, ownCloseCode >> 8, ownCloseCode & 0xff)
-  page.write(Buffer.concat([Buffer.from(switching(key)), close, reason]))
+  page.write(Buffer.concat([Buffer.from(upgradeResponse(key)), close, reason]))
   // Closing a socket with unread bytes resets it, which could discard the reason.
   const timer = scheduler.after(closeTimeoutMs, () => page.destroy())
   page.once('close', () => timer.cancel())
@@ -126,7 +126,7 @@ export function refuseLink(page: Socket, key: string, error: NitroError, schedul
   page.resume()
 }
 
-function switching(key: string): string {
+function upgradeResponse(key: string): string {
   const accept = createHash('sha1').update(`${key}${acceptSalt}`).digest('base64')
   return `HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`
 }

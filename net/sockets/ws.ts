@@ -11,14 +11,14 @@ import type { Server as SocketServer, Socket } from 'node:net'
 import { type ServerOptions, WebSocketServer } from 'ws'
 import { NitroError, OptionRules, systemClock, type Clock, type Scheduler } from '../../base/index.ts'
 import { formatAddress } from '../link/address.ts'
-import { bind, mustBeSafe, placeOf } from './bind.ts'
+import { bind, mustBeSafe, socketAddressOf } from './bind.ts'
 import { noteSecurity, securityOf } from '../link/encryption.ts'
 import type { Encryption, HandshakeCounts } from '../link/encryption.ts'
 import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import { Arena } from './outbox.ts'
-import { needsPace, Pace, PacedSocket } from './paced-socket.ts'
-import { readPassed } from '../link/passed.ts'
-import { tellApart } from './preface.ts'
+import { needsPace, ParseBudget, PacedSocket } from './paced-socket.ts'
+import { parseProxiedPath } from '../link/passed.ts'
+import { detectProtocol } from './preface.ts'
 import {
   defaultLinkLimits,
   dialRules,
@@ -31,7 +31,7 @@ import {
 import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
 import type { TlsDialer, TlsListener } from './tls.ts'
 import type { TextSocketHandler } from './text-socket.ts'
-import { foreignPage } from '../link/foreign-pages.ts'
+import { upgradeRefusal } from '../link/foreign-pages.ts'
 import { dial } from './ws-dial.ts'
 import { textSocket } from './ws-texts.ts'
 import { WsLink } from './wslink.ts'
@@ -136,14 +136,14 @@ export function wsTransport(options: WsTransportOptions): Transport {
     listen: (address, accept, listenOptions) => listen(address, accept, options, settings, listenOptions),
     async dial(address, dialOptions) {
       dialRules.check(dialOptions, 'dial')
-      const place = isUrl(address) ? readEndpoint(address) : placeOf(address)
-      if (!('host' in place)) return dial(address, dialOptions, settings, () => connect(place))
-      const node = formatAddress(place.host, place.port)
+      const target = isUrl(address) ? readEndpoint(address) : socketAddressOf(address)
+      if (!('host' in target)) return dial(address, dialOptions, settings, () => connect(target))
+      const node = formatAddress(target.host, target.port)
       const plain = encryption?.dials(node) ?? 'only'
       if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings)
-      const isSecure = 'isSecure' in place ? place.isSecure : undefined
+      const isSecure = 'isSecure' in target ? target.isSecure : undefined
       if (isSecure === false && plain === 'also') return dial(address, dialOptions, settings)
-      if (isSecure === false) throw plainAsked(address)
+      if (isSecure === false) throw plainTextError(address)
       tls ??= loadTls(encryption).then(({ TlsDialer }) => TlsDialer.of(encryption))
       const secured = await (await tls).dial(node, dialOptions, scheduler)
       if (secured !== undefined) return dial(address, dialOptions, settings, () => secured.socket, secured.security)
@@ -153,7 +153,7 @@ export function wsTransport(options: WsTransportOptions): Transport {
   }
 }
 
-function plainAsked(address: string): NitroError {
+function plainTextError(address: string): NitroError {
   const message = `${address} asks for plain text, which this end does not speak: begin the address with wss://`
   return new NitroError('EncryptionRequired', message, { details: { address } })
 }
@@ -166,14 +166,14 @@ async function listen(
   listenOptions: ListenOptions | undefined,
 ): Promise<Listener> {
   listenRules.check(listenOptions, 'listen')
-  const place = placeOf(address)
+  const target = socketAddressOf(address)
   const { scheduler } = options
   // Bytes in a Unix socket never leave the machine.
-  const encryption = 'path' in place ? undefined : options.encryption
-  mustBeSafe(place, address, options)
+  const encryption = 'path' in target ? undefined : options.encryption
+  mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
   const server = requestServer({ scheduler, http: options.http ?? notFound, timeoutMs })
-  const pace = new Pace(scheduler)
+  const pace = new ParseBudget(scheduler)
   const sockets = new Set<Socket>()
   /** Connections that were handed over to another protocol's code. */
   const handed = new Set<Socket>()
@@ -219,15 +219,15 @@ async function listen(
     }
     const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
     const takesTls = !isSecure && plain !== 'only'
-    tellApart(socket, { scheduler, timeoutMs, http1, http2: other, tls: takesTls ? begin : undefined })
+    detectProtocol(socket, { scheduler, timeoutMs, http1, http2: other, tls: takesTls ? begin : undefined })
   }
-  const door = createSocketServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+  const socketServer = createSocketServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     take(socket, false)
   })
-  door.maxConnections = options.maxConnections ?? 16_384
-  upgrades(server, settings, {
+  socketServer.maxConnections = options.maxConnections ?? 16_384
+  handleUpgrades(server, settings, {
     link: (link, socket) => {
       links.add(link)
       socket.once('close', () => links.delete(link))
@@ -240,14 +240,14 @@ async function listen(
     handed: hand,
   })
   try {
-    const bound = await bind(door, place, address, listenOptions)
-    options.opened?.({ connections: () => sockets.size, stopAccepting: () => void door.close() })
+    const bound = await bind(socketServer, target, address, listenOptions)
+    options.opened?.({ connections: () => sockets.size, stopAccepting: () => void socketServer.close() })
     encryption?.listening?.({
       plainConnections: () => plainSockets.size,
       endPlain: () => plainSockets.forEach((socket) => socket.destroy()),
       handshakes: () => handshakes,
     })
-    return { address: bound, close: () => shut(door, server, { links, sockets, handed }, scheduler) }
+    return { address: bound, close: () => shut(socketServer, server, { links, sockets, handed }, scheduler) }
   } catch (error) {
     server.close()
     throw error
@@ -255,7 +255,7 @@ async function listen(
 }
 
 /** The handlers for upgraded connections. */
-export interface UpgradeTakers {
+export interface UpgradeHandlers {
   readonly link: (link: Link, socket: Socket) => void
   readonly webSocket?: TextSocketHandler | undefined
   readonly upgrade?: UpgradeHandler | undefined
@@ -265,7 +265,7 @@ export interface UpgradeTakers {
   readonly handed?: (socket: Socket) => void
 }
 
-function paced(socket: Socket, pace: Pace): PacedSocket {
+function paced(socket: Socket, pace: ParseBudget): PacedSocket {
   const one = new PacedSocket(socket, pace)
   const security = securityOf(socket)
   if (security !== undefined) noteSecurity(one, security)
@@ -281,8 +281,8 @@ export async function loadTls(encryption: Encryption): Promise<typeof import('./
 const noOrigins: ReadonlySet<string> = new Set()
 
 /** Accepts a server's requests for WebSockets: makes links of them, or WebSockets for `webSocket`. */
-export function upgrades(server: Server, settings: LinkSettings, takers: UpgradeTakers): void {
-  const { link, webSocket, upgrade, allowOrigins = noOrigins, linksPages = false, handed } = takers
+export function handleUpgrades(server: Server, settings: LinkSettings, handlers: UpgradeHandlers): void {
+  const { link, webSocket, upgrade, allowOrigins = noOrigins, linksPages = false, handed } = handlers
   // `ws` has the option `closeTimeout`, but its type declarations lack it.
   const wsOptions: ServerOptions & { closeTimeout: number } = {
     noServer: true,
@@ -311,14 +311,14 @@ export function upgrades(server: Server, settings: LinkSettings, takers: Upgrade
         else wsServer.handleUpgrade(request, socket, head, (ws) => taker(textSocket(ws, socket)))
       })
     }
-    const passed = linksPages ? readPassed(request.url ?? '') : undefined
+    const passed = linksPages ? parseProxiedPath(request.url ?? '') : undefined
     const isLink = request.url === linkPath || passed !== undefined
     const take = isLink ? undefined : webSocket?.(request)
     if (!isLink && take === undefined) return refuse(socket, 404)
     const security = securityOf(socket)
     const header = (name: string): string | undefined => request.headers[name]?.toString()
     const origins = take === undefined && !linksPages ? noOrigins : allowOrigins
-    const refusal = foreignPage(origins, { header, isEncrypted: security !== undefined })
+    const refusal = upgradeRefusal(origins, { header, isEncrypted: security !== undefined })
     if (refusal !== undefined) return refuse(socket, 403, `${refusal}\n`)
     wsServer.handleUpgrade(request, socket, head, (ws) => {
       socket.off('error', ignore)
@@ -352,7 +352,7 @@ function asPlain(request: IncomingMessage, socket: Socket, head: Buffer): Socket
 
 /** Says goodbye to every link, waits for the sockets to end, and destroys what is left. */
 function shut(
-  door: SocketServer,
+  socketServer: SocketServer,
   server: Server,
   { links, sockets, handed }: { links: Set<Link>; sockets: Set<Socket>; handed: Set<Socket> },
   scheduler: Scheduler,
@@ -361,7 +361,7 @@ function shut(
     const force = scheduler.after(closeTimeoutMs, () => {
       for (const socket of sockets) socket.destroy()
     })
-    door.close(() => {
+    socketServer.close(() => {
       force.cancel()
       resolve()
     })

@@ -32,7 +32,7 @@ export interface WebSocketPort {
 
 const openState = 1
 /** The interval for polling a full send buffer, since there is no drain event. */
-const lookAgainMs = 10
+const drainPollMs = 10
 
 export interface WebLinkOptions {
   readonly limits: LinkLimits
@@ -50,7 +50,7 @@ export class WebLink implements Link {
   private closed = false
   /** Bytes received while the link was paused or not started. */
   private heldBytes = 0
-  private looking: Timer | undefined
+  private drainTimer: Timer | undefined
 
   /** The socket must be open, and its `binaryType` be `arraybuffer`. */
   constructor(socket: WebSocketPort, { limits, scheduler, remote }: WebLinkOptions) {
@@ -89,7 +89,7 @@ export class WebLink implements Link {
       return false
     }
     if (this.bufferedBytes + frame.length > maxBufferedBytes) {
-      this.looking ??= this.scheduler.after(lookAgainMs, this.look)
+      this.drainTimer ??= this.scheduler.after(drainPollMs, this.pollDrain)
       return false
     }
     this.socket.send(frame)
@@ -115,11 +115,11 @@ export class WebLink implements Link {
     else this.socket.close(ownCloseCode, reasonOf(error))
   }
 
-  private readonly look = (): void => {
-    this.looking = undefined
+  private readonly pollDrain = (): void => {
+    this.drainTimer = undefined
     if (this.closed) return
     if (this.bufferedBytes > this.limits.maxBufferedBytes / 2) {
-      this.looking = this.scheduler.after(lookAgainMs, this.look)
+      this.drainTimer = this.scheduler.after(drainPollMs, this.pollDrain)
     } else this.inbox.drained()
   }
 
@@ -142,7 +142,7 @@ export class WebLink implements Link {
   private end(error: NitroError | undefined, drop: boolean): void {
     if (this.closed) return
     this.closed = true
-    this.looking?.cancel()
+    this.drainTimer?.cancel()
     this.inbox.end(error, drop)
   }
 }

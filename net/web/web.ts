@@ -53,7 +53,7 @@ export function webTransport(options: WebTransportOptions): Transport {
       const limits = { maxFrameBytes, maxBufferedBytes }
       // The link must have the socket before its first frame comes, which may be at once.
       const link = (socket: WebSocketPort): Link => new WebLink(socket, { limits, scheduler, remote: address })
-      return linked(address, () => new Socket(url), link, scheduler, dialOptions)
+      return openLink(address, () => new Socket(url), link, scheduler, dialOptions)
     },
   }
 }
@@ -65,7 +65,7 @@ function urlOf(address: string, isSecurePage: boolean): string {
   return `${scheme}://${formatAddress(host, port)}${path}`
 }
 
-function linked(
+function openLink(
   address: string,
   open: () => WebSocketPort,
   link: (socket: WebSocketPort) => Link,
@@ -92,18 +92,18 @@ function linked(
       timer.cancel()
       signal?.removeEventListener('abort', abort)
     }
-    const give = (error: NitroError): void => {
+    const giveUp = (error: NitroError): void => {
       if (isSettled) return
       settle()
       socket.close()
       reject(error)
     }
-    const abort = (): void => give(cancelled())
-    const timer = scheduler.after(timeoutMs, () => give(unavailable(`no answer within ${timeoutMs} ms`)))
+    const abort = (): void => giveUp(cancelled())
+    const timer = scheduler.after(timeoutMs, () => giveUp(unavailable(`no answer within ${timeoutMs} ms`)))
     signal?.addEventListener('abort', abort, { once: true })
     // An `error` event carries no details and is always followed by `close`.
     socket.addEventListener('error', () => undefined)
-    socket.addEventListener('close', () => give(unavailable(hints)))
+    socket.addEventListener('close', () => giveUp(unavailable(hints)))
     socket.addEventListener('open', () => {
       // The event may arrive after a timeout or cancellation.
       if (isSettled) return

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { NitroError, messageOf } from '../../base/index.ts'
-import { identityPath, writeOwn } from '../identity/index.ts'
+import { identityPath, writePrivateFile } from '../identity/index.ts'
 import type { CliContext } from './context.ts'
 
 /** The environment that is always there. Its identity, if it has one, is the file that `login` makes by default. */
@@ -35,7 +35,7 @@ export function environmentsPath({ environment }: Variables): string {
 }
 
 export function writeEnvironments(context: Variables, environments: Environments): Promise<void> {
-  return writeOwn(environmentsPath(context), `${JSON.stringify(environments, undefined, 2)}\n`)
+  return writePrivateFile(environmentsPath(context), `${JSON.stringify(environments, undefined, 2)}\n`)
 }
 
 /** Throws `InvalidArgument` for a file that can't be read. */

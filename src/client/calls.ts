@@ -14,7 +14,7 @@ export interface CallChannel {
   call(method: string, params: CallParams, owner: CommandOwner, tag: number): void
 }
 
-class CallTry extends Request<CallValue> {
+class CallRequest extends Request<CallValue> {
   readonly params: CallParams
   /** The call changes nothing, so it may be repeated even if its outcome is in doubt. */
   readonly read: boolean
@@ -26,7 +26,7 @@ class CallTry extends Request<CallValue> {
   }
 }
 
-export class Calls extends Requests<CallTry, CallValue> {
+export class Calls extends Requests<CallRequest, CallValue> {
   protected override readonly optionRules = readRules
   private readonly channel: CallChannel
 
@@ -37,12 +37,12 @@ export class Calls extends Requests<CallTry, CallValue> {
 
   /** Runs a call that changes nothing. Throws what the node answers, `Timeout`, `Overloaded`, `Closed`, or `signal.reason`. */
   read(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
-    return this.begin(new CallTry(method, params, true), options)
+    return this.begin(new CallRequest(method, params, true), options)
   }
 
   /** Runs a call that changes something. Throws as {@link read}, and `ConnectionClosed` if the only attempt's outcome was lost. */
   change(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
-    return this.begin(new CallTry(method, params, false), options)
+    return this.begin(new CallRequest(method, params, false), options)
   }
 
   completed(tag: number, payload: Uint8Array): void {
@@ -53,25 +53,25 @@ export class Calls extends Requests<CallTry, CallValue> {
     else this.refused(request, reply.error)
   }
 
-  protected override enter(request: CallTry): void {
+  protected override enter(request: CallRequest): void {
     this.again(request)
   }
 
-  protected override again(request: CallTry): void {
-    request.tag = this.underWay.add(request)
+  protected override again(request: CallRequest): void {
+    request.tag = this.inFlight.add(request)
     // The node gives up when the caller does: a change must not happen long after the caller was told that it timed out.
     const timeoutMs = Math.max(1, Math.floor(request.deadlineMs - this.clock.monotonicMs()))
     this.channel.call(request.method, { ...request.params, timeoutMs }, this, request.tag)
   }
 
-  protected override refused(request: CallTry, error: NitroError): void {
+  protected override refused(request: CallRequest, error: NitroError): void {
     if (request.read || error.executed === 'no') super.refused(request, error)
     else this.fail(request, error)
   }
 
   protected override ended(): void {}
 
-  protected override executed(request: CallTry): Executed {
+  protected override executed(request: CallRequest): Executed {
     return request.tag >= 0 && !request.read ? 'maybe' : 'no'
   }
 }

@@ -39,7 +39,7 @@ import type { UserCalls } from './auth.ts'
 import { Calls } from './calls.ts'
 import type { CallChannel } from './calls.ts'
 import { Connector } from './connector.ts'
-import { ClientLine } from './line.ts'
+import { ClientRelayConnection } from './line.ts'
 import { ClientLogin } from './login/login.ts'
 import { ClientNetwork } from './network.ts'
 import { checkOptions } from './options.ts'
@@ -94,11 +94,11 @@ export async function connectOn<const List extends readonly Program[] = readonly
 ): Promise<Client<List>> {
   const settings = checkOptions(options, platform)
   const agreement = settings.agree ? platform.agree?.(settings) : undefined
-  return started(new RemoteClient<List>(settings, platform, options.programs, agreement), settings, agreement)
+  return startClient(new RemoteClient<List>(settings, platform, options.programs, agreement), settings, agreement)
 }
 
 /** Resolves when the client may be used, and closes it if that fails. */
-export async function started<List extends readonly Program[]>(
+export async function startClient<List extends readonly Program[]>(
   client: RemoteClient<List>,
   settings: ClientSettings,
   agreement?: Agreement,
@@ -177,14 +177,14 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     const { credentials } = settings
     const login = credentials && new ClientLogin(settings, credentials)
     this.login = login
-    const line = new ClientLine()
+    const relay = new ClientRelayConnection()
     this.connector = new Connector(settings, {
       up: (connection) => {
-        line.use(connection)
+        relay.use(connection)
         this.up()
       },
       roundFailed: () => {
-        this.network.tell()
+        this.network.markKnown()
         this.onRoundFailed()
       },
       login: login && ((connection) => login.on(connection)),
@@ -198,7 +198,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       ...settings.ports,
       channel,
       // A certificate stays valid when its user changes. If it was revoked, the next attempt reports that.
-      isPassing: ({ code }) => certifiedErrors.has(code) && credentials !== undefined && 'identity' in credentials,
+      isTransient: ({ code }) => certifiedErrors.has(code) && credentials !== undefined && 'identity' in credentials,
     })
     this.calls = new Calls(channel, common)
     const direct: Required<StoreEngine> = {
@@ -223,7 +223,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       logger: settings.logger,
       storage: settings.storage,
       network: this.network,
-      lines: [line, settings.mesh],
+      lines: [relay, settings.mesh],
     }
     this.documents = new LazyDocuments(engine, documentsPorts, platform.loadDocuments)
     this.store = new EngineStore({ ...this.engine, commandAs }, common, this.documents)
@@ -301,7 +301,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.queries.retryNow()
     this.watches.retryNow()
     this.calls.retryNow()
-    this.network.tell()
+    this.network.markKnown()
     this.documents.retryNow()
   }
 
@@ -368,7 +368,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
 
   private async shutDown(): Promise<void> {
     this.renewal?.cancel()
-    this.network.tell()
+    this.network.markKnown()
     await Promise.all([this.sync.withdraw(), this.documents.close()])
     this.login?.close()
     // Wait briefly for a pending renewal. Otherwise a short-lived CLI process might never complete one.

@@ -30,7 +30,7 @@ const copiedBytesMax = 32 * 1024
 const retireMs = 10_000
 
 /** An owner that ignores the answer. */
-const nobody: CommandOwner = { completed: () => undefined, failed: () => undefined }
+const ignoreAnswer: CommandOwner = { completed: () => undefined, failed: () => undefined }
 
 export interface ConnectionEvents {
   leaderHint(connection: Connection, hint: LeaderHint): void
@@ -51,7 +51,7 @@ export class Connection {
   private readonly scheduler: Scheduler
   private readonly events: ConnectionEvents
   /** The owners that wait for an answer, each with its own tag for the request. */
-  private readonly flights = new TagTable<CommandOwner>()
+  private readonly inFlight = new TagTable<CommandOwner>()
   private readonly commands = new CommandBatchWriter()
   private readonly queries = new QueryBatchWriter()
   private readonly watches = new ConnectionWatches(() => this.flushLater(0))
@@ -90,7 +90,7 @@ export class Connection {
     if (!this.session.needsHeartbeat) return
     this.heartbeat = new Heartbeat(this.scheduler, {
       // This call is cheap for the node and needs no login.
-      ask: () => this.call('auth.challenge', {}, nobody, 0),
+      ask: () => this.call('auth.challenge', {}, ignoreAnswer, 0),
       silent: (ms) => this.close(new NitroError('ConnectionClosed', `no sign of life for ${ms} ms`)),
     })
   }
@@ -102,20 +102,20 @@ export class Connection {
 
   /** Requests that have no answer yet. */
   get pending(): number {
-    return this.flights.size
+    return this.inFlight.size
   }
 
   /** Sends a command at the end of this turn. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
     if (!this.accepts(owner, tag)) return
-    this.commands.add(this.flights.add(owner, tag), command)
+    this.commands.add(this.inFlight.add(owner, tag), command)
     this.flushLater(this.commands.sizeBytes)
   }
 
   /** Sends a command in two pieces at the end of this turn. */
   submitParts(from: Uint8Array, start: number, end: number, args: Uint8Array, owner: CommandOwner, tag: number): void {
     if (!this.accepts(owner, tag)) return
-    this.commands.addParts(this.flights.add(owner, tag), from, start, end, args)
+    this.commands.addParts(this.inFlight.add(owner, tag), from, start, end, args)
     this.flushLater(this.commands.sizeBytes)
   }
 
@@ -130,7 +130,7 @@ export class Connection {
     tag: number,
   ): void {
     if (!this.accepts(owner, tag)) return
-    this.queries.add(this.flights.add(owner, tag), consistency, timeoutMs, program, method, args)
+    this.queries.add(this.inFlight.add(owner, tag), consistency, timeoutMs, program, method, args)
     this.flushLater(this.queries.sizeBytes)
   }
 
@@ -141,7 +141,7 @@ export class Connection {
   }
 
   private accepts(owner: CommandOwner, tag: number): boolean {
-    if (this.open && !this.flights.full) return true
+    if (this.open && !this.inFlight.full) return true
     owner.failed(
       tag,
       this.open
@@ -154,7 +154,7 @@ export class Connection {
   /** Sends a call at once. The owner gets the whole reply. */
   call(method: string, params: CallParams, owner: CommandOwner, tag: number): void {
     if (!this.accepts(owner, tag)) return
-    const id = this.flights.add(owner, tag)
+    const id = this.inFlight.add(owner, tag)
     this.send({ kind: frameKinds.call, payload: encodeCall({ id, method, params }) })
   }
 
@@ -236,10 +236,10 @@ export class Connection {
   }
 
   private readonly result = (tag: number, bytes: Uint8Array, start: number, end: number): void => {
-    const owner = this.flights.take(tag)
+    const owner = this.inFlight.take(tag)
     this.answered = true
     if (owner === undefined) return
-    const ownTag = this.flights.takenNote
+    const ownTag = this.inFlight.takenNote
     if (owner.completedIn === undefined) owner.completed(ownTag, bytes.subarray(start, end))
     else owner.completedIn(ownTag, bytes, start, end)
   }
@@ -276,7 +276,7 @@ export class Connection {
       cause: reason,
     })
     this.events.closed(this, reason)
-    this.flights.drain((owner, tag) => owner.failed(tag, lost))
+    this.inFlight.drain((owner, tag) => owner.failed(tag, lost))
     this.watches.endAll(lost)
     this.gossip?.()
   }

@@ -9,9 +9,9 @@ import { clientHello, isPermanentRefusal, isUrl } from '../../net/index.ts'
 import type { Hello, Link, Session } from '../../net/index.ts'
 import type { LeaderHint } from '../wire/index.ts'
 import { Connection } from './connection.ts'
-import { isForgotten } from './login/device.ts'
+import { isUnknownDevice } from './login/device.ts'
 import { dialAny, dialOne, shuffled } from './dialing.ts'
-import type { Dialed, DialPlan } from './dialing.ts'
+import type { DialResult, DialPlan } from './dialing.ts'
 import { isRefusedLogin } from './login/login.ts'
 import type { ClientSettings } from './options.ts'
 
@@ -63,15 +63,15 @@ export class Connector {
   private hinted = ''
   private readonly hintsBefore = new WeakMap<Connection, LeaderHint>()
   /** Callbacks that wait for the first leader hint on a connection that is not in use yet. */
-  private readonly awaited = new Map<Connection, () => void>()
+  private readonly hintWaiters = new Map<Connection, () => void>()
   /** A move to a leader that is planned. */
-  private planned: { readonly leader: string; readonly timer: Timer } | undefined
+  private plannedMove: { readonly leader: string; readonly timer: Timer } | undefined
   /** Whether this client has ever been connected to a leader. The first move to a leader is not delayed. */
-  private hasArrived = false
+  private hasReachedLeader = false
   private leaderless: Timer | undefined
   private leaderlessRounds = 0
   /** The endpoint whose connection ended last. */
-  private left = ''
+  private lastLost = ''
   private dialing = false
   private readonly backoff: Backoff
   private pause: Timer | undefined
@@ -100,7 +100,7 @@ export class Connector {
   private describeUnavailable(): NitroError {
     const { endpoints } = this.settings
     // No member will accept this certificate or device again, so requests and watches fail instead of waiting.
-    const revoked = [...this.reasons.values()].find((one) => one.code === 'CertificateRevoked' || isForgotten(one))
+    const revoked = [...this.reasons.values()].find((one) => one.code === 'CertificateRevoked' || isUnknownDevice(one))
     if (revoked !== undefined) return revoked
     // As long as some endpoint is merely down, the client's own cluster may come back there.
     const refusal = this.permanentRefusal()
@@ -148,7 +148,7 @@ export class Connector {
   /** Endpoints in random order, with the endpoint that was lost last at the end. */
   private preferred(): string[] {
     const order = shuffled(this.settings.endpoints, this.settings.ports.random)
-    const at = order.indexOf(this.left)
+    const at = order.indexOf(this.lastLost)
     if (at >= 0) order.push(...order.splice(at, 1))
     return order
   }
@@ -197,7 +197,7 @@ export class Connector {
   }
 
   /** Makes the connection of a new session and logs the user in, if there is one. Undefined if the login failed. */
-  private prepare({ address, session }: Dialed): Connection | Promise<Connection | undefined> {
+  private prepare({ address, session }: DialResult): Connection | Promise<Connection | undefined> {
     const { ports } = this.settings
     const connection = new Connection(address, session, ports.scheduler, {
       leaderHint: (from, hint) => this.followHint(from, hint),
@@ -252,12 +252,12 @@ export class Connector {
       if (this.connections.size === 0) this.whenEmpty?.()
       return
     }
-    this.awaited.get(connection)?.()
+    this.hintWaiters.get(connection)?.()
     if (this.current !== connection) return
     this.leaderless?.cancel()
     this.current = undefined
     const { address } = connection
-    this.left = address
+    this.lastLost = address
     this.note(address, error ?? new NitroError('ConnectionClosed', 'the node closed the connection'))
     this.settings.logger.warn({ address, code: error?.code, error: error?.message }, 'connection lost')
     // A node that hangs up at once must not be dialed in a tight loop.
@@ -269,7 +269,7 @@ export class Connector {
     if (from !== this.current) {
       // The first hint arrives before anything else, even before the login has completed.
       this.hintsBefore.set(from, hint)
-      this.awaited.get(from)?.()
+      this.hintWaiters.get(from)?.()
       return
     }
     const { followLeader, endpoints } = this.settings
@@ -279,13 +279,13 @@ export class Connector {
     if (hint.leader !== '') this.leaderlessRounds = 0
     else if (followLeader && !hint.leaving && endpoints.length > 1) this.leaveLater(from)
     const isHere = hint.leader === from.address || hint.leader === from.session.remote.address
-    if (isHere) this.hasArrived = true
-    if (this.planned?.leader !== hint.leader || hint.leaving) this.forgetMove()
+    if (isHere) this.hasReachedLeader = true
+    if (this.plannedMove?.leader !== hint.leader || hint.leaving) this.forgetMove()
     if (followLeader && !this.isBehindProxy && hint.leader !== '' && !isHere) {
-      if (from.isSecure && this.hasArrived && !hint.leaving) this.moveLater(from, hint.leader)
+      if (from.isSecure && this.hasReachedLeader && !hint.leaving) this.moveLater(from, hint.leader)
       else void this.moveTo(from, hint.leader)
     } else if (hint.leaving) {
-      this.left = from.address
+      this.lastLost = from.address
       this.reconnect(from)
     }
   }
@@ -312,7 +312,7 @@ export class Connector {
     const elsewhere = this.preferred().filter((address) => address !== from.address)
     const dialed = await dialAny(this.plan(elsewhere))
     const connection = dialed && (await this.prepare(dialed))
-    const leader = connection && (await this.leaderBy(connection))
+    const leader = connection && (await this.awaitLeaderHint(connection))
     // The current node may have heard of a leader meanwhile.
     const wanted = this.current === from && this.leaderlessRounds > 0 && !this.stopping.signal.aborted
     // Do not move to a node that disconnected right after its hint.
@@ -330,33 +330,33 @@ export class Connector {
    * Waits for a node's leader hint. Returns the address, an empty string if the node knows no leader, or undefined if
    * no hint arrives.
    */
-  private leaderBy(connection: Connection): Promise<string | undefined> {
+  private awaitLeaderHint(connection: Connection): Promise<string | undefined> {
     return new Promise((resolve) => {
       const end = (): void => {
         timer.cancel()
-        this.awaited.delete(connection)
+        this.hintWaiters.delete(connection)
         resolve(this.hintsBefore.get(connection)?.leader)
       }
       const timer = this.settings.ports.scheduler.after(hintTimeoutMs, end)
-      this.awaited.set(connection, end)
+      this.hintWaiters.set(connection, end)
       connection.start()
       if (this.hintsBefore.has(connection)) end()
     })
   }
 
   private moveLater(from: Connection, leader: string): void {
-    if (this.planned !== undefined) return
+    if (this.plannedMove !== undefined) return
     const { scheduler, random } = this.settings.ports
     const timer = scheduler.after((spreadMs * random.u32()) / 2 ** 32, () => {
-      this.planned = undefined
+      this.plannedMove = undefined
       if (this.current === from) void this.moveTo(from, leader)
     })
-    this.planned = { leader, timer }
+    this.plannedMove = { leader, timer }
   }
 
   private forgetMove(): void {
-    this.planned?.timer.cancel()
-    this.planned = undefined
+    this.plannedMove?.timer.cancel()
+    this.plannedMove = undefined
   }
 
   /** Connects to the leader. The connection in use stays in use until the new connection is up. */
@@ -390,7 +390,7 @@ export class Connector {
     this.pause?.cancel()
     this.leaderless?.cancel()
     this.forgetMove()
-    for (const end of [...this.awaited.values()]) end()
+    for (const end of [...this.hintWaiters.values()]) end()
     this.current = undefined
     if (this.connections.size === 0) return Promise.resolve()
     return new Promise((resolve) => {

@@ -24,19 +24,19 @@ export interface DialPlan {
 }
 
 /** The winner of {@link dialAny}. */
-export interface Dialed {
+export interface DialResult {
   readonly address: string
   readonly session: Session
 }
 
 /** Resolves with the first session, or undefined when every address failed or the signal was aborted. */
-export function dialAny(plan: DialPlan): Promise<Dialed | undefined> {
+export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
   return new Promise((resolve) => {
     const race = new AbortController()
     let nextAt = 0
     let left = plan.addresses.length
     let stagger: Timer | undefined
-    const finish = (winner: Dialed | undefined): void => {
+    const finish = (winner: DialResult | undefined): void => {
       stagger?.cancel()
       plan.signal.removeEventListener('abort', giveUp)
       race.abort()

@@ -3,16 +3,16 @@
  * releases have no relay.
  */
 import { capabilities } from '../../base/index.ts'
-import type { Line, LineEnd, LineListener } from '../../net/gossip/codec.ts'
+import type { RelayConnection, RelayHandle, RelayListener } from '../../net/gossip/codec.ts'
 import { frameKinds } from '../wire/index.ts'
 import type { Connection } from './connection.ts'
 
-export class ClientLine implements Line {
+export class ClientRelayConnection implements RelayConnection {
   readonly kind = 'member'
-  private listener: LineListener | undefined
+  private listener: RelayListener | undefined
   private connection: Connection | undefined
 
-  open(listener: LineListener): LineEnd {
+  open(listener: RelayListener): RelayHandle {
     this.listener = listener
     return { send: (payload) => this.connection?.send({ kind: frameKinds.gossip, payload }), close: () => undefined }
   }

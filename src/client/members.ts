@@ -30,9 +30,9 @@ export function withMembers(
   return [...new Set([...given, ...addresses])].slice(0, endpointsMax)
 }
 
-export class LearningClient<List extends readonly Program[]> extends RemoteClient<List> {
+export class DiscoveringClient<List extends readonly Program[]> extends RemoteClient<List> {
   /** Undefined once the client is closed. */
-  private asking: Timer | undefined
+  private pollTimer: Timer | undefined
 
   constructor(settings: ClientSettings, platform: Platform, programs: List | undefined) {
     // The connector reads this list at each round of dialing.
@@ -41,17 +41,17 @@ export class LearningClient<List extends readonly Program[]> extends RemoteClien
     const ask = async (pauseMs: number): Promise<void> => {
       const members = await this.admin.members().catch(() => [])
       known.splice(0, known.length, ...withMembers(settings.endpoints, known, members, this.endpoint))
-      if (this.asking !== undefined) askLater(Math.min(2 * pauseMs, pauseMaxMs))
+      if (this.pollTimer !== undefined) askLater(Math.min(2 * pauseMs, pauseMaxMs))
     }
     const askLater = (pauseMs: number): void => {
-      this.asking = settings.ports.scheduler.after(pauseMs, () => void ask(pauseMs))
+      this.pollTimer = settings.ports.scheduler.after(pauseMs, () => void ask(pauseMs))
     }
     askLater(pauseMinMs)
   }
 
   override close(): Promise<void> {
-    this.asking?.cancel()
-    this.asking = undefined
+    this.pollTimer?.cancel()
+    this.pollTimer = undefined
     return super.close()
   }
 }

@@ -14,7 +14,7 @@ export class ClientNetwork implements Network {
   }
 
   /** Marks connectivity as known: an endpoint has answered, all have failed, or the client is closing. */
-  tell(): void {
+  markKnown(): void {
     this.isKnown = true
     const { waiting } = this
     this.waiting = []

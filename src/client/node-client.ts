@@ -4,9 +4,9 @@ import { wsTransport } from '../../net/node.ts'
 import { loadedDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import { Agreement } from './agree/agree.ts'
-import { connectOn, started } from './client.ts'
+import { connectOn, startClient } from './client.ts'
 import type { Client } from './client.ts'
-import { LearningClient } from './members.ts'
+import { DiscoveringClient } from './members.ts'
 import { checkOptions } from './options.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
@@ -31,5 +31,5 @@ export async function connect<const List extends readonly Program[] = readonly [
   const { identity, followLeader, agree } = Object(options) as ConnectOptions<List>
   if (identity === undefined || followLeader === false || agree === true) return connectOn(nodePlatform, options)
   const settings = checkOptions(options, nodePlatform)
-  return started(new LearningClient(settings, nodePlatform, options.programs), settings)
+  return startClient(new DiscoveringClient(settings, nodePlatform, options.programs), settings)
 }

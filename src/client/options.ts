@@ -15,7 +15,7 @@ import type { Clock, DeviceKeys, Logger, Random, Scheduler } from '../../base/in
 import type { Program } from '../../execution/index.ts'
 import { isLoopback, normalEndpoint, parseAddress } from '../../net/index.ts'
 import type { Encryption, Transport } from '../../net/index.ts'
-import type { Line } from '../../net/gossip/codec.ts'
+import type { RelayConnection } from '../../net/gossip/codec.ts'
 import type { DocumentStorage } from '../documents/index.ts'
 import { holderMs } from '../store/index.ts'
 import type { HolderMs } from '../store/index.ts'
@@ -89,7 +89,7 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
    * A mesh of `openMesh`. Open documents and their presence are shared with all its members, who may read and change them whatever the
    * cluster allows. With `storage`, `endpoints` may be empty.
    */
-  readonly mesh?: { readonly line: Line } | undefined
+  readonly mesh?: { readonly line: RelayConnection } | undefined
   /** The client's name in the logs of the nodes. Default `client`. */
   readonly name?: string | undefined
   /** Deadline of requests that give no `timeoutMs`, in milliseconds. Default 10,000. */
@@ -136,7 +136,7 @@ export interface ClientSettings {
   readonly identity: Identity | undefined
   /** Opens the local document storage. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
-  readonly mesh: Line | undefined
+  readonly mesh: RelayConnection | undefined
   readonly ports: ClientPorts
 }
 

@@ -1,11 +1,11 @@
 /** Tracks the watches on one client connection, and routes the node's watch messages to their sinks by id. */
 import type { NitroError } from '../../base/index.ts'
-import { readWatchTells, WatchAskWriter, WatchChunk } from '../wire/index.ts'
-import type { WatchPort, WatchSink, WatchTells, WireWatchRequest } from '../wire/index.ts'
+import { readWatchUpdates, WatchRequestWriter, WatchChunk } from '../wire/index.ts'
+import type { WatchPort, WatchSink, WatchUpdateHandler, WireWatchRequest } from '../wire/index.ts'
 
-export class ConnectionWatches implements WatchTells {
+export class ConnectionWatches implements WatchUpdateHandler {
   /** Messages about watches that are sent to the node in this turn. */
-  readonly asks = new WatchAskWriter()
+  readonly asks = new WatchRequestWriter()
   private readonly sinks = new Map<number, WatchSink>()
   /** Watches that the node has opened. A progress mark for all watches concerns only these. */
   private readonly openIds = new Set<number>()
@@ -47,7 +47,7 @@ export class ConnectionWatches implements WatchTells {
 
   /** Takes a frame of the node. Throws `MalformedFrame`. */
   message(payload: Uint8Array): void {
-    readWatchTells(payload, this)
+    readWatchUpdates(payload, this)
   }
 
   /** Called by {@link readWatchUpdates}. */

@@ -7,33 +7,33 @@ import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/ind
 import type { Doc, DocOptions } from '../../crdt/index.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { Receipt, RefusedChange } from '../api/index.ts'
-import type { Initial } from './initial.ts'
+import type { InitialContent } from './initial.ts'
 import type { Journal } from './device/journal.ts'
 import type { DocumentLog } from './log.ts'
-import { OpenChanges, newWriter } from './open-changes.ts'
-import type { Parcel, Writer } from './open-changes.ts'
+import { PendingChanges, newWriter } from './open-changes.ts'
+import type { MergeRequest, Writer } from './open-changes.ts'
 import type { ChangeReceipt } from './receipt.ts'
 import { Sender } from './sender.ts'
-import type { DocumentPorts, Sending } from './sender.ts'
+import type { DocumentPorts, SendAttempt } from './sender.ts'
 import { WorkingCopy } from './working-copy.ts'
-import type { Made } from './working-copy.ts'
+import type { LocalChange } from './working-copy.ts'
 
 /** Callbacks into the document handle that owns the pipeline. */
-export interface AnchoringOwner {
+export interface CommitPipelineOwner {
   /**
    * Whether background sync opened the document. Refused changes then stay on the device until an application opens it
    * and can be notified.
    */
-  readonly isQuiet: boolean
+  readonly isBackground: boolean
   /** Recovers after the log has refused a request. If this rejects, the request is retried after a pause. */
-  recover(parcel: Parcel, error: Error): Promise<void>
+  recover(request: MergeRequest, error: Error): Promise<void>
   refused(refused: RefusedChange): void
   /** The document has been deleted from the log. */
   gone(): void
   /** A commit has made the device's record out of date. */
   advanced(): void
   /** The working copy was rebuilt from the log's state at this revision, with the pending changes on top. */
-  renewed(revision: number): void
+  rebuilt(revision: number): void
   change(run: (doc: Doc) => void): Receipt
   /** The revision up to which the working copy has all committed changes. */
   revision(): number
@@ -42,7 +42,7 @@ export interface AnchoringOwner {
 /** The part of `rooms/sharing.ts` that sending and recovery depend on. */
 export interface PeerSharing {
   readonly hasMesh: boolean
-  readonly floor: { newWriter(revision: number): void }
+  readonly compactionGuard: { newWriter(revision: number): void }
   /** Called when a local change has become pending. */
   changed(): void
   /** Called with committed updates, before the working copy applies them. */
@@ -50,26 +50,26 @@ export interface PeerSharing {
   close(): void
 }
 
-export interface AnchoringParts {
+export interface CommitPipelineParts {
   readonly name: string
   readonly log: DocumentLog
   readonly ports: DocumentPorts
   /** The lease to attach if the document has to be created; 0 for none. */
   readonly lease: number
   readonly journal: Journal | undefined
-  readonly owner: AnchoringOwner
+  readonly owner: CommitPipelineOwner
 }
 
 /** How many sent updates are remembered. The watch may echo one only after later ones have been sent. */
 const echoesMax = 4
 
-export class Anchoring {
+export class CommitPipeline {
   readonly copy: WorkingCopy
-  readonly changes: OpenChanges = new OpenChanges()
+  readonly changes: PendingChanges = new PendingChanges()
   readonly sender: Sender
   /** The create revision, which identifies the document; 0 while it does not exist in the log. */
   created: number
-  readonly parts: AnchoringParts
+  readonly parts: CommitPipelineParts
   writer: Writer
   /** Undefined until the document has been started. */
   sharing: PeerSharing | undefined
@@ -82,10 +82,10 @@ export class Anchoring {
   /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
   private readonly echoes: Uint8Array[] = []
   private waiting: (() => void)[] = []
-  private over: Error | undefined
+  private endError: Error | undefined
 
   /** `open` opens the document for a writer. */
-  constructor(parts: AnchoringParts, created: number, open: (options: DocOptions) => Doc) {
+  constructor(parts: CommitPipelineParts, created: number, open: (options: DocOptions) => Doc) {
     this.parts = parts
     this.created = created
     const options = this.optionsOf()
@@ -106,11 +106,11 @@ export class Anchoring {
   }
 
   /** Applies committed updates to the working copy. Throws as `Doc.apply`. */
-  hear(updates: readonly Uint8Array[], revision: number, origin: 'local' | 'remote' = 'remote'): void {
+  applyCommitted(updates: readonly Uint8Array[], revision: number, origin: 'local' | 'remote' = 'remote'): void {
     this.sharing?.heard(updates, revision)
     if (updates.length === 1 && this.isEcho(updates[0] as Uint8Array)) return
-    this.parts.journal?.hear(updates)
-    this.copy.take(updates, origin)
+    this.parts.journal?.bufferCommitted(updates)
+    this.copy.apply(updates, origin)
   }
 
   private isEcho(update: Uint8Array): boolean {
@@ -120,7 +120,7 @@ export class Anchoring {
   }
 
   /** Journals and queues a change of the current writer. */
-  add({ update, upTo, from }: Made, receipt: ChangeReceipt): void {
+  add({ update, upTo, from }: LocalChange, receipt: ChangeReceipt): void {
     const { writer } = this
     writer.journal?.add(update)
     this.put(writer, from, upTo, update, [receipt])
@@ -151,8 +151,8 @@ export class Anchoring {
   }
 
   /** Applies and queues the initial content, which is committed only if the document does not exist. */
-  fill({ writer: replica, update, events }: Initial): void {
-    this.copy.take([update], 'local')
+  fill({ writer: replica, update, events }: InitialContent): void {
+    this.copy.apply([update], 'local')
     this.addOf(newWriter(replica), events, update, true)
   }
 
@@ -168,17 +168,17 @@ export class Anchoring {
   /** Resolves when no change is pending; rejects if the pipeline has ended. */
   async drained(): Promise<void> {
     this.sender.wake()
-    while (this.over === undefined && this.changes.size > 0) {
+    while (this.endError === undefined && this.changes.size > 0) {
       await new Promise<void>((resolve) => this.waiting.push(resolve))
     }
-    if (this.over !== undefined) throw this.over
+    if (this.endError !== undefined) throw this.endError
   }
 
-  private tellWaiting(): void {
+  private wakeWaiters(): void {
     const { waiting } = this
     if (waiting.length === 0) return
     this.waiting = []
-    for (const tell of waiting) tell()
+    for (const wake of waiting) wake()
   }
 
   /**
@@ -186,36 +186,36 @@ export class Anchoring {
    * later.
    */
   end(error: Error): void {
-    if (this.over !== undefined) return
-    this.over = error
+    if (this.endError !== undefined) return
+    this.endError = error
     this.sharing?.close()
     this.sender.close()
     for (const { receipts } of this.changes.all) for (const receipt of receipts) receipt.fail(error, 'local')
-    this.tellWaiting()
+    this.wakeWaiters()
   }
 
-  private next(): Sending | undefined {
-    const parcel = this.changes.next(this.copy.doc)
-    return parcel && { run: () => this.send(parcel), refused: (error) => this.refused(parcel, error) }
+  private next(): SendAttempt | undefined {
+    const request = this.changes.next(this.copy.doc)
+    return request && { run: () => this.send(request), refused: (error) => this.refused(request, error) }
   }
 
-  private async send(parcel: Parcel): Promise<void> {
+  private async send(request: MergeRequest): Promise<void> {
     const { name, log, lease, owner } = this.parts
-    const { ends } = parcel
+    const { ends } = request
     for (const { writer, upTo } of ends) writer.sent = Math.max(writer.sent, upTo)
     this.doubtedAt ??= owner.revision()
     for (const { writer } of ends) if (writer.journal !== undefined) await writer.journal.sending(writer.sent)
-    const isInitial = parcel.changes[0]?.isInitial === true
+    const isInitial = request.changes[0]?.isInitial === true
     const only = isInitial ? 1 : 0
     const { created } = this
     try {
       if (isInitial && created !== 0) throw new NitroError('Conflict', 'there is a document already')
-      const { fresh, update } = parcel
+      const { fresh, update } = request
       if (this.echoes.push(update) > echoesMax) this.echoes.shift()
       const merged = await log.merge({ key: fromLatin1(name), created, fresh, only, lease, update })
-      if (this.over !== undefined) return
-      this.cameInto(merged.created, () => {
-        this.changes.anchored(parcel, merged.revision)
+      if (this.endError !== undefined) return
+      this.committedInto(merged.created, () => {
+        this.changes.anchored(request, merged.revision)
         this.settleDoubt()
       })
     } catch (error) {
@@ -230,7 +230,7 @@ export class Anchoring {
       throw error
     }
     owner.advanced()
-    this.tellWaiting()
+    this.wakeWaiters()
   }
 
   /**
@@ -238,7 +238,7 @@ export class Anchoring {
    * sent, the working copy may since have followed a different document of the same key. The handle then ends, and
    * `count` runs only if the change went into the newer of the two.
    */
-  cameInto(created: number, count: () => void): void {
+  committedInto(created: number, count: () => void): void {
     const isOther = this.created !== 0 && this.created !== created
     if (created >= this.created) {
       this.created = created
@@ -255,28 +255,28 @@ export class Anchoring {
    * The revision up to which the working copy, without its pending changes, certainly has everything in the log. It
    * does not advance past a request with an unknown outcome, which may have been committed.
    */
-  get certain(): number {
+  get certainRevision(): number {
     return this.doubtedAt ?? this.parts.owner.revision()
   }
 
-  private async refused(parcel: Parcel, error: Error): Promise<void> {
+  private async refused(request: MergeRequest, error: Error): Promise<void> {
     if (isNitroError(error, 'DocumentGone')) this.parts.owner.gone()
-    else await this.parts.owner.recover(parcel, error)
+    else await this.parts.owner.recover(request, error)
   }
 
   /** The error that ended the pipeline, if any. */
   get ended(): Error | undefined {
-    return this.over
+    return this.endError
   }
 
   /** Call this when pending changes may have been removed other than by a response. */
   settled(): void {
     this.settleDoubt()
-    this.tellWaiting()
+    this.wakeWaiters()
   }
 
   /** Drops all pending changes and continues as a new writer in the document with this create revision. */
-  beginAnew(created: number, replica: number): Writer {
+  restart(created: number, replica: number): Writer {
     this.changes.clear()
     this.doubtedAt = undefined
     this.echoes.length = 0

@@ -4,7 +4,7 @@
  */
 import { NitroError, fromLatin1, latin1, text, utf8 } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
-import type { Line } from '../../net/gossip/codec.ts'
+import type { RelayConnection } from '../../net/gossip/codec.ts'
 import type {
   BytesLike,
   DocumentEntry,
@@ -20,13 +20,13 @@ import type {
 import { checkDocumentOptions, checkListOptions } from './checks.ts'
 import { forget } from './forget.ts'
 import { initialOf } from './initial.ts'
-import { Opening } from './live.ts'
-import type { OpeningParts } from './live.ts'
-import { DocumentLog, beginningOf } from './log.ts'
+import { DocumentHandle } from './live.ts'
+import type { DocumentHandleParts } from './live.ts'
+import { DocumentLog, startStateOf } from './log.ts'
 import { DocumentPresence } from './presence.ts'
 import { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
-import type { Upkeep, UpkeepHost } from './device/upkeep.ts'
+import type { DeviceMaintenance, MaintenanceHost } from './device/upkeep.ts'
 
 /** The page size for listing documents. */
 const pageDocuments = 1_000
@@ -34,29 +34,29 @@ export interface DocumentsParts {
   readonly engine: Engine
   readonly ports: DocumentPorts
   /** Connections to relays, through which peers with the same documents open reach each other. */
-  readonly lines?: readonly (Line | undefined)[] | undefined
+  readonly lines?: readonly (RelayConnection | undefined)[] | undefined
   /** Creates the link to local storage; absent if the client has none. */
-  readonly upkeep?: ((host: UpkeepHost) => Upkeep) | undefined
+  readonly maintenance?: ((host: MaintenanceHost) => DeviceMaintenance) | undefined
 }
 
 export class Documents implements DocumentStore {
   private readonly log: DocumentLog
   private readonly ports: DocumentPorts
-  private readonly openings = new Set<Opening>()
+  private readonly handles = new Set<DocumentHandle>()
   /** The names of documents that applications are opening, one entry for each call. */
   private readonly wanted: string[] = []
-  private readonly upkeep: Upkeep | undefined
+  private readonly maintenance: DeviceMaintenance | undefined
   private readonly lines: NonNullable<DocumentsParts['lines']>
   private rooms: Rooms | undefined
 
-  constructor({ engine, ports, upkeep, lines = [] }: DocumentsParts) {
+  constructor({ engine, ports, maintenance, lines = [] }: DocumentsParts) {
     this.lines = lines
     const log = new DocumentLog(engine)
     this.log = log
     this.ports = ports
-    const openQuietly = (name: string): Promise<Opening> => this.open(text(fromLatin1(name)), {}, true)
-    const { openings, wanted } = this
-    this.upkeep = upkeep?.({ log, ports, openings, wanted, openQuietly })
+    const openInBackground = (name: string): Promise<DocumentHandle> => this.open(text(fromLatin1(name)), {}, true)
+    const { handles, wanted } = this
+    this.maintenance = maintenance?.({ log, ports, handles, wanted, openInBackground })
     this.retryNow()
   }
 
@@ -66,32 +66,42 @@ export class Documents implements DocumentStore {
     const name = latin1(utf8(key))
     this.wanted.push(name)
     try {
-      await this.upkeep?.release(name)
+      await this.maintenance?.release(name)
       return await this.open(key, options, false)
     } finally {
       this.wanted.splice(this.wanted.indexOf(name), 1)
     }
   }
 
-  private async open(key: string, options: DocumentOptions, isQuiet: boolean): Promise<Opening> {
+  private async open(key: string, options: DocumentOptions, isBackground: boolean): Promise<DocumentHandle> {
     const name = latin1(utf8(key))
     const { initial, lease = 0 } = options
     const filling = initial && initialOf(initial)
-    const shelf = await this.upkeep?.open(name)
+    const stored = await this.maintenance?.open(name)
     const { log, ports } = this
-    let opening: Opening
-    const closed = (): void => void this.openings.delete(opening)
-    const parts: OpeningParts = { name, key, log, ports, lease, shelf, isQuiet, closed, rooms: () => this.openRooms() }
+    let handle: DocumentHandle
+    const closed = (): void => void this.handles.delete(handle)
+    const parts: DocumentHandleParts = {
+      name,
+      key,
+      log,
+      ports,
+      lease,
+      stored,
+      isBackground,
+      closed,
+      rooms: () => this.openRooms(),
+    }
     try {
-      const kept = shelf && (await this.upkeep?.begin(name, shelf, filling, options))
-      opening = new Opening(parts, kept ?? beginningOf(await log.read(name, 0, options)))
+      const kept = stored && (await this.maintenance?.begin(name, stored, filling, options))
+      handle = new DocumentHandle(parts, kept ?? startStateOf(await log.read(name, 0, options)))
     } catch (error) {
-      await shelf?.close()
+      await stored?.close()
       throw error
     }
-    this.openings.add(opening)
-    opening.start(shelf === undefined && opening.createRevision === 0 ? filling : undefined)
-    return opening
+    this.handles.add(handle)
+    handle.start(stored === undefined && handle.createRevision === 0 ? filling : undefined)
+    return handle
   }
 
   private openRooms(): Rooms {
@@ -140,8 +150,8 @@ export class Documents implements DocumentStore {
   }
 
   keepDocs({ prefix }: { readonly prefix: BytesLike }): KeptDocuments {
-    if (this.upkeep === undefined) throw new NitroError('InvalidArgument', 'keepDocs needs the option storage')
-    return this.upkeep.keep(latin1(toBytes(prefix)))
+    if (this.maintenance === undefined) throw new NitroError('InvalidArgument', 'keepDocs needs the option storage')
+    return this.maintenance.keep(latin1(toBytes(prefix)))
   }
 
   /**
@@ -149,16 +159,16 @@ export class Documents implements DocumentStore {
    * open.
    */
   retryNow(): void {
-    for (const opening of this.openings) opening.retryNow()
-    void this.upkeep?.sweep()
+    for (const handle of this.handles) handle.retryNow()
+    void this.maintenance?.sweep()
   }
 
   /** Closes all documents. */
   async close(): Promise<void> {
-    await this.upkeep?.stop()
-    await Promise.all([...this.openings].map((opening) => opening.close()))
+    await this.maintenance?.stop()
+    await Promise.all([...this.handles].map((handle) => handle.close()))
     this.rooms?.close()
-    await this.upkeep?.close()
+    await this.maintenance?.close()
   }
 }
 

@@ -8,7 +8,7 @@ type Listeners = { readonly [Name in keyof DocumentEvents]: Set<DocumentEvents[N
 export class Events {
   private readonly listeners: Listeners = { change: new Set(), refused: new Set(), deleted: new Set() }
   /** Events that had no listener yet. A refusal may be emitted before the application has had a chance to subscribe. */
-  private unheard: (() => void)[] = []
+  private undelivered: (() => void)[] = []
 
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
     const listeners = this.listeners[name] as Set<DocumentEvents[Name]> | undefined
@@ -19,15 +19,15 @@ export class Events {
       )
     checkFunction(listener, 'a listener')
     listeners.add(listener)
-    const { unheard } = this
-    this.unheard = []
-    for (const tell of unheard) tell()
+    const { undelivered } = this
+    this.undelivered = []
+    for (const deliver of undelivered) deliver()
     return () => void listeners.delete(listener)
   }
 
   emit<Name extends keyof DocumentEvents>(name: Name, ...given: Parameters<DocumentEvents[Name]>): void {
-    if (this.listeners[name].size === 0 && name !== 'change') this.unheard.push(() => this.emit(name, ...given))
-    tellAll(this.listeners[name] as Iterable<(...args: typeof given) => void>, ...given)
+    if (this.listeners[name].size === 0 && name !== 'change') this.undelivered.push(() => this.emit(name, ...given))
+    notifyAll(this.listeners[name] as Iterable<(...args: typeof given) => void>, ...given)
   }
 }
 
@@ -35,7 +35,7 @@ export class Events {
  * Calls all listeners. An error in one affects neither the document nor the others: it becomes an unhandled rejection,
  * which the runtime reports.
  */
-export function tellAll<Given extends unknown[]>(
+export function notifyAll<Given extends unknown[]>(
   listeners: Iterable<(...given: Given) => void>,
   ...given: Given
 ): void {

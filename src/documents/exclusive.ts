@@ -5,9 +5,9 @@
 import { NitroError, fraction, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, ReadOptions, RequestOptions } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
-import type { Anchoring } from './anchoring.ts'
+import type { CommitPipeline } from './anchoring.ts'
 import { checkFunction, runChange } from './checks.ts'
-import { correctsClock, readAnew } from './renewal.ts'
+import { correctsClock, readAndRebuild } from './renewal.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const attemptsMax = 100
@@ -25,13 +25,13 @@ export interface ExclusiveOwner {
   inTime<T>(work: Promise<T>, options: RequestOptions): Promise<T>
 }
 
-export class Exclusive {
-  private readonly anchoring: Anchoring
+export class ExclusiveChanges {
+  private readonly pipeline: CommitPipeline
   private readonly owner: ExclusiveOwner
-  private readonly turns = new Turns()
+  private readonly queue = new SerialQueue()
 
-  constructor(anchoring: Anchoring, owner: ExclusiveOwner) {
-    this.anchoring = anchoring
+  constructor(pipeline: CommitPipeline, owner: ExclusiveOwner) {
+    this.pipeline = pipeline
     this.owner = owner
   }
 
@@ -39,30 +39,30 @@ export class Exclusive {
     checkFunction(run, 'a change')
     // Concurrent calls on one handle would only conflict with each other, so they are queued.
     const wait = (before: Promise<void>): Promise<void> => this.owner.inTime(before, options)
-    return { revision: await this.turns.take(wait, () => this.changeAlone(run, options)) }
+    return { revision: await this.queue.take(wait, () => this.changeWithRetries(run, options)) }
   }
 
-  private async changeAlone(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number> {
-    const { anchoring } = this
-    const { ports } = anchoring.parts
+  private async changeWithRetries(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number> {
+    const { pipeline } = this
+    const { ports } = pipeline.parts
     for (let attempt = 1; attempt <= attemptsMax; attempt++) {
       this.owner.checkOpen()
-      await this.owner.inTime(anchoring.drained(), options)
-      const revision = await anchoring.sender.alone(() => this.tryAlone(run, options))
+      await this.owner.inTime(pipeline.drained(), options)
+      const revision = await pipeline.sender.whilePaused(() => this.tryOnce(run, options))
       if (revision !== undefined) return revision
-      await pauseAmongMany(ports, attempt)
+      await backOff(ports, attempt)
     }
     throw new NitroError('Conflict', `the document was changed by others in between, ${attemptsMax} times`)
   }
 
   /** Makes one attempt. Returns the revision, or undefined if it has to be retried. */
-  private async tryAlone(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number | undefined> {
-    const { anchoring } = this
-    const { log, name, lease, ports } = anchoring.parts
-    if (anchoring.changes.size > 0) return undefined
+  private async tryOnce(run: (doc: DocumentChanges) => void, options: RequestOptions): Promise<number | undefined> {
+    const { pipeline } = this
+    const { log, name, lease, ports } = pipeline.parts
+    if (pipeline.changes.size > 0) return undefined
     await this.owner.readOn(options)
     this.owner.checkOpen()
-    const { copy, changes, created } = anchoring
+    const { copy, changes, created } = pipeline
     const newest = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
     const doc = newest.fork(ports.random.u32())
     const before = doc.events
@@ -73,17 +73,17 @@ export class Exclusive {
     for (let fresh = doc.events - before; ; fresh = 0) {
       try {
         const merged = await log.merge({ ...args, fresh }, options)
-        anchoring.cameInto(merged.created, () => anchoring.hear([update], merged.revision, 'local'))
-        if (merged.created !== anchoring.created) this.owner.checkOpen()
+        pipeline.committedInto(merged.created, () => pipeline.applyCommitted([update], merged.revision, 'local'))
+        if (merged.created !== pipeline.created) this.owner.checkOpen()
         // No other change came in between. After a resend that is not certain: the returned revision may then cover
         // other changes, too.
         if (fresh > 0) this.owner.reached(merged.revision)
         return merged.revision
       } catch (error) {
         if (!isNitroError(error)) throw error
-        if (error.code === 'Conflict' || correctsClock(anchoring, error)) return undefined
+        if (error.code === 'Conflict' || correctsClock(pipeline, error)) return undefined
         if (error.code === 'HistoryCompacted' || error.code === 'PastMissing') {
-          await readAnew(anchoring, options)
+          await readAndRebuild(pipeline, options)
           return undefined
         }
         // The response was lost. Resending is safe, because the log recognizes events that it already has.
@@ -94,12 +94,12 @@ export class Exclusive {
 }
 
 /** Backs off for a random time that grows with the number of failed attempts. */
-async function pauseAmongMany(ports: DocumentPorts, attempts: number): Promise<void> {
+async function backOff(ports: DocumentPorts, attempts: number): Promise<void> {
   if (attempts > 2) await pause(ports.scheduler, fraction(ports.random) * Math.min(500, 25 * attempts))
 }
 
 /** Runs tasks one at a time, in order. */
-class Turns {
+class SerialQueue {
   private last: Promise<void> = Promise.resolve()
 
   /** Does `work` after all earlier ones. `wait` may give up waiting for them. */

@@ -4,7 +4,7 @@
  */
 import { messageOf } from '../../base/index.ts'
 import { compareFold, foldDocument } from './fold.ts'
-import type { Folded } from './fold.ts'
+import type { FoldResult } from './fold.ts'
 
 /** A document to fold, or to be compared with a folded one. */
 export interface FoldTask {
@@ -19,14 +19,14 @@ export interface FoldTask {
 
 /** The result of a task. */
 export type FoldOutcome =
-  | { readonly folded: Folded }
+  | { readonly folded: FoldResult }
   | { readonly difference: string | undefined }
   | { readonly error: string }
 
 const usualKeepBytes = 256 << 10
 
 /** Carries out a task. Beyond `keepBytes` of history, a fold forgets the older half of it. Never throws. */
-export function carryOut({ base, updates, all, folded }: FoldTask, keepBytes: number = usualKeepBytes): FoldOutcome {
+export function runFoldTask({ base, updates, all, folded }: FoldTask, keepBytes: number = usualKeepBytes): FoldOutcome {
   try {
     if (folded !== undefined) return { difference: compareFold(base, updates, folded) }
     return { folded: foldDocument(base, updates, all ? 'all' : { keepBytes }) }

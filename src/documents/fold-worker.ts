@@ -3,8 +3,8 @@
  * time.
  */
 import { parentPort } from 'node:worker_threads'
-import { carryOut } from './fold-task.ts'
+import { runFoldTask } from './fold-task.ts'
 import type { FoldTask } from './fold-task.ts'
 
-parentPort?.on('message', (task: FoldTask) => parentPort?.postMessage(carryOut(task)))
+parentPort?.on('message', (task: FoldTask) => parentPort?.postMessage(runFoldTask(task)))
 parentPort?.postMessage('ready')

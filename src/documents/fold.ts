@@ -21,9 +21,9 @@ import type { Version } from '../../crdt/index.ts'
 /**
  * `all` discards the whole history. Otherwise a history larger than `keepBytes` is cut to about half of `keepBytes`.
  */
-export type HowToFold = 'all' | { readonly keepBytes: number }
+export type FoldMode = 'all' | { readonly keepBytes: number }
 
-export interface Folded {
+export interface FoldResult {
   /** The new base, as `Doc.encode` writes it. */
   readonly document: Uint8Array
   /** How much of it is history, in bytes. */
@@ -34,10 +34,10 @@ export interface Folded {
 const writersKept = 1_000
 
 /** Folds a document; an empty base is that of a new one. Throws what `Doc.decode` and `Doc.apply` throw. */
-export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], how: HowToFold): Folded {
+export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], how: FoldMode): FoldResult {
   const doc = open(base, updates)
-  const floor = how === 'all' ? doc.version() : floorFor(doc, how.keepBytes)
-  if (floor !== undefined) doc.settle(floor)
+  const frontier = how === 'all' ? doc.version() : chooseFrontier(doc, how.keepBytes)
+  if (frontier !== undefined) doc.settle(frontier)
   return { document: doc.encode(), historyBytes: historyOf(doc, doc.settledAt) }
 }
 
@@ -56,8 +56,8 @@ export function compareFold(base: Uint8Array, updates: readonly Uint8Array[], fo
   }
   const difference = differenceOf(before, after, writersKept)
   if (difference !== undefined) return difference
-  const floor = after.settledAt
-  return equalBytes(before.since(floor), after.since(floor)) ? undefined : 'the history above the floor differs'
+  const frontier = after.settledAt
+  return equalBytes(before.since(frontier), after.since(frontier)) ? undefined : 'the history above the floor differs'
 }
 
 /** Nobody writes as this replica: the document is only read. */
@@ -74,7 +74,7 @@ function historyOf(doc: Doc, version: Version): number {
 }
 
 /** Chooses the new compaction frontier; undefined if the history is small enough or has no critical version. */
-function floorFor(doc: Doc, keepBytes: number): Version | undefined {
+function chooseFrontier(doc: Doc, keepBytes: number): Version | undefined {
   if (historyOf(doc, doc.settledAt) <= keepBytes) return undefined
   const leaves = (events: number): number => {
     const moment = quietMoment(doc, events)

@@ -7,7 +7,7 @@ import { documentBounds, documentEventOf } from '../../execution/format/document
 import type { Engine, WatchDelivery, WatchHandle } from '../api/index.ts'
 
 /** Receives the events of a {@link DocumentWatcher}. */
-export interface Followed {
+export interface DocumentWatchListener {
   /**
    * These updates, possibly our own, were committed in this order. Everything up to `revision` has now been reported.
    */
@@ -29,15 +29,15 @@ export interface Followed {
 const catchUpBytes = 64 * 1024
 const creditBytes = 1 << 20
 
-export class Follower {
+export class DocumentWatcher {
   private readonly engine: Engine
   private readonly name: string
-  private readonly owner: Followed
+  private readonly owner: DocumentWatchListener
   private handle: WatchHandle | undefined
   /** Bytes received while catching up; undefined once the watch has reached the end of the log. */
   private backlog: number | undefined = 0
 
-  constructor(engine: Engine, name: string, owner: Followed) {
+  constructor(engine: Engine, name: string, owner: DocumentWatchListener) {
     this.engine = engine
     this.name = name
     this.owner = owner
@@ -96,12 +96,12 @@ export class Follower {
     }
     for (const { revision, events } of delivery.revisions()) {
       for (const event of events) {
-        const told = documentEventOf(event)
-        if (told?.type === 'merged') updates.push(told.update)
-        else if (told !== undefined) {
+        const documentEvent = documentEventOf(event)
+        if (documentEvent?.type === 'merged') updates.push(documentEvent.update)
+        else if (documentEvent !== undefined) {
           merged()
-          if (told.type === 'created') owner.created(revision)
-          else if (told.type === 'deleted') owner.deleted(revision)
+          if (documentEvent.type === 'created') owner.created(revision)
+          else if (documentEvent.type === 'deleted') owner.deleted(revision)
           else owner.released(revision)
         }
         // The owner may have closed this watch.

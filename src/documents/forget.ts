@@ -2,7 +2,7 @@
 import { ByteReader, NitroError, fromLatin1 } from '../../base/index.ts'
 import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { RequestOptions } from '../api/index.ts'
-import { Follower } from './follower.ts'
+import { DocumentWatcher } from './follower.ts'
 import type { DocumentLog } from './log.ts'
 import { within } from './patience.ts'
 import type { DocumentPorts } from './sender.ts'
@@ -17,10 +17,10 @@ export async function forget(
   const { engine } = log
   const answer = await engine.command('nitro documents', 'hold', encodeDocumentKey(fromLatin1(name)), options)
   const held = new ByteReader(answer).uint()
-  let follower: Follower | undefined
+  let watcher: DocumentWatcher | undefined
   const released = new Promise<number>((resolve, reject) => {
     const ignore = (): void => undefined
-    follower = new Follower(engine, name, {
+    watcher = new DocumentWatcher(engine, name, {
       merged: ignore,
       created: ignore,
       reached: ignore,
@@ -29,7 +29,7 @@ export async function forget(
       behind: () => resolve(held),
       ended: reject,
     })
-    follower.follow(held)
+    watcher.follow(held)
   })
   try {
     const { timeoutMs = ports.defaultTimeoutMs ?? 10_000, signal } = options
@@ -38,7 +38,7 @@ export async function forget(
     if (updates.some((update) => update.revision <= held)) throw notForgotten()
     return { revision }
   } finally {
-    follower?.close()
+    watcher?.close()
   }
 }
 

@@ -7,7 +7,7 @@ import type { DocumentChanges } from '../api/index.ts'
 import { checkLength, runChange } from './checks.ts'
 
 /** Initial content, as the changes of a synthetic writer. */
-export interface Initial {
+export interface InitialContent {
   readonly writer: number
   readonly update: Uint8Array
   readonly events: number
@@ -20,8 +20,8 @@ const idBytes = 4
  * Returns undefined if `fill` changes nothing. Throws `LimitExceeded` if the content exceeds one update, since it
  * cannot be split.
  */
-export function initialOf(fill: (doc: DocumentChanges) => void): Initial | undefined {
-  const made = (writer: number): Initial | undefined => {
+export function initialOf(fill: (doc: DocumentChanges) => void): InitialContent | undefined {
+  const made = (writer: number): InitialContent | undefined => {
     const doc = new Doc({ replica: writer })
     runChange(fill, doc)
     const update = doc.commit()
@@ -29,11 +29,11 @@ export function initialOf(fill: (doc: DocumentChanges) => void): Initial | undef
   }
   const first = made(0)
   if (first !== undefined) checkLength(first.update.length + idBytes)
-  return first && made(nameOf(first.update))
+  return first && made(writerIdOf(first.update))
 }
 
 /** A hash of 32 bits, FNV-1a. It names writers in stored documents, so it must not change. */
-function nameOf(bytes: Uint8Array): number {
+function writerIdOf(bytes: Uint8Array): number {
   let hash = 0x811c9dc5
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193)
   return hash >>> 0

@@ -20,28 +20,28 @@ import type {
   RequestOptions,
 } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
-import { Anchoring } from './anchoring.ts'
+import { CommitPipeline } from './anchoring.ts'
 import { checkCount } from './checks.ts'
 import { Events } from './events.ts'
-import { Exclusive } from './exclusive.ts'
-import { Follower } from './follower.ts'
-import type { Initial } from './initial.ts'
-import { Keeping } from './device/keeping.ts'
+import { ExclusiveChanges } from './exclusive.ts'
+import { DocumentWatcher } from './follower.ts'
+import type { InitialContent } from './initial.ts'
+import { DocumentPersistence } from './device/keeping.ts'
 import { openState } from './log.ts'
-import type { Beginning, DocumentLog } from './log.ts'
-import { openBytesMax } from './open-changes.ts'
-import { Persistence, within } from './patience.ts'
+import type { StartState, DocumentLog } from './log.ts'
+import { pendingBytesMax } from './open-changes.ts'
+import { RetryLoop, within } from './patience.ts'
 import { DocumentPresence } from './presence.ts'
-import { Reading } from './reading.ts'
+import { CommittedView } from './reading.ts'
 import { ChangeReceipt } from './receipt.ts'
-import { readAnew, recover } from './renewal.ts'
+import { readAndRebuild, recover } from './renewal.ts'
 import type { Rooms } from './rooms/rooms.ts'
-import type { Sharing } from './rooms/sharing.ts'
+import type { ChangeSharing } from './rooms/sharing.ts'
 import type { DocumentPorts } from './sender.ts'
-import type { Shelf } from './device/shelf.ts'
-import { FollowedValues } from './values.ts'
+import type { StoredDocument } from './device/shelf.ts'
+import { ProxiedValues } from './values.ts'
 
-export interface OpeningParts {
+export interface DocumentHandleParts {
   readonly name: string
   readonly key: string
   readonly log: DocumentLog
@@ -49,61 +49,61 @@ export interface OpeningParts {
   /** The lease to attach if the document has to be created; 0 for none. */
   readonly lease: number
   /** The document in local storage, if the client has any. */
-  readonly shelf: Shelf | undefined
+  readonly stored: StoredDocument | undefined
   /** Whether background sync opened the document, and not an application. */
-  readonly isQuiet: boolean
+  readonly isBackground: boolean
   readonly closed: () => void
   readonly rooms: () => Rooms
 }
 
-export class Opening extends FollowedValues implements LiveDocument {
+export class DocumentHandle extends ProxiedValues implements LiveDocument {
   readonly key: string
-  readonly isQuiet: boolean
-  private readonly parts: OpeningParts
+  readonly isBackground: boolean
+  private readonly parts: DocumentHandleParts
   private readonly events = new Events()
-  private readonly anchoring: Anchoring
-  private readonly follower: Follower
+  private readonly pipeline: CommitPipeline
+  private readonly watcher: DocumentWatcher
   /** The revision up to which the working copy has all committed changes. */
   private reached: number
-  private readonly reading: Persistence
+  private readonly readRetries: RetryLoop
   private catchingUp: Promise<void> | undefined
   private end: NitroError | undefined
   private closing: Promise<void> | undefined
   /** Undefined before the start and after closing. */
   private rooms: Rooms | undefined
-  private sharing: Sharing | undefined
-  private shown: DocumentPresence | undefined
-  private alone: Exclusive | undefined
-  private readonly keeping: Keeping | undefined
+  private sharing: ChangeSharing | undefined
+  private ownPresence: DocumentPresence | undefined
+  private exclusiveChanges: ExclusiveChanges | undefined
+  private readonly persistence: DocumentPersistence | undefined
 
-  constructor(parts: OpeningParts, { created, revision, open }: Beginning) {
+  constructor(parts: DocumentHandleParts, { created, revision, open }: StartState) {
     super()
-    const { name, key, log, ports, lease, shelf } = parts
+    const { name, key, log, ports, lease, stored } = parts
     this.parts = parts
     this.key = key
-    this.isQuiet = parts.isQuiet
+    this.isBackground = parts.isBackground
     this.reached = revision
-    this.reading = new Persistence(ports, () => this.isOver)
-    this.anchoring = new Anchoring(
+    this.readRetries = new RetryLoop(ports, () => this.isOver)
+    this.pipeline = new CommitPipeline(
       {
         name,
         log,
         ports,
         lease,
-        journal: shelf?.journal,
+        journal: stored?.journal,
         owner: {
-          isQuiet: parts.isQuiet,
+          isBackground: parts.isBackground,
           revision: () => this.reached,
-          recover: (parcel, error) => recover(this.anchoring, parcel, error),
+          recover: (request, error) => recover(this.pipeline, request, error),
           refused: (refused) => this.events.emit('refused', refused),
           gone: () => this.gone(),
-          advanced: () => this.keeping?.saveLater(),
-          renewed: (at) => {
+          advanced: () => this.persistence?.saveLater(),
+          rebuilt: (at) => {
             // Changes after that revision were only in the discarded copy, so fetch them again.
-            if (at < this.reached) this.follower.follow(at)
+            if (at < this.reached) this.watcher.follow(at)
             this.reached = at
-            this.keeping?.rewritten()
-            this.reading.hurry()
+            this.persistence?.rewritten()
+            this.readRetries.hurry()
           },
           change: (run) => this.change(run as (doc: DocumentChanges) => void),
         },
@@ -111,47 +111,47 @@ export class Opening extends FollowedValues implements LiveDocument {
       created,
       open,
     )
-    const lost = (copy: Doc): void => this.tellGone(copy, goneError())
-    this.keeping = shelf && new Keeping(this.anchoring, shelf, ports, parts.isQuiet, lost)
-    this.follower = new Follower(log.engine, name, {
+    const lost = (copy: Doc): void => this.reportLost(copy, goneError())
+    this.persistence = stored && new DocumentPersistence(this.pipeline, stored, ports, parts.isBackground, lost)
+    this.watcher = new DocumentWatcher(log.engine, name, {
       merged: (updates, at) => this.merged(updates, at),
-      created: (at) => this.anchoring.cameInto(at, () => undefined),
+      created: (at) => this.pipeline.committedInto(at, () => undefined),
       deleted: () => this.gone(),
-      released: () => this.anchoring.sender.hurry(),
+      released: () => this.pipeline.sender.skipBackoff(),
       reached: (at) => this.hasReached(at),
       behind: () => this.catchUp(),
       ended: (error) => {
-        if (isNitroError(error, 'Closed')) this.anchoring.end(error)
+        if (isNitroError(error, 'Closed')) this.pipeline.end(error)
         else this.catchUp()
       },
     })
   }
 
   /** Starts watching and sending. Nothing is sent before this call. */
-  start(initial: Initial | undefined): void {
-    this.keeping?.start()
-    if (initial !== undefined) this.anchoring.fill(initial)
+  start(initial: InitialContent | undefined): void {
+    this.persistence?.start()
+    if (initial !== undefined) this.pipeline.fill(initial)
     if (this.reached === 0) this.catchUp()
-    else this.follower.follow(this.reached)
-    if (this.anchoring.ended !== undefined) return
+    else this.watcher.follow(this.reached)
+    if (this.pipeline.ended !== undefined) return
     this.rooms = this.parts.rooms()
-    this.sharing = this.rooms.share(this.anchoring)
-    this.anchoring.sharing = this.sharing
+    this.sharing = this.rooms.share(this.pipeline)
+    this.pipeline.sharing = this.sharing
   }
 
   /** The presence joins the document's room when it is first used. */
   get presence(): Presence {
-    this.shown ??= new DocumentPresence(this.parts.ports.random)
-    this.rooms?.seat(this.parts.name, this.shown)
-    return this.shown
+    this.ownPresence ??= new DocumentPresence(this.parts.ports.random)
+    this.rooms?.seat(this.parts.name, this.ownPresence)
+    return this.ownPresence
   }
 
   protected get present(): Doc {
-    return this.anchoring.copy.doc
+    return this.pipeline.copy.doc
   }
 
   get createRevision(): number {
-    return this.anchoring.created
+    return this.pipeline.created
   }
 
   get revision(): number {
@@ -159,38 +159,38 @@ export class Opening extends FollowedValues implements LiveDocument {
   }
 
   get open(): number {
-    return this.anchoring.changes.size
+    return this.pipeline.changes.size
   }
 
   // --- local changes ---
 
   change(run: (doc: DocumentChanges) => void): Receipt {
-    const { copy, changes } = this.anchoring
+    const { copy, changes } = this.pipeline
     this.checkOpen()
-    if (changes.bytes >= openBytesMax) {
+    if (changes.bytes >= pendingBytesMax) {
       throw new NitroError(
         'Overloaded',
         'there are 64 MiB of changes that the log does not have yet; wait until it can be reached',
       )
     }
-    const receipt = new ChangeReceipt(this.parts.ports.scheduler, () => this.anchoring.sender.hasten())
+    const receipt = new ChangeReceipt(this.parts.ports.scheduler, () => this.pipeline.sender.skipBatchDelay())
     const made = copy.change(run)
     if (made === undefined) receipt.settle(this.reached)
-    else this.anchoring.add(made, receipt)
-    this.keeping?.changed()
-    copy.tell()
+    else this.pipeline.add(made, receipt)
+    this.persistence?.changed()
+    copy.notify()
     return receipt
   }
 
   private checkOpen(): void {
     if (this.end !== undefined) throw this.end
     if (this.closing !== undefined) throw new NitroError('Closed', 'the document was closed')
-    const { ended } = this.anchoring
+    const { ended } = this.pipeline
     if (ended !== undefined) throw ended
   }
 
   undoStack(stepsMax?: number): DocumentUndo {
-    return this.anchoring.copy.undoStack(stepsMax, (run) => void this.change(run))
+    return this.pipeline.copy.undoStack(stepsMax, (run) => void this.change(run))
   }
 
   async exclusive(
@@ -198,14 +198,14 @@ export class Opening extends FollowedValues implements LiveDocument {
     options: RequestOptions = {},
   ): Promise<{ readonly revision: number }> {
     requestRules.check(options, 'exclusive')
-    this.alone ??= new Exclusive(this.anchoring, {
+    this.exclusiveChanges ??= new ExclusiveChanges(this.pipeline, {
       revision: () => this.reached,
       reached: (at) => this.hasReached(at),
       checkOpen: () => this.checkOpen(),
       readOn: (given) => this.readOn(given),
       inTime: (work, given) => this.inTime(work, given),
     })
-    return this.alone.change(run, options)
+    return this.exclusiveChanges.change(run, options)
   }
 
   // --- remote changes ---
@@ -213,13 +213,13 @@ export class Opening extends FollowedValues implements LiveDocument {
   private merged(updates: readonly Uint8Array[], revision: number): void {
     if (this.sharing?.holdsBack(updates) === true) return this.catchUp()
     try {
-      this.anchoring.hear(updates, revision)
+      this.pipeline.applyCommitted(updates, revision)
     } catch {
       // The copy lacks their dependencies, because it came from an older state of the device.
       return this.catchUp()
     }
     this.hasReached(revision)
-    this.keeping?.saveLater()
+    this.persistence?.saveLater()
   }
 
   /** Records that the working copy is complete up to this revision. */
@@ -229,15 +229,15 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   /** Reads the missing changes, then resumes the watch. */
   private catchUp(): void {
-    this.follower.close()
-    this.catchingUp ??= this.reading
+    this.watcher.close()
+    this.catchingUp ??= this.readRetries
       .run(() => this.readOn({}))
       .then(
         () => {
           this.catchingUp = undefined
-          if (!this.isOver) this.follower.follow(this.reached)
+          if (!this.isOver) this.watcher.follow(this.reached)
         },
-        (error: unknown) => this.anchoring.end(error as Error),
+        (error: unknown) => this.pipeline.end(error as Error),
       )
   }
 
@@ -253,17 +253,17 @@ export class Opening extends FollowedValues implements LiveDocument {
     if (created !== this.createRevision) return this.readOn(options)
     await this.absorb(state)
     this.hasReached(state.revision)
-    this.keeping?.saveLater()
+    this.persistence?.saveLater()
   }
 
   private async absorb(state: DocumentState): Promise<void> {
-    const { anchoring } = this
-    const { copy } = anchoring
-    if (anchoring.created !== 0 && state.created !== anchoring.created) return this.gone()
-    anchoring.created = state.created
+    const { pipeline } = this
+    const { copy } = pipeline
+    if (pipeline.created !== 0 && state.created !== pipeline.created) return this.gone()
+    pipeline.created = state.created
     if (state.base === undefined) {
       if (state.updates.length > 0)
-        anchoring.hear(
+        pipeline.applyCommitted(
           state.updates.map(({ update }) => update),
           state.revision,
         )
@@ -271,14 +271,14 @@ export class Opening extends FollowedValues implements LiveDocument {
       try {
         const log = openState(state, { replica: 0 })
         this.sharing?.read(log.version(), state.revision)
-        anchoring.hear([log.since(copy.doc.version())], state.revision)
+        pipeline.applyCommitted([log.since(copy.doc.version())], state.revision)
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted')) throw error
         // The log has compacted the events between our version and its own.
-        await anchoring.sender.alone(() => readAnew(anchoring))
+        await pipeline.sender.whilePaused(() => readAndRebuild(pipeline))
       }
     }
-    this.keeping?.takeLeft()
+    this.persistence?.adoptOrphans()
   }
 
   /** The document was deleted. */
@@ -286,29 +286,29 @@ export class Opening extends FollowedValues implements LiveDocument {
     if (this.end !== undefined) return
     const error = goneError()
     this.end = error
-    const { changes, copy } = this.anchoring
+    const { changes, copy } = this.pipeline
     const lost = changes.all.flatMap(({ receipts }) => receipts)
-    const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.keeping?.untaken() ?? [])]
-    if (copies.length > 0 && this.parts.isQuiet) {
+    const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.persistence?.untaken() ?? [])]
+    if (copies.length > 0 && this.parts.isBackground) {
       // Leave the changes on the device, so that the next application to open the document gets them.
-      this.anchoring.end(error)
-      return this.follower.close()
+      this.pipeline.end(error)
+      return this.watcher.close()
     }
     changes.clear()
     for (const receipt of lost) receipt.fail(error)
-    this.anchoring.end(error)
-    this.follower.close()
-    const forgotten = this.keeping?.forget()
-    for (const one of copies) this.tellGone(one, error)
+    this.pipeline.end(error)
+    this.watcher.close()
+    const forgotten = this.persistence?.forget()
+    for (const one of copies) this.reportLost(one, error)
     // Clean the device first. A page may reload on this event, and anything still stored would then be reported as
     // refused.
-    const tell = (): void => this.events.emit('deleted')
-    if (forgotten === undefined) tell()
-    else void forgotten.then(tell)
+    const emitDeleted = (): void => this.events.emit('deleted')
+    if (forgotten === undefined) emitDeleted()
+    else void forgotten.then(emitDeleted)
   }
 
   /** Reports changes that were lost because their document was deleted. */
-  private tellGone(copy: Doc, error: NitroError): void {
+  private reportLost(copy: Doc, error: NitroError): void {
     const retry = (): never => {
       throw error
     }
@@ -317,11 +317,11 @@ export class Opening extends FollowedValues implements LiveDocument {
 
   // --- reading ---
 
-  private readonly tellChange = (change: DocumentChange): void => this.events.emit('change', change)
+  private readonly emitChange = (change: DocumentChange): void => this.events.emit('change', change)
 
   on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
     // Patches are computed only once there is a listener.
-    if (name === 'change') this.anchoring.copy.onChange = this.tellChange
+    if (name === 'change') this.pipeline.copy.onChange = this.emitChange
     return this.events.on(name, listener)
   }
 
@@ -341,7 +341,7 @@ export class Opening extends FollowedValues implements LiveDocument {
   async read(options: ReadOptions = {}): Promise<DocumentReading> {
     const { log, name } = this.parts
     const state = await log.read(name, 0, options)
-    return new Reading(this.key, state.created, state.revision, openState(state, { replica: 0 }))
+    return new CommittedView(this.key, state.created, state.revision, openState(state, { replica: 0 }))
   }
 
   private inTime<T>(work: Promise<T>, { timeoutMs, signal }: RequestOptions): Promise<T> {
@@ -354,25 +354,25 @@ export class Opening extends FollowedValues implements LiveDocument {
   /** Resolves when the copy has reached `revision`, all pending changes are committed, and the record is saved. */
   async refresh(revision: number): Promise<void> {
     await this.reach(revision, { timeoutMs: timerMsMax })
-    await this.anchoring.drained()
-    await this.keeping?.save()
+    await this.pipeline.drained()
+    await this.persistence?.save()
   }
 
   /** Retries at once, because the log is reachable again. */
   retryNow(): void {
-    this.reading.hurry()
-    this.anchoring.sender.hurry()
-    this.anchoring.sender.wake()
+    this.readRetries.hurry()
+    this.pipeline.sender.skipBackoff()
+    this.pipeline.sender.wake()
   }
 
   /** Adopts the changes that another handle on this device left behind when it ended. */
-  async takeMore(): Promise<void> {
-    if (this.end === undefined && this.closing === undefined) await this.keeping?.takeMore()
+  async adoptNewOrphans(): Promise<void> {
+    if (this.end === undefined && this.closing === undefined) await this.persistence?.adoptNewOrphans()
   }
 
   /** Stops sending. Pending changes stay on the device. */
   stop(): void {
-    this.anchoring.end(new NitroError('Closed', 'the document was closed'))
+    this.pipeline.end(new NitroError('Closed', 'the document was closed'))
   }
 
   close(): Promise<void> {
@@ -381,16 +381,16 @@ export class Opening extends FollowedValues implements LiveDocument {
   }
 
   private async shutDown(): Promise<void> {
-    const { anchoring } = this
+    const { pipeline } = this
     const { ports, closed } = this.parts
-    if (anchoring.changes.hasOwn && (ports.network?.isUp() ?? true))
-      await this.inTime(anchoring.drained(), {}).catch(() => undefined)
-    this.follower.close()
+    if (pipeline.changes.hasOwn && (ports.network?.isUp() ?? true))
+      await this.inTime(pipeline.drained(), {}).catch(() => undefined)
+    this.watcher.close()
     this.stop()
     this.rooms = undefined
-    this.shown?.close()
-    this.reading.hurry()
-    await this.keeping?.close()
+    this.ownPresence?.close()
+    this.readRetries.hurry()
+    await this.persistence?.close()
     closed()
   }
 

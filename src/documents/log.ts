@@ -81,7 +81,7 @@ export class DocumentLog {
     try {
       return await this.engine.query('nitro documents', method, args, options)
     } catch (error) {
-      throw isNitroError(error, 'UnknownProgram') ? notInForce() : error
+      throw isNitroError(error, 'UnknownProgram') ? notEnabled() : error
     }
   }
 }
@@ -93,7 +93,7 @@ function tooLarge({ details }: NitroError): NitroError {
 }
 
 /** The error for a cluster that still has members of older releases. Commands fail with the same code. */
-function notInForce(): NitroError {
+function notEnabled(): NitroError {
   const message =
     'documents are not in force yet: every member must run a release that has them, without --flags-up-to; ' +
     '"nitrostate status" shows who lacks flag 4'
@@ -118,13 +118,13 @@ export function openState({ base, updates }: Pick<DocumentState, 'base' | 'updat
 }
 
 /** The state from which a document handle starts. */
-export interface Beginning {
+export interface StartState {
   readonly created: number
   readonly revision: number
   readonly open: (options: DocOptions) => Doc
 }
 
 /** Returns the start state for a document that was read completely from the log. */
-export function beginningOf(state: DocumentState): Beginning {
+export function startStateOf(state: DocumentState): StartState {
   return { created: state.created, revision: state.revision, open: (writer) => openState(state, writer) }
 }

@@ -10,7 +10,7 @@ import type { Engine, RequestOptions, Store } from '../api/index.ts'
 import { DocumentLog, openState } from './log.ts'
 
 /** Something that happened to a document. */
-export type DocumentNews =
+export type ObservedEvent =
   | { readonly type: 'created' | 'deleted'; readonly revision: number; readonly key: string }
   | {
       readonly type: 'changed'
@@ -40,29 +40,29 @@ export interface ObserveOptions extends RequestOptions {
 export async function* observeDocuments(
   { engine, store }: { readonly engine: Engine; readonly store: Pick<Store, 'watch'> },
   { key, prefix = '', opened, ...options }: ObserveOptions,
-): AsyncGenerator<DocumentNews, void, undefined> {
-  const documents = new Observed(engine, options)
+): AsyncGenerator<ObservedEvent, void, undefined> {
+  const documents = new ObservedDocuments(engine, options)
   const [start, end] = key === undefined ? documentsBounds(latin1(utf8(prefix))) : documentBounds(latin1(utf8(key)))
   await using watch = store.watch({ start: fromLatin1(start), end: fromLatin1(end), signal: options.signal })
   await opened(await watch.opened)
   for await (const { revision, events } of watch) {
     for (const { type: kind, key, entry } of events) {
-      const told = documentEventOf({ kind, key, entry, previous: undefined })
-      if (told === undefined || told.type === 'released') continue
-      const name = latin1(told.key)
-      const about = { revision, key: text(told.key) }
-      if (told.type === 'merged')
-        yield { type: 'changed', ...about, ...(await documents.merge(name, revision, told.update)) }
+      const documentEvent = documentEventOf({ kind, key, entry, previous: undefined })
+      if (documentEvent === undefined || documentEvent.type === 'released') continue
+      const name = latin1(documentEvent.key)
+      const about = { revision, key: text(documentEvent.key) }
+      if (documentEvent.type === 'merged')
+        yield { type: 'changed', ...about, ...(await documents.merge(name, revision, documentEvent.update)) }
       else {
-        documents.begin(name, told.type === 'created')
-        yield { type: told.type, ...about }
+        documents.begin(name, documentEvent.type === 'created')
+        yield { type: documentEvent.type, ...about }
       }
     }
   }
 }
 
 /** A cache of the observed documents, each as of its last reported change. */
-class Observed {
+class ObservedDocuments {
   private readonly log: DocumentLog
   private readonly options: RequestOptions
   /** Least recently changed first. */

@@ -31,10 +31,10 @@ export function newWriter(replica: number, journal?: Journal): Writer {
 }
 
 /** With this many bytes pending, a document refuses further changes. */
-export const openBytesMax: number = 64 * 1024 * 1024
+export const pendingBytesMax: number = 64 * 1024 * 1024
 
 /** One change, or several that count as one. */
-export interface OpenChange {
+export interface PendingChange {
   readonly writer: Writer
   /** The sequence number of its first event. */
   readonly from: number
@@ -49,7 +49,7 @@ export interface OpenChange {
 }
 
 /** Where one writer's events end in a request. */
-export interface End {
+export interface WriterEnd {
   readonly writer: Writer
   readonly upTo: number
   /** The writer's `sent` and `shared` before the request. */
@@ -58,31 +58,31 @@ export interface End {
 }
 
 /** The changes that are sent as one command. */
-export interface Parcel {
-  readonly changes: readonly OpenChange[]
+export interface MergeRequest {
+  readonly changes: readonly PendingChange[]
   /** One for each of their writers. */
-  readonly ends: readonly End[]
+  readonly ends: readonly WriterEnd[]
   readonly update: Uint8Array
   readonly fresh: number
 }
 
 /** The size of the changes in one request. It leaves room for the update's overhead below the limit. */
-const parcelBytes = documentLimits.updateBytes * 0.75
+const requestBytes = documentLimits.updateBytes * 0.75
 /** The most changes in one request. The log limits the writers and spans of an update, and each change adds a few. */
-const parcelChanges = documentLimits.updateSpans / 4
+const requestChanges = documentLimits.updateSpans / 4
 
-export class OpenChanges {
-  private changes: OpenChange[] = []
+export class PendingChanges {
+  private changes: PendingChange[] = []
   private open: Writer[] = []
   bytes = 0
   /** How many changes are still to be sent singly. After a batch is refused, this finds the change at fault. */
-  private alone = 0
+  private sendSingly = 0
 
   get size(): number {
     return this.changes.length
   }
 
-  get all(): readonly OpenChange[] {
+  get all(): readonly PendingChange[] {
     return this.changes
   }
 
@@ -105,7 +105,7 @@ export class OpenChanges {
     return this.open
   }
 
-  add(change: OpenChange): void {
+  add(change: PendingChange): void {
     if (this.open.lastIndexOf(change.writer) < 0) this.open.push(change.writer)
     this.changes.push(change)
     this.bytes += change.bytes
@@ -115,7 +115,7 @@ export class OpenChanges {
     this.changes = []
     this.open = []
     this.bytes = 0
-    this.alone = 0
+    this.sendSingly = 0
   }
 
   /** The version of `doc` that is known to be committed. */
@@ -124,7 +124,7 @@ export class OpenChanges {
   }
 
   /** The committed version plus the changes `first`, which must be a prefix of the queue. */
-  versionAfter(doc: Doc, first: readonly OpenChange[]): Map<number, number> {
+  versionAfter(doc: Doc, first: readonly PendingChange[]): Map<number, number> {
     const version = new Map(doc.version())
     for (const writer of this.open) version.set(writer.replica, writer.anchored)
     for (const { writer, upTo } of first) version.set(writer.replica, upTo)
@@ -134,10 +134,10 @@ export class OpenChanges {
   }
 
   /** Builds the next request; undefined if nothing is pending. */
-  next(doc: Doc): Parcel | undefined {
+  next(doc: Doc): MergeRequest | undefined {
     const [first] = this.changes
     if (first === undefined) return undefined
-    const changes = first.isInitial || this.alone > 0 ? [first] : this.fitting()
+    const changes = first.isInitial || this.sendSingly > 0 ? [first] : this.fitting()
     const update = this.updateOf(doc, changes)
     if (update.length > documentLimits.updateBytes && this.divide(changes)) return this.next(doc)
     const ends = endsOf(changes)
@@ -147,31 +147,31 @@ export class OpenChanges {
   }
 
   /** Splits a batch or a change that is too large for one update. Returns false if it cannot be split. */
-  private divide(changes: readonly OpenChange[]): boolean {
-    const [first] = changes as readonly [OpenChange]
+  private divide(changes: readonly PendingChange[]): boolean {
+    const [first] = changes as readonly [PendingChange]
     const { from, upTo, isInitial } = first
-    if (changes.length > 1) this.alone = changes.length
+    if (changes.length > 1) this.sendSingly = changes.length
     else if (isInitial || upTo - from < 2) return false
     else {
       const middle = from + ((upTo - from) >> 1)
       const half = { ...first, bytes: first.bytes / 2, update: undefined }
       this.changes.splice(0, 1, { ...half, upTo: middle, receipts: [] }, { ...half, from: middle })
-      if (this.alone > 0) this.alone++
+      if (this.sendSingly > 0) this.sendSingly++
     }
     return true
   }
 
-  private fitting(): OpenChange[] {
+  private fitting(): PendingChange[] {
     let bytes = 0
     const end = this.changes.findIndex((change, i) => {
       bytes += change.bytes
-      return (bytes > parcelBytes && i > 0) || i === parcelChanges
+      return (bytes > requestBytes && i > 0) || i === requestChanges
     })
     return end < 0 ? this.changes.slice() : this.changes.slice(0, end)
   }
 
-  private updateOf(doc: Doc, changes: readonly OpenChange[]): Uint8Array {
-    const [{ writer, update }] = changes as readonly [OpenChange]
+  private updateOf(doc: Doc, changes: readonly PendingChange[]): Uint8Array {
+    const [{ writer, update }] = changes as readonly [PendingChange]
     if (changes.length === 1 && update !== undefined) return update
     const isAll = changes.length === this.changes.length
     const isOfOne = isAll && changes.every((change) => change.writer === writer)
@@ -180,31 +180,31 @@ export class OpenChanges {
   }
 
   /** Records that a request was committed. */
-  anchored({ ends }: Parcel, revision: number): void {
+  anchored({ ends }: MergeRequest, revision: number): void {
     for (const { writer, upTo } of ends) writer.anchored = Math.max(writer.anchored, upTo)
-    if (this.alone > 0) this.alone--
+    if (this.sendSingly > 0) this.sendSingly--
     this.settle(revision)
   }
 
   /** Removes the committed changes and resolves their receipts. */
   settle(revision: number): void {
-    const { changes, alone } = this
+    const { changes, sendSingly } = this
     this.clear()
     for (const change of changes) {
       if (change.upTo > change.writer.anchored) this.add(change)
       else for (const receipt of change.receipts) receipt.settle(revision)
     }
-    this.alone = Math.min(alone, this.size)
+    this.sendSingly = Math.min(sendSingly, this.size)
   }
 
   /** Arranges for the changes of a refused batch to be sent singly. */
-  separate({ changes }: Parcel): void {
-    this.alone = changes.length
+  separate({ changes }: MergeRequest): void {
+    this.sendSingly = changes.length
   }
 }
 
-function endsOf(changes: readonly OpenChange[]): readonly End[] {
-  const ends = new Map<Writer, End>()
+function endsOf(changes: readonly PendingChange[]): readonly WriterEnd[] {
+  const ends = new Map<Writer, WriterEnd>()
   for (const { writer, upTo } of changes)
     ends.set(writer, { writer, upTo, sentBefore: writer.sent, sharedBefore: writer.shared })
   return [...ends.values()]

@@ -7,7 +7,7 @@ const pauseMinMs = 50
 const pauseMaxMs = 10_000
 
 /** Retries an operation with exponential backoff until it succeeds. */
-export class Persistence {
+export class RetryLoop {
   private readonly ports: DocumentPorts
   private readonly isOver: () => boolean
   private wake: () => void = () => undefined

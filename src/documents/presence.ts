@@ -9,7 +9,7 @@ import type { OpenPresence, PresenceChange } from '../api/index.ts'
 import { checkFunction } from './checks.ts'
 
 /** Carries a presence to and from the document's rooms. */
-export interface Seated {
+export interface PresenceChannel {
   changed(): void
   others(): ReadonlyMap<string, Value>
   close(): void
@@ -19,7 +19,7 @@ export class DocumentPresence implements OpenPresence {
   readonly id: string
   readonly listeners = new Set<(change: PresenceChange) => void>()
   value: Uint8Array | undefined
-  seated: Seated | undefined
+  channel: PresenceChannel | undefined
 
   constructor(random: Random) {
     this.id = hex(random.bytes(8))
@@ -27,11 +27,11 @@ export class DocumentPresence implements OpenPresence {
 
   set(value: Value | undefined): void {
     this.value = value === undefined ? value : encodeWithin(value, 'presenceBytes')
-    this.seated?.changed()
+    this.channel?.changed()
   }
 
   others(): ReadonlyMap<string, Value> {
-    return this.seated?.others() ?? new Map()
+    return this.channel?.others() ?? new Map()
   }
 
   watch(listener: (change: PresenceChange) => void): () => void {
@@ -41,7 +41,7 @@ export class DocumentPresence implements OpenPresence {
   }
 
   close(): void {
-    this.seated?.close()
-    this.seated = undefined
+    this.channel?.close()
+    this.channel = undefined
   }
 }

@@ -1,9 +1,9 @@
 /** A read-only view of a document's committed state at one revision, as `read()` returns it. */
 import type { Doc } from '../../crdt/index.ts'
 import type { DocumentReading } from '../api/index.ts'
-import { FollowedValues } from './values.ts'
+import { ProxiedValues } from './values.ts'
 
-export class Reading extends FollowedValues implements DocumentReading {
+export class CommittedView extends ProxiedValues implements DocumentReading {
   readonly key: string
   readonly createRevision: number
   readonly revision: number

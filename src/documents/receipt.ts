@@ -36,7 +36,7 @@ export class ChangeReceipt implements Receipt {
     this.state = state
     const { waiting } = this
     this.waiting = []
-    for (const tell of waiting) tell()
+    for (const wake of waiting) wake()
   }
 
   async anchored(options: WaitOptions = {}): Promise<{ readonly revision: number }> {
@@ -49,15 +49,15 @@ export class ChangeReceipt implements Receipt {
     if (this.state === 'local' && this.error === undefined) {
       this.awaited?.()
       await new Promise<void>((resolve, reject) => {
-        const tell = (): void => {
+        const wake = (): void => {
           signal?.removeEventListener('abort', abort)
           resolve()
         }
         const abort = (): void => {
-          this.waiting = this.waiting.filter((one) => one !== tell)
+          this.waiting = this.waiting.filter((one) => one !== wake)
           reject(signal?.reason as Error)
         }
-        this.waiting.push(tell)
+        this.waiting.push(wake)
         signal?.addEventListener('abort', abort, { once: true })
       })
     }

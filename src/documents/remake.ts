@@ -23,7 +23,7 @@ import { documentLimits } from '../../execution/format/document-codec.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import { openState } from './log.ts'
 import type { DocumentLog } from './log.ts'
-import type { OpenChange, Writer } from './open-changes.ts'
+import type { PendingChange, Writer } from './open-changes.ts'
 
 /**
  * A document keeps the event counts of at least this many writers. Beyond that, a missing count does not prove that a
@@ -31,24 +31,24 @@ import type { OpenChange, Writer } from './open-changes.ts'
  */
 const knownWriters = 1_000
 
-export interface RemadeChange {
-  readonly change: OpenChange
+export interface RebasedChange {
+  readonly change: PendingChange
   /** Undefined if the change has no effect any more, because other changes have done the same. */
   readonly update: Uint8Array | undefined
   /** One past its last event. */
   readonly upTo: number
 }
 
-export interface Remade {
+export interface RebaseResult {
   /** The log has these already. */
-  readonly anchored: readonly OpenChange[]
+  readonly anchored: readonly PendingChange[]
   /** These were rebased, as events of the new document's writer. */
-  readonly remade: readonly RemadeChange[]
+  readonly remade: readonly RebasedChange[]
   /**
    * These have an unknown outcome: they were sent without a response, and the log may have dropped their writer's event
    * count since.
    */
-  readonly doubtful: readonly OpenChange[]
+  readonly doubtful: readonly PendingChange[]
 }
 
 /**
@@ -56,9 +56,14 @@ export interface Remade {
  * `log` with the id of a change is taken to be that change, unless its writer is in `taken`: another process uses the
  * same writer id.
  */
-export function remake(old: Doc, changes: readonly OpenChange[], log: Doc, taken: ReadonlySet<Writer>): Remade {
+export function rebase(
+  old: Doc,
+  changes: readonly PendingChange[],
+  log: Doc,
+  taken: ReadonlySet<Writer>,
+): RebaseResult {
   const known = log.version()
-  const result = { anchored: [] as OpenChange[], remade: [] as RemadeChange[], doubtful: [] as OpenChange[] }
+  const result = { anchored: [] as PendingChange[], remade: [] as RebasedChange[], doubtful: [] as PendingChange[] }
   const redoers = new Map<Writer, Redoer>()
   for (const change of changes) {
     const { writer, from, upTo } = change
@@ -104,7 +109,7 @@ function lostBy(log: Doc, here: Doc, had: ReadonlyMap<number, number>): Uint8Arr
  * Resends committed events that the cluster lost when it was restored from a backup. Returns false if that does not
  * apply or is refused.
  */
-export async function giveBack(
+export async function resendLostEvents(
   { name, log }: { readonly name: string; readonly log: DocumentLog },
   state: DocumentState,
   here: Doc,

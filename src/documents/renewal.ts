@@ -7,11 +7,11 @@ import { patchesBetween, redo } from '../../crdt/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import type { DocumentState } from '../../execution/format/document-codec.ts'
 import type { ReadOptions, Receipt } from '../api/index.ts'
-import type { Anchoring } from './anchoring.ts'
+import type { CommitPipeline } from './anchoring.ts'
 import { forget } from './forget.ts'
 import { openState } from './log.ts'
-import type { OpenChange, Parcel, Writer } from './open-changes.ts'
-import { giveBack, remake, sameEvents } from './remake.ts'
+import type { PendingChange, MergeRequest, Writer } from './open-changes.ts'
+import { resendLostEvents, rebase, sameEvents } from './remake.ts'
 import { countOf, isShared, keepShared, reopen } from './shared.ts'
 
 /**
@@ -23,11 +23,11 @@ const waitedAheadMs = 24 * 3_600_000
 /** Changes that need special treatment when the working copy is rebuilt. */
 interface Exceptions {
   /** A change to drop. */
-  readonly without?: OpenChange
+  readonly without?: PendingChange
   /** The reason for dropping it, which is reported to the application. */
   readonly error?: Error
   /** A change that can never be committed under its event ids. */
-  readonly outdated?: OpenChange
+  readonly outdated?: PendingChange
   /** Writers whose ids another process also uses. */
   readonly taken?: ReadonlySet<Writer>
 }
@@ -36,35 +36,36 @@ interface Exceptions {
  * Handles a refused request. Changes that are still pending afterwards are sent again: at once, or after a pause if
  * this rejects.
  */
-export async function recover(anchoring: Anchoring, parcel: Parcel, error: Error): Promise<void> {
-  const { parts, changes, copy } = anchoring
+export async function recover(pipeline: CommitPipeline, request: MergeRequest, error: Error): Promise<void> {
+  const { parts, changes, copy } = pipeline
   const { code } = error as NitroError
-  const [first] = parcel.changes as readonly [OpenChange]
-  const isAhead = correctsClock(anchoring, error)
-  const state = await readFor(anchoring).catch((second: unknown) => {
+  const [first] = request.changes as readonly [PendingChange]
+  const isAhead = correctsClock(pipeline, error)
+  const state = await readFor(pipeline).catch((second: unknown) => {
     // Without permission to read, the handle cannot recover.
     if (!isNitroError(second, 'PermissionDenied')) throw second
-    anchoring.end(second)
+    pipeline.end(second)
     return undefined
   })
   // A peer may have committed the change meanwhile.
   if (state === undefined || changes.all[0] !== first) return
-  if (code === 'PastMissing' && (await giveBack(parts, state, copy.doc, changes.anchoredVersion(copy.doc)))) return
+  if (code === 'PastMissing' && (await resendLostEvents(parts, state, copy.doc, changes.anchoredVersion(copy.doc))))
+    return
   const isOutdated = code === 'HistoryCompacted' || code === 'PastMissing'
-  const hasShared = parcel.changes.some(isShared)
-  if (code === 'Conflict' && parcel.ends.some(({ writer, sharedBefore }) => writer.shared > sharedBefore)) return
+  const hasShared = request.changes.some(isShared)
+  if (code === 'Conflict' && request.ends.some(({ writer, sharedBefore }) => writer.shared > sharedBefore)) return
   if (isAhead && hasShared) {
-    const waits = anchoring.sharing?.hasMesh === true && leadOf(error as NitroError) <= waitedAheadMs
-    if (!waits) await outdate(anchoring, state)
+    const waits = pipeline.sharing?.hasMesh === true && leadOf(error as NitroError) <= waitedAheadMs
+    if (!waits) await outdate(pipeline, state)
     throw error
   }
   if (code === 'Conflict' && (error as NitroError).details['reason'] === 'replica')
-    renameWriters(anchoring, state, parcel)
-  else if (first.isInitial && !isOutdated) renew(anchoring, state, { without: first })
-  else if ((isOutdated || isAhead) && !hasShared) renew(anchoring, state)
-  else if (parcel.changes.length > 1) changes.separate(parcel)
-  else if (isOutdated) renew(anchoring, state, { outdated: first })
-  else renew(anchoring, state, { without: first, error })
+    renameWriters(pipeline, state, request)
+  else if (first.isInitial && !isOutdated) rebuildCopy(pipeline, state, { without: first })
+  else if ((isOutdated || isAhead) && !hasShared) rebuildCopy(pipeline, state)
+  else if (request.changes.length > 1) changes.separate(request)
+  else if (isOutdated) rebuildCopy(pipeline, state, { outdated: first })
+  else rebuildCopy(pipeline, state, { without: first, error })
 }
 
 /**
@@ -72,10 +73,10 @@ export async function recover(anchoring: Anchoring, parcel: Parcel, error: Error
  * any peer could commit them in addition to their rebased form. So this commits a no-op edit that they have not seen,
  * and then discards the history.
  */
-async function outdate(anchoring: Anchoring, state: DocumentState): Promise<void> {
-  const { log, name, lease, ports } = anchoring.parts
+async function outdate(pipeline: CommitPipeline, state: DocumentState): Promise<void> {
+  const { log, name, lease, ports } = pipeline.parts
   const key = fromLatin1(name)
-  const update = openState(state, anchoring.optionsOf()).transact((doc) => {
+  const update = openState(state, pipeline.optionsOf()).transact((doc) => {
     doc.text('').insert(0, ' ')
     doc.text('').delete(0, 1)
   }) as Uint8Array
@@ -88,9 +89,9 @@ function leadOf({ details }: NitroError): number {
 }
 
 /** Returns whether the refusal was for a timestamp in the future. If so, later changes use the cluster's time. */
-export function correctsClock(anchoring: Anchoring, error: Error): boolean {
+export function correctsClock(pipeline: CommitPipeline, error: Error): boolean {
   if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'ahead') return false
-  anchoring.aheadMs = anchoring.parts.ports.clock.wallMs() - Number(error.details['wallMs'])
+  pipeline.aheadMs = pipeline.parts.ports.clock.wallMs() - Number(error.details['wallMs'])
   return true
 }
 
@@ -98,10 +99,10 @@ export function correctsClock(anchoring: Anchoring, error: Error): boolean {
  * Reads the whole committed document. Returns undefined if the handle has ended, as it does when the document was
  * deleted or recreated.
  */
-async function readFor(anchoring: Anchoring, options?: ReadOptions): Promise<DocumentState | undefined> {
-  const { log, name, owner } = anchoring.parts
+async function readFor(pipeline: CommitPipeline, options?: ReadOptions): Promise<DocumentState | undefined> {
+  const { log, name, owner } = pipeline.parts
   const state = await log.read(name, 0, options)
-  const { created, ended } = anchoring
+  const { created, ended } = pipeline
   if (ended !== undefined) return undefined
   if (state.created === created || created === 0) return state
   owner.gone()
@@ -109,45 +110,45 @@ async function readFor(anchoring: Anchoring, options?: ReadOptions): Promise<Doc
 }
 
 /** Reads the committed document and rebuilds the working copy from it. */
-export async function readAnew(anchoring: Anchoring, options?: ReadOptions): Promise<void> {
-  const state = await readFor(anchoring, options)
-  if (state !== undefined) renew(anchoring, state)
+export async function readAndRebuild(pipeline: CommitPipeline, options?: ReadOptions): Promise<void> {
+  const state = await readFor(pipeline, options)
+  if (state !== undefined) rebuildCopy(pipeline, state)
 }
 
 /**
  * Handles a collision of writer ids. The log's events may be ours after all, sent by a clone of this device or by a
  * request whose response was lost.
  */
-function renameWriters(anchoring: Anchoring, state: DocumentState, { ends }: Parcel): void {
+function renameWriters(pipeline: CommitPipeline, state: DocumentState, { ends }: MergeRequest): void {
   const log = openState(state, { replica: 0 })
   const isTaken = ({ replica, anchored, shared }: Writer): boolean =>
-    countOf(log, replica) > shared && !sameEvents(log, anchoring.copy.doc, replica, anchored)
+    countOf(log, replica) > shared && !sameEvents(log, pipeline.copy.doc, replica, anchored)
   const own = ends.map(({ writer }) => writer).filter(({ isForeign }) => !isForeign)
-  renew(anchoring, state, { taken: new Set(own.filter(isTaken)) })
+  rebuildCopy(pipeline, state, { taken: new Set(own.filter(isTaken)) })
 }
 
 /**
  * Replaces the working copy with the committed state. Shared changes that still apply keep their event ids. Of the
  * rest, this device's changes are rebased under a new writer, and foreign ones are left to their own devices.
  */
-export function renew(
-  anchoring: Anchoring,
+export function rebuildCopy(
+  pipeline: CommitPipeline,
   state: Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>,
   { without, error, outdated, taken = new Set() }: Exceptions = {},
 ): void {
-  const { copy, changes, parts, writer: former } = anchoring
+  const { copy, changes, parts, writer: former } = pipeline
   const old = copy.doc
-  const doc = openState(state, anchoring.optionsOf())
+  const doc = openState(state, pipeline.optionsOf())
   // Initial content is dropped if the document exists.
   const open = changes.all.filter((change) => change !== without && !(change.isInitial && state.created !== 0))
   const fitting = open.filter((change) => isShared(change) && change !== outdated && !taken.has(change.writer))
   const kept = keepShared(old, fitting, doc)
   const own = open.filter((change) => !kept.has(change) && !change.writer.isForeign)
   // These shared changes depend on the refused one. A peer may still commit them all, so they must not be rebased.
-  const isBound = (change: OpenChange): boolean =>
+  const isBound = (change: PendingChange): boolean =>
     error !== undefined && isShared(change) && change.upTo > countOf(doc, change.writer.replica)
   const bound = [...(without?.writer.isForeign === false ? [without] : []), ...own.filter(isBound)]
-  const { anchored, remade, doubtful } = remake(
+  const { anchored, remade, doubtful } = rebase(
     old,
     own.filter((change) => !isBound(change)),
     doc,
@@ -159,14 +160,14 @@ export function renew(
       : bound.map((change) => ({ change, why: isShared(change) ? withOthers(error) : error }))),
     ...doubtful.map((change) => ({ change, why: inDoubt() })),
   ]
-  if (parts.owner.isQuiet && lost[0] !== undefined) return anchoring.end(lost[0].why)
+  if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
   // A change that predates the compaction frontier need not be barred: the copy refuses it anyway, and notifies its
   // sender.
   const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
   const barred = (wouldFit ? outdated : without)?.writer.replica
-  if (barred !== undefined) anchoring.barred.set(barred, countOf(doc, barred))
+  if (barred !== undefined) pipeline.barred.set(barred, countOf(doc, barred))
   const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.size > 0))
-  const writer = anchoring.beginAnew(state.created, doc.replica)
+  const writer = pipeline.restart(state.created, doc.replica)
   for (const change of kept.values()) changes.add(change)
   let from = 0
   for (const { change, update, upTo } of remade) {
@@ -176,18 +177,18 @@ export function renew(
   }
   for (const { receipts } of anchored) for (const receipt of receipts) receipt.settle(state.revision)
   copy.replace(doc, from, patchesBetween)
-  anchoring.sharing?.floor.newWriter(state.revision)
-  parts.owner.renewed(state.revision)
-  restartJournal(anchoring, replaced)
-  copy.tell()
-  for (const { change, why } of lost) tellRefused(anchoring, old, change, why)
-  anchoring.sender.wake()
-  anchoring.sharing?.changed()
-  anchoring.settled()
+  pipeline.sharing?.compactionGuard.newWriter(state.revision)
+  parts.owner.rebuilt(state.revision)
+  restartJournal(pipeline, replaced)
+  copy.notify()
+  for (const { change, why } of lost) reportRefused(pipeline, old, change, why)
+  pipeline.sender.wake()
+  pipeline.sharing?.changed()
+  pipeline.settled()
 }
 
 /** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
-function restartJournal({ parts: { journal }, changes, writer }: Anchoring, replaced: readonly Writer[]): void {
+function restartJournal({ parts: { journal }, changes, writer }: CommitPipeline, replaced: readonly Writer[]): void {
   const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
   const instead = replaced.map(({ replica }) => replica)
   void journal?.restart(writer.replica, updates, instead, changes.isShared).then(() => {
@@ -195,13 +196,13 @@ function restartJournal({ parts: { journal }, changes, writer }: Anchoring, repl
   })
 }
 
-function tellRefused(anchoring: Anchoring, old: Doc, change: OpenChange, error: Error): void {
-  const { owner } = anchoring.parts
+function reportRefused(pipeline: CommitPipeline, old: Doc, change: PendingChange, error: Error): void {
+  const { owner } = pipeline.parts
   const { from, upTo, receipts } = change
   const { replica } = change.writer
   for (const receipt of receipts) receipt.fail(error)
   const retry = (): Receipt => {
-    const receipt = isShared(change) ? reopen(anchoring, old, change) : undefined
+    const receipt = isShared(change) ? reopen(pipeline, old, change) : undefined
     if (receipt !== undefined) return receipt
     const { graph } = old.core.state
     const then = old.at(graph.versionVector([graph.lvOf(replica, upTo - 1)])).fork(replica)

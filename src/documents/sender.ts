@@ -26,7 +26,7 @@ export interface Network {
 }
 
 /** One attempt to send a request. */
-export interface Sending {
+export interface SendAttempt {
   /** Sends the request and processes the response. */
   run(): Promise<void>
   /**
@@ -37,11 +37,11 @@ export interface Sending {
 }
 
 /** The source of requests. */
-export interface Sendable {
+export interface RequestSource {
   /** Whether any change is pending. */
   hasAny(): boolean
   /** Returns the next attempt; undefined if nothing is pending. */
-  next(): Sending | undefined
+  next(): SendAttempt | undefined
   /** Nothing can ever be sent again. */
   ended(error: Error): void
 }
@@ -73,19 +73,19 @@ const refusals: ReadonlySet<string> = new Set([
 
 export class Sender {
   private readonly ports: DocumentPorts
-  private readonly open: Sendable
+  private readonly open: RequestSource
   private timer: Timer | undefined
   private sentMs = -Infinity
   private pauseMs = 0
   /** When the oldest unanswered request was sent. */
   private askedMs: number | undefined
-  private underWay: Promise<void> | undefined
+  private inFlight: Promise<void> | undefined
   private held = 0
   private isAwaited = false
-  private isLeaving = false
+  private isSendQueued = false
   private isClosed = false
 
-  constructor(ports: DocumentPorts, open: Sendable) {
+  constructor(ports: DocumentPorts, open: RequestSource) {
     this.ports = ports
     this.open = open
   }
@@ -99,16 +99,16 @@ export class Sender {
 
   /** Sends or schedules a request if changes are pending. */
   wake(): void {
-    if (this.isBusy || this.isLeaving) return
+    if (this.isBusy || this.isSendQueued) return
     if (!this.open.hasAny()) {
       this.isAwaited = false
       this.askedMs = undefined
       return
     }
-    if (this.isAwaited && this.pauseMs === 0) return this.leave()
+    if (this.isAwaited && this.pauseMs === 0) return this.sendSoon()
     if (this.timer !== undefined) return
     const waitMs = this.sentMs + Math.max(gapMs, this.pauseMs) - this.ports.clock.monotonicMs()
-    if (waitMs <= 0) return this.leave()
+    if (waitMs <= 0) return this.sendSoon()
     this.timer = this.ports.scheduler.after(waitMs, () => {
       this.timer = undefined
       this.wake()
@@ -116,13 +116,13 @@ export class Sender {
   }
 
   /** Skips the batching delay, because a caller awaits the commit. */
-  hasten(): void {
+  skipBatchDelay(): void {
     this.isAwaited = true
     this.wake()
   }
 
   /** Skips the backoff, because the log is reachable or accepts changes again. */
-  hurry(): void {
+  skipBackoff(): void {
     if (this.pauseMs === 0) return
     this.pauseMs = 0
     this.timer?.cancel()
@@ -131,10 +131,10 @@ export class Sender {
   }
 
   /** Runs `work` while nothing is sent. */
-  async alone<T>(work: () => Promise<T>): Promise<T> {
+  async whilePaused<T>(work: () => Promise<T>): Promise<T> {
     this.held++
     try {
-      while (this.underWay !== undefined) await this.underWay
+      while (this.inFlight !== undefined) await this.inFlight
       return await work()
     } finally {
       this.held--
@@ -148,24 +148,24 @@ export class Sender {
   }
 
   private get isBusy(): boolean {
-    return this.underWay !== undefined || this.held > 0 || this.isClosed
+    return this.inFlight !== undefined || this.held > 0 || this.isClosed
   }
 
-  private leave(): void {
-    this.isLeaving = true
+  private sendSoon(): void {
+    this.isSendQueued = true
     void Promise.resolve().then(() => this.send())
   }
 
   private send(): void {
-    this.isLeaving = false
+    this.isSendQueued = false
     if (this.isBusy || this.ports.network?.isUp() === false) return
-    const sending = this.open.next()
+    const attempt = this.open.next()
     this.isAwaited = false
-    if (sending === undefined) return
+    if (attempt === undefined) return
     this.sentMs = this.ports.clock.monotonicMs()
     this.askedMs ??= this.sentMs
-    this.underWay = this.settle(sending).then((isDone) => {
-      this.underWay = undefined
+    this.inFlight = this.settle(attempt).then((isDone) => {
+      this.inFlight = undefined
       if (isDone) this.pauseMs = 0
       else {
         this.sentMs = this.ports.clock.monotonicMs()
@@ -176,9 +176,9 @@ export class Sender {
   }
 
   /** Runs an attempt. Returns false if it has to be retried after a pause. */
-  private async settle(sending: Sending): Promise<boolean> {
+  private async settle(attempt: SendAttempt): Promise<boolean> {
     try {
-      await sending.run()
+      await attempt.run()
       this.askedMs = undefined
       return true
     } catch (error) {
@@ -189,7 +189,7 @@ export class Sender {
       if (isNitroError(error) && !refusals.has(error.code)) return false
       this.askedMs = undefined
       try {
-        await sending.refused(error as Error)
+        await attempt.refused(error as Error)
         return true
       } catch (second) {
         this.askedMs = this.sentMs

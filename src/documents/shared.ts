@@ -6,12 +6,12 @@
 import { isNitroError } from '../../base/index.ts'
 import type { Doc } from '../../crdt/index.ts'
 import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../crdt/internal.ts'
-import type { Anchoring } from './anchoring.ts'
+import type { CommitPipeline } from './anchoring.ts'
 import { newWriter } from './open-changes.ts'
-import type { OpenChange, Writer } from './open-changes.ts'
+import type { PendingChange, Writer } from './open-changes.ts'
 import { ChangeReceipt } from './receipt.ts'
 
-export function isShared({ writer, from }: OpenChange): boolean {
+export function isShared({ writer, from }: PendingChange): boolean {
   return from < writer.shared
 }
 
@@ -31,14 +31,14 @@ export function markShared(writer: Writer, upTo: number): void {
  * `Doc.apply`.
  */
 export function takeShared(
-  { copy, changes }: Anchoring,
+  { copy, changes }: CommitPipeline,
   updates: readonly Uint8Array[],
   origin: 'local' | 'remote',
   taken: () => void,
 ): void {
   const { graph } = copy.doc.core.state
   const before = graph.length
-  copy.take(updates, origin, () => {
+  copy.apply(updates, origin, () => {
     const bytesEach = updates.reduce((sum, { length }) => sum + length, 0) / (graph.length - before)
     const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))
     for (const { rid, seq: from, length } of graph.spans(before, graph.length)) {
@@ -56,13 +56,13 @@ export function takeShared(
  * Retries a refused change of `old` under its original event ids. Returns undefined if the working copy already has it
  * or cannot apply it.
  */
-export function reopen(anchoring: Anchoring, old: Doc, change: OpenChange): ChangeReceipt | undefined {
-  const { copy, changes, parts, sender, ended } = anchoring
+export function reopen(pipeline: CommitPipeline, old: Doc, change: PendingChange): ChangeReceipt | undefined {
+  const { copy, changes, parts, sender, ended } = pipeline
   const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
   if (kept === undefined) return undefined
-  const receipt = new ChangeReceipt(parts.ports.scheduler, () => sender.hasten())
+  const receipt = new ChangeReceipt(parts.ports.scheduler, () => sender.skipBatchDelay())
   const writer = changes.writers().find(({ replica }) => replica === kept.writer.replica) ?? kept.writer
-  copy.take([kept.update], 'local', () => {
+  copy.apply([kept.update], 'local', () => {
     markShared(writer, kept.upTo)
     changes.add({ ...kept, writer, receipts: [receipt] })
     parts.journal?.replaces(writer.replica)
@@ -73,14 +73,14 @@ export function reopen(anchoring: Anchoring, old: Doc, change: OpenChange): Chan
 }
 
 /** A change that keeps its event ids in a rebuilt copy. */
-export type KeptChange = OpenChange & { readonly update: Uint8Array }
+export type KeptChange = PendingChange & { readonly update: Uint8Array }
 
 /**
  * Applies to `log` the changes of `old` that it lacks and can accept unmodified. Returns a map from each of them to its
  * new queue entry.
  */
-export function keepShared(old: Doc, changes: readonly OpenChange[], log: Doc): Map<OpenChange, KeptChange> {
-  const kept = new Map<OpenChange, KeptChange>()
+export function keepShared(old: Doc, changes: readonly PendingChange[], log: Doc): Map<PendingChange, KeptChange> {
+  const kept = new Map<PendingChange, KeptChange>()
   const writers = new Map<Writer, Writer>()
   for (const change of changes) {
     const { replica, isForeign } = change.writer

@@ -30,7 +30,7 @@ const nested: ReadonlySet<PropertyKey> = new Set<Kind>([
 ])
 
 /** Returns a proxy that resolves its target through `find` on every access. */
-function follow<T extends object>(find: () => T): T {
+function proxyOf<T extends object>(find: () => T): T {
   const parts = new Map<PropertyKey, unknown>()
   return new Proxy(find(), {
     get(_first, name) {
@@ -41,7 +41,7 @@ function follow<T extends object>(find: () => T): T {
       if (part === undefined) {
         part = (...args: readonly unknown[]): unknown => {
           const run = (): unknown => (Reflect.get(find(), name) as AnyFunction).apply(find(), [...args])
-          return nested.has(name) ? follow(run as () => object) : run()
+          return nested.has(name) ? proxyOf(run as () => object) : run()
         }
         parts.set(name, part)
       }
@@ -51,7 +51,7 @@ function follow<T extends object>(find: () => T): T {
 }
 
 /** Provides the value accessors of a document whose `Doc` may be replaced. */
-export abstract class FollowedValues implements DocumentValues {
+export abstract class ProxiedValues implements DocumentValues {
   private readonly known = new Map<string, object>()
 
   /** The document as it is at this moment. */
@@ -61,7 +61,7 @@ export abstract class FollowedValues implements DocumentValues {
     const id = `${kind} ${name}`
     let found = this.known.get(id)
     if (found === undefined) {
-      found = follow(this.finder(kind, name))
+      found = proxyOf(this.finder(kind, name))
       this.known.set(id, found)
     }
     return found as ValueOf<Name>

@@ -9,7 +9,7 @@ import type { DocumentChange, DocumentUndo } from '../api/index.ts'
 import { checkLength, runChange, valueBytesMax } from './checks.ts'
 
 /** The events that a local change has produced. */
-export interface Made {
+export interface LocalChange {
   readonly update: Uint8Array
   /** Its first event. */
   readonly from: number
@@ -27,11 +27,11 @@ export class WorkingCopy {
    * content.
    */
   private beforeFence: Doc | undefined
-  private readonly undos = new Set<FollowedUndo>()
+  private readonly undos = new Set<ResettingUndoStack>()
   private listener: ((change: DocumentChange) => void) | undefined
   private unlisten: () => void = () => undefined
   /** Notifications that are deferred until the current operation is complete. */
-  private news: DocumentChange[] = []
+  private notifications: DocumentChange[] = []
   private origin: DocumentChange['origin'] | undefined
 
   constructor(doc: Doc) {
@@ -62,7 +62,7 @@ export class WorkingCopy {
    * Runs a change function; returns undefined if it changed nothing. If `run` throws, the change is rolled back. The
    * caller must call {@link notify} afterwards.
    */
-  change(run: (doc: Doc) => unknown): Made | undefined {
+  change(run: (doc: Doc) => unknown): LocalChange | undefined {
     const doc = this.present
     if (this.isChanging)
       throw new NitroError('InvalidArgument', 'changes cannot be nested: edit the argument of the outer change')
@@ -75,7 +75,7 @@ export class WorkingCopy {
       update = doc.commit()
       if (update !== undefined && doc.events === before + 1) checkLength(update.length)
     } catch (error) {
-      this.takeBack(doc, before)
+      this.rollBack(doc, before)
       throw error
     } finally {
       doc.core.frozen = true
@@ -87,14 +87,14 @@ export class WorkingCopy {
     return update && { update, from, upTo: this.made }
   }
 
-  private takeBack(doc: Doc, before: number): void {
+  private rollBack(doc: Doc, before: number): void {
     doc.core.seal()
-    this.news = []
+    this.notifications = []
     if (doc.events > before) this.put(this.beforeFence ?? this.before(doc))
   }
 
   /** Applies updates; `taken` runs before the listener is notified. Throws as `Doc.apply`. */
-  take(updates: readonly Uint8Array[], origin: DocumentChange['origin'] = 'remote', taken?: () => void): void {
+  apply(updates: readonly Uint8Array[], origin: DocumentChange['origin'] = 'remote', taken?: () => void): void {
     this.origin = origin
     this.present.core.frozen = false
     try {
@@ -103,7 +103,7 @@ export class WorkingCopy {
     } finally {
       this.present.core.frozen = true
       this.origin = undefined
-      this.tell()
+      this.notify()
     }
   }
 
@@ -117,7 +117,7 @@ export class WorkingCopy {
     this.put(doc)
     if (this.listener === undefined) return
     const patches = compare(before, doc)
-    if (patches.length > 0) this.news.push({ origin: 'remote', patches })
+    if (patches.length > 0) this.notifications.push({ origin: 'remote', patches })
   }
 
   private put(doc: Doc): void {
@@ -140,28 +140,28 @@ export class WorkingCopy {
     this.unlisten = () => undefined
     if (this.listener === undefined) return
     this.unlisten = this.present.on(({ origin, patches }) => {
-      this.news.push({ origin: this.origin ?? (origin === 'remote' ? 'remote' : 'local'), patches })
+      this.notifications.push({ origin: this.origin ?? (origin === 'remote' ? 'remote' : 'local'), patches })
     })
   }
 
   /** Delivers the deferred notifications. */
-  tell(): void {
-    const { news } = this
-    if (news.length === 0) return
-    this.news = []
-    for (const change of news) this.listener?.(change)
+  notify(): void {
+    const { notifications } = this
+    if (notifications.length === 0) return
+    this.notifications = []
+    for (const change of notifications) this.listener?.(change)
   }
 
   /** Undo and redo edit the document, so they run inside `change`. */
   undoStack(stepsMax: number | undefined, change: (run: () => void) => void): DocumentUndo {
-    const undo = new FollowedUndo(this.present, stepsMax, change, () => this.undos.delete(undo))
+    const undo = new ResettingUndoStack(this.present, stepsMax, change, () => this.undos.delete(undo))
     this.undos.add(undo)
     return undo
   }
 }
 
 /** An undo stack that is reset when the `Doc` is replaced, since its steps refer to events of the old one. */
-class FollowedUndo implements DocumentUndo {
+class ResettingUndoStack implements DocumentUndo {
   private stack: UndoStack
   private readonly stepsMax: number | undefined
   private readonly change: (run: () => void) => void

@@ -99,7 +99,7 @@ export function hashToScalar(message: Uint8Array, tag: string): bigint {
  * Multi-scalar multiplication. Not constant-time, so the weights must not be secret. Fast if the weights or their
  * negatives are small.
  */
-export function weighted<Point extends G1 | G2>(points: readonly Point[], weights: readonly bigint[]): Point {
+export function weightedSum<Point extends G1 | G2>(points: readonly Point[], weights: readonly bigint[]): Point {
   const isNegative = weights.map((weight) => weight > Fr.neg(weight))
   const signed = points.map((point, i) => (isNegative[i] ? point.negate() : point))
   const sizes = weights.map((weight, i) => (isNegative[i] ? Fr.neg(weight) : weight))

@@ -5,8 +5,8 @@
  * and the sum is weighted so that the secret stays the same (Desmedt and Jajodia, 1997).
  */
 import { assert, concatBytes, present, sharedKeyBytes, utf8 } from '../../base/index.ts'
-import type { DealTask, Dealing, JoinTask, Joined, JudgeTask } from '../../base/index.ts'
-import { Fr, G1, hashToG1, hashToScalar, keyOf, readScalar, verifierOf, weighted, writeSignature } from './curve.ts'
+import type { DealTask, Dealing, JoinTask, JoinResult, VerifyDealingTask } from '../../base/index.ts'
+import { Fr, G1, hashToG1, hashToScalar, keyOf, readScalar, verifierOf, weightedSum, writeSignature } from './curve.ts'
 import type { G2 } from './curve.ts'
 import { readPoint } from './encoding.ts'
 import { isPlace, keyAt, valueAt, weightsAt } from './polynomial.ts'
@@ -44,7 +44,7 @@ function claimOf(commitments: Uint8Array, context: Uint8Array): G1 {
   return hashToG1(concatBytes([utf8(`${context.length} `), context, commitments]), proofTag)
 }
 
-export function judge(task: JudgeTask, known: Commitments): boolean {
+export function verifyDealing(task: VerifyDealingTask, known: Commitments): boolean {
   const { commitments, before } = task
   if (commitments.length !== task.threshold * sharedKeyBytes) return false
   const points = known.read(commitments)
@@ -54,17 +54,17 @@ export function judge(task: JudgeTask, known: Commitments): boolean {
     const old = known.read(before.commitments)
     if (old === undefined || !isPlace(before.place) || !keyAt(old, before.place).equals(dealt)) return false
   }
-  if (!task.shares.every(({ place, share }) => fits(points, place, share))) return false
+  if (!task.shares.every(({ place, share }) => isValidShare(points, place, share))) return false
   const proof = readPoint(G1, task.proof)
   return proof !== undefined && verifierOf(dealt)(proof, claimOf(commitments, task.context))
 }
 
-function fits(commitments: readonly G2[], place: number, share: Uint8Array): boolean {
+function isValidShare(commitments: readonly G2[], place: number, share: Uint8Array): boolean {
   const scalar = readScalar(share)
   return scalar !== undefined && isPlace(place) && keyOf(scalar).equals(keyAt(commitments, place))
 }
 
-export function join({ isNew, dealings }: JoinTask, known: Commitments): Joined {
+export function join({ isNew, dealings }: JoinTask, known: Commitments): JoinResult {
   const weights = isNew ? dealings.map(() => 1n) : weightsAt(dealings.map(({ place }) => place))
   const rows = dealings.map(({ commitments }) => present(known.read(commitments), 'a good commitment'))
   const first = present(rows[0], 'a dealing')
@@ -75,7 +75,7 @@ export function join({ isNew, dealings }: JoinTask, known: Commitments): Joined 
   const column = (power: number): G2[] => rows.map((row) => row[power] as G2)
   const terms = dealings.map(({ share }, i) => Fr.mul(present(readScalar(share), 'a good share'), weights[i] as bigint))
   return {
-    commitments: concatBytes(first.map((_, power) => weighted(column(power), weights).toBytes())),
+    commitments: concatBytes(first.map((_, power) => weightedSum(column(power), weights).toBytes())),
     share: Fr.toBytes(terms.reduce((sum, term) => Fr.add(sum, term))),
   }
 }

@@ -4,7 +4,7 @@
  */
 import { NitroError } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'
-import { deal, join, judge } from './dealing.ts'
+import { deal, join, verifyDealing } from './dealing.ts'
 import { Commitments } from './polynomial.ts'
 import { Signing } from './signing.ts'
 
@@ -19,7 +19,7 @@ export function inThreadSharing(): Sharing {
   return {
     open: () => run(() => undefined),
     deal: (task) => run(() => deal(task)),
-    judge: (task) => run(() => judge(task, known)),
+    judge: (task) => run(() => verifyDealing(task, known)),
     join: (task) => run(() => join(task, known)),
     parts: (task) => run(() => signing.parts(task)),
     combine: (task) => run(() => signing.combine(task)),

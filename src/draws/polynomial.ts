@@ -9,7 +9,7 @@
 import { assert, sharedKeyBytes } from '../../base/index.ts'
 import { Fr, G2 } from './curve.ts'
 import { readPoint } from './encoding.ts'
-import { Recent } from './recent.ts'
+import { LruCache } from './recent.ts'
 
 export function valueAt(coefficients: readonly bigint[], place: number): bigint {
   return coefficients.reduceRight((sum, coefficient) => Fr.add(Fr.mul(sum, BigInt(place)), coefficient), 0n)
@@ -43,7 +43,7 @@ const commitmentsKept = 512
 
 /** Decodes commitments. Each needs a square root and a subgroup check, so recent ones are cached. */
 export class Commitments {
-  private readonly points = new Recent(commitmentsKept, (bytes) => readPoint(G2, bytes))
+  private readonly points = new LruCache(commitmentsKept, (bytes) => readPoint(G2, bytes))
 
   /** At least one point; undefined if the bytes are anything else. */
   read(bytes: Uint8Array): [G2, ...G2[]] | undefined {

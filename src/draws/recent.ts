@@ -1,7 +1,7 @@
 /** An LRU cache for the expensive curve computations of draws, keyed by their input bytes. */
 import { latin1 } from '../../base/index.ts'
 
-export class Recent<Value> {
+export class LruCache<Value> {
   private readonly values = new Map<string, Value>()
   private readonly capacity: number
   private readonly compute: (bytes: Uint8Array) => Value

@@ -14,7 +14,7 @@
 import { normalizeZ } from '@noble/curves/abstract/curve.js'
 import { bytesToNumberBE, randomBytes } from '@noble/curves/utils.js'
 import { assert, concatBytes, present, sharedKeyBytes } from '../../base/index.ts'
-import type { CombineTask, Combined, PartsTask } from '../../base/index.ts'
+import type { CombineTask, CombineResult, PartsTask } from '../../base/index.ts'
 import {
   Fr,
   G1,
@@ -24,7 +24,7 @@ import {
   readCoordinates,
   readScalar,
   verifierOf,
-  weighted,
+  weightedSum,
   writeCoordinates,
   writeSignature,
 } from './curve.ts'
@@ -32,7 +32,7 @@ import type { G2, Verifier } from './curve.ts'
 import { drawSuite } from './encoding.ts'
 import { keyAt, productOf, weightsAt } from './polynomial.ts'
 import type { Commitments } from './polynomial.ts'
-import { Recent } from './recent.ts'
+import { LruCache } from './recent.ts'
 
 /**
  * Hashed names are cached, because a member computes its parts and combines them soon after, possibly with other tasks
@@ -44,12 +44,12 @@ const weightBytes = 8
 
 export class Signing {
   private readonly known: Commitments
-  private readonly hashed = new Recent(namesKept, (name) => hashToG1(name, drawSuite))
-  private readonly verifiers: Recent<Verifier>
+  private readonly hashed = new LruCache(namesKept, (name) => hashToG1(name, drawSuite))
+  private readonly verifiers: LruCache<Verifier>
 
   constructor(known: Commitments) {
     this.known = known
-    this.verifiers = new Recent(keysKept, (key) => verifierOf(this.read(key)[0]))
+    this.verifiers = new LruCache(keysKept, (key) => verifierOf(this.read(key)[0]))
   }
 
   parts({ share, count, names }: PartsTask): Uint8Array {
@@ -58,7 +58,7 @@ export class Signing {
     return concatBytes(names.map((name) => writeCoordinates(this.hashed.of(name).multiply(scalar))))
   }
 
-  combine({ commitments, count, names, parts }: CombineTask): Combined {
+  combine({ commitments, count, names, parts }: CombineTask): CombineResult {
     const points = this.read(commitments)
     const places = parts.map(({ place }) => place)
     assert(places.length === points.length && Math.max(...places) <= count, 'parts are of a threshold of holders')
@@ -69,15 +69,15 @@ export class Signing {
     if (!rows.every((row) => row !== undefined)) return { wrong: places.filter((_, i) => rows[i] === undefined) }
     if (names.length === 0) return { signatures: [] }
     const column = (name: number): G1[] => rows.map((row) => row[name] as G1)
-    const signatures = names.map((_, name) => weighted(column(name), weights).clearCofactor())
+    const signatures = names.map((_, name) => weightedSum(column(name), weights).clearCofactor())
 
     const random = names.map((_, i) => (i === 0 ? 1n : 1n + bytesToNumberBE(randomBytes(weightBytes))))
     const hashes = names.map((name) => this.hashed.of(name))
-    const hashed = weighted(hashes, random)
-    if (this.verifiers.of(commitments.subarray(0, sharedKeyBytes))(weighted(signatures, random), hashed)) {
+    const hashed = weightedSum(hashes, random)
+    if (this.verifiers.of(commitments.subarray(0, sharedKeyBytes))(weightedSum(signatures, random), hashed)) {
       return { signatures: normalizeZ(G1, signatures).map(writeSignature) }
     }
-    const sums = rows.map((row) => weighted(row, random).clearCofactor().multiplyUnsafe(scale))
+    const sums = rows.map((row) => weightedSum(row, random).clearCofactor().multiplyUnsafe(scale))
     return { wrong: places.filter((place, i) => !verifierOf(keyAt(points, place))(sums[i] as G1, hashed)) }
   }
 

@@ -16,7 +16,7 @@ const niceness = 10
  * Lowers this thread's priority, so that draws do not slow down writes. Only Linux has per-thread priorities; elsewhere
  * the whole process would be affected.
  */
-function giveWay(): void {
+function lowerPriority(): void {
   if (platform() !== 'linux') return
   try {
     setPriority(Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW))
@@ -47,7 +47,7 @@ if (version !== undefined && !/^2\.(?:[4-9]|\d{2,})\./.test(version)) {
 }
 const { inThreadSharing } = await import('./in-thread.ts')
 const sharing = inThreadSharing()
-giveWay()
+lowerPriority()
 parentPort?.on('message', ([step, task]: [Exclude<keyof Sharing, 'open' | 'close'>, never]) => {
   void sharing[step](task).then((outcome) => parentPort?.postMessage(outcome))
 })

@@ -4,7 +4,7 @@
  */
 import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { NitroError, messageOf } from '../../base/index.ts'
-import type { CertificateFacts, Certificates } from '../../base/index.ts'
+import type { CertificateInfo, Certificates } from '../../base/index.ts'
 import { holderOf, keyId } from './names.ts'
 
 const lineLength = 64
@@ -23,7 +23,7 @@ export const nodeCertificates: Certificates = {
     return issueTo(authority, wish)
   },
   newKey,
-  read(certificate): CertificateFacts {
+  read(certificate): CertificateInfo {
     const read = parse(certificate)
     const [uri = ''] = /(?<=\bURI:)spiffe:[^,\s]+/.exec(read.subjectAltName ?? '') ?? []
     const named = holderOf(uri)

@@ -6,7 +6,7 @@ import { NitroError, isNitroError, messageOf } from '../../base/index.ts'
 import { groupsOf, refusedLogin, userOf } from './claims.ts'
 
 /** The OIDC provider whose tokens are accepted, and how their claims map to users. */
-export interface CompanyService {
+export interface OidcProvider {
   /** The provider's URL, as in the `iss` claim of its tokens. */
   readonly issuer: string
   /** The `aud` claim that tokens for this cluster must have. */
@@ -21,7 +21,7 @@ export interface CompanyService {
 }
 
 /** The content of a verified token. */
-export interface CompanyLogin {
+export interface OidcLogin {
   readonly user: string
   /** Undefined if no `roles` claim is configured, or the token lacks it. */
   readonly groups: readonly string[] | undefined
@@ -51,14 +51,14 @@ interface KnownKeys {
   fetchedMs: number
 }
 
-export class CompanyTokens {
-  readonly service: CompanyService
+export class OidcVerifier {
+  readonly service: OidcProvider
   private readonly wallMs: () => number
   private readonly load: () => Promise<unknown>
   private finding: Promise<KnownKeys> | undefined
 
   /** `load` is untyped so that the published types do not depend on `jose`. Throws `InvalidArgument`. */
-  constructor(service: CompanyService, wallMs: () => number, load: () => Promise<unknown> = () => import('jose')) {
+  constructor(service: OidcProvider, wallMs: () => number, load: () => Promise<unknown> = () => import('jose')) {
     safeUrl(service.issuer, 'the OIDC issuer')
     if (service.audience === '') throw new NitroError('InvalidArgument', 'the OIDC audience is empty')
     this.service = service
@@ -78,7 +78,7 @@ export class CompanyTokens {
   }
 
   /** Verifies a token. Throws `InvalidAuthToken`, or `Unavailable` if the provider's keys cannot be fetched. */
-  async check(token: string): Promise<CompanyLogin> {
+  async check(token: string): Promise<OidcLogin> {
     const jose = await this.loaded()
     const keys = await this.keys(jose)
     const { audience, user: name = 'sub', roles } = this.service

@@ -4,7 +4,7 @@ import { link, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { DeviceKey, DeviceKeys } from '../../base/index.ts'
-import { writeOwn } from './identity-file.ts'
+import { writePrivateFile } from './identity-file.ts'
 
 /** Returns the key store in a folder. The folder and the key are created on first use. */
 export function deviceKeysIn(folder: string): DeviceKeys {
@@ -13,7 +13,7 @@ export function deviceKeysIn(folder: string): DeviceKeys {
 
 async function keyAt(path: string): Promise<DeviceKey> {
   try {
-    const privateKey = createPrivateKey((await contentOf(path)) ?? (await made(path)))
+    const privateKey = createPrivateKey((await contentOf(path)) ?? (await createKeyFile(path)))
     const { x = '', y = '' } = createPublicKey(privateKey).export({ format: 'jwk' })
     const options = { key: privateKey, dsaEncoding: 'ieee-p1363' } as const
     return {
@@ -37,11 +37,11 @@ async function contentOf(path: string): Promise<string | undefined> {
 }
 
 /** Creates the key file. If two processes race, the first one's key wins. */
-async function made(path: string): Promise<string> {
+async function createKeyFile(path: string): Promise<string> {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const text = privateKey.export({ format: 'pem', type: 'pkcs8' }).toString()
   const own = `${path}.${randomUUID()}`
-  await writeOwn(own, text)
+  await writePrivateFile(own, text)
   try {
     await link(own, path)
     return text

@@ -65,14 +65,14 @@ export async function writeIdentityFile(path: string, content: IdentityFile): Pr
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
   const { key, certificate, authority, endpoints } = content
   const json = { format, endpoints, certificate: text(certificate), authority: text(authority), key: text(key) }
-  await writeOwn(path, `${JSON.stringify(json, null, 2)}\n`)
+  await writePrivateFile(path, `${JSON.stringify(json, null, 2)}\n`)
 }
 
 /** Throws `InvalidArgument` if `path` is not writable. Call it first, so that a single-use invite is not wasted. */
 export async function checkIdentityPath(path: string): Promise<void> {
   const probe = `${path}.${randomUUID()}`
   try {
-    await writeOwn(probe, '')
+    await writePrivateFile(probe, '')
     await rm(probe)
     const there = await stat(path).catch(() => undefined)
     if (there?.isDirectory() === true) throw new Error('it is a directory')
@@ -83,7 +83,7 @@ export async function checkIdentityPath(path: string): Promise<void> {
 }
 
 /** Atomically writes a file that only its owner may read, creating its directories if needed. */
-export async function writeOwn(path: string, text: string): Promise<void> {
+export async function writePrivateFile(path: string, text: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
   // Two CLI processes may renew at the same time, so each uses its own temporary file.
   const temporary = `${path}.${randomUUID()}`

@@ -3,10 +3,16 @@
  * issues certificates is loaded on first use.
  */
 export { nodeCertificates } from './certificates.ts'
-export { CompanyTokens } from './company.ts'
-export type { CompanyLogin, CompanyService } from './company.ts'
+export { OidcVerifier } from './company.ts'
+export type { OidcLogin, OidcProvider } from './company.ts'
 export { deviceKeysIn } from './device-key.ts'
-export { checkIdentityPath, identityPath, readIdentityFile, writeIdentityFile, writeOwn } from './identity-file.ts'
+export {
+  checkIdentityPath,
+  identityPath,
+  readIdentityFile,
+  writeIdentityFile,
+  writePrivateFile,
+} from './identity-file.ts'
 export type { IdentityFile } from './identity-file.ts'
 export { readTokenFile, removeTokenFile, tokenEndMs, writeTokenFile } from './token-file.ts'
 export { decodeInvite, encodeInvite } from './invite.ts'

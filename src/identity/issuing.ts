@@ -28,7 +28,7 @@ import {
   Validity,
   Version,
 } from '@peculiar/asn1-x509'
-import type { CertificateWish, Certified } from '../../base/index.ts'
+import type { CertificateTemplate, CertificateWithKey } from '../../base/index.ts'
 import { keyId, subjectOf, uriOf } from './names.ts'
 
 const ids = {
@@ -71,17 +71,20 @@ export function issueAuthority(key: Uint8Array, startMs: number, endMs: number):
 }
 
 /** Issues a leaf certificate, signed by the authority. */
-export function issueTo({ key }: Certified, wish: CertificateWish): Uint8Array {
+export function issueTo({ key }: CertificateWithKey, request: CertificateTemplate): Uint8Array {
   const issuerKey = publicPart(key)
   const trust = keyId(issuerKey)
-  const names = [{ uniformResourceIdentifier: uriOf(trust, wish.holder) }, ...wish.hosts.map(hostName)]
+  const names = [{ uniformResourceIdentifier: uriOf(trust, request.holder) }, ...request.hosts.map(hostName)]
   const extensions = [
     extension(ids.basicConstraints, true, new BasicConstraints({})),
     extension(ids.keyUsage, true, new KeyUsage(KeyUsageFlags.digitalSignature)),
     extension(ids.extendedKeyUsage, false, new ExtendedKeyUsage([ids.serverAuth, ids.clientAuth])),
     extension(ids.alternativeNames, false, new SubjectAlternativeName(names.map((name) => new GeneralName(name)))),
   ]
-  return signed({ ...wish, issuer: `nitrostate ${trust}`, subject: subjectOf(wish.holder), issuerKey, extensions }, key)
+  return signed(
+    { ...request, issuer: `nitrostate ${trust}`, subject: subjectOf(request.holder), issuerKey, extensions },
+    key,
+  )
 }
 
 function hostName(host: string): { dNSName: string } | { iPAddress: string } {

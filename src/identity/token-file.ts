@@ -4,7 +4,7 @@
  */
 import { readFile, rm } from 'node:fs/promises'
 import { NitroError, messageOf } from '../../base/index.ts'
-import { writeOwn } from './identity-file.ts'
+import { writePrivateFile } from './identity-file.ts'
 
 /** Where the token is that belongs to an identity file. */
 function pathOf(identity: string): string {
@@ -24,7 +24,7 @@ export async function readTokenFile(identity: string): Promise<string | undefine
 
 /** Stores a token and returns the path of its file. */
 export async function writeTokenFile(identity: string, token: string): Promise<string> {
-  await writeOwn(pathOf(identity), `${token}\n`)
+  await writePrivateFile(pathOf(identity), `${token}\n`)
   return pathOf(identity)
 }
 

@@ -9,7 +9,7 @@
 import { NitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
 import { decodeResult } from '../../execution/codec.ts'
-import type { LineEnd } from '../../net/gossip/rooms.ts'
+import type { RelayHandle } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { pause } from '../waiting/index.ts'
@@ -24,13 +24,13 @@ import {
   readsErrorMessages,
 } from '../wire/index.ts'
 import type { Call, CallParams, CallValue } from '../wire/index.ts'
-import { deedOf } from './admin/acts.ts'
-import type { Acts } from './admin/acts.ts'
+import { auditedCall } from './admin/acts.ts'
+import type { AuditRecorder } from './admin/acts.ts'
 import type { Actor, Deed } from '../api/index.ts'
 import type { AdminService } from './admin/admin-service.ts'
 import { ConnectionLogin, isAuthCall } from './auth/login.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
-import type { PassedPage } from './auth/passed-pages.ts'
+import type { ProxiedPage } from './auth/passed-pages.ts'
 import { SharedLogins, isSharedCall } from './auth/shared-logins.ts'
 import { Results } from './client-results.ts'
 import type { NodeRooms } from './rooms.ts'
@@ -43,7 +43,7 @@ const unsentBytesMax = 16 << 20
 const streamsMax = 4
 /** Above this many unsent bytes a stream waits. So it leaves room for results, which end the connection if they find its queue full. */
 const streamUnsentMax = 4 << 20
-const lookAgainMs = 10
+const drainPollMs = 10
 /** How long a connection whose certificate was revoked may still receive responses. */
 const lastAnswerMs = 100
 
@@ -52,12 +52,12 @@ export interface ClientPortOptions {
   readonly admin: AdminService
   readonly auth: LocalAuth
   readonly trust: NodeTrust
-  readonly acts: Acts
+  readonly auditRecorder: AuditRecorder
   readonly rooms: NodeRooms
   /** The user whom the client's certificate names; undefined without one. */
   readonly certified: CertifiedUser | undefined
   /** Set only if a gateway proxies the link. */
-  readonly passed?: PassedPage | undefined
+  readonly passed?: ProxiedPage | undefined
   readonly scheduler: Scheduler
   readonly logger: Logger
   /** Called when the connection has ended. */
@@ -72,14 +72,14 @@ export class ClientPort {
   private readonly watches: RemoteOutlet
   private readonly login: ConnectionLogin
   private shared: SharedLogins | undefined
-  private seats: LineEnd | undefined
+  private seats: RelayHandle | undefined
   private flushing = false
   private paused = false
   /** Queries that wait until there is room for answers, oldest first. */
   private waiting: (() => void)[] = []
   private streams = 0
-  private over = false
-  private isVoid = false
+  private isClosed = false
+  private isRevoked = false
 
   constructor(session: Session, options: ClientPortOptions) {
     this.session = session
@@ -101,7 +101,7 @@ export class ClientPort {
       message: (kind, payload) => this.message(kind, payload),
       drain: () => this.drained(),
       close: () => {
-        this.over = true
+        this.isClosed = true
         this.waiting = []
         this.watches.drop()
         this.seats?.close()
@@ -110,22 +110,22 @@ export class ClientPort {
         options.closed(this)
       },
     })
-    this.tellLeader(false)
+    this.sendLeaderHint(false)
   }
 
   /** Ends the connection if the client's certificate was revoked. */
   review(): void {
     const { certified, trust } = this.options
     const refusal = certified && trust.refusal(certified)
-    if (refusal === undefined || this.isVoid) return
-    this.isVoid = true
+    if (refusal === undefined || this.isRevoked) return
+    this.isRevoked = true
     // A client that has revoked its own certificate should still get the response to that call.
     this.options.scheduler.after(lastAnswerMs, () => this.close(refusal))
   }
 
   /** Tells the client where the leader is, and whether this node is about to leave. */
-  tellLeader(leaving: boolean): void {
-    if (!this.over) {
+  sendLeaderHint(leaving: boolean): void {
+    if (!this.isClosed) {
       const hint = { leader: this.options.admin.leaderAddress(), leaving }
       this.session.send(frameKinds.leaderHint, encodeLeaderHint(hint))
     }
@@ -146,7 +146,7 @@ export class ClientPort {
 
   private message(kind: number, payload: Uint8Array): void {
     const { replica, rooms, passed } = this.options
-    const unguarded = this.login.unguarded
+    const unguarded = this.login.publicAccessRefusal
     if (unguarded !== undefined) return this.close(unguarded)
     try {
       switch (kind) {
@@ -156,8 +156,8 @@ export class ClientPort {
             const login = this.shared?.of(command) ?? this.login
             const refusal = login.refusal(command)
             if (refusal !== undefined) this.commands.failed(tag, refusal)
-            else if (login.deed === undefined) replica.submit(command, this.commands, tag)
-            else this.submitTold(command, tag, login.actor, login.deed)
+            else if (login.operation === undefined) replica.submit(command, this.commands, tag)
+            else this.submitAudited(command, tag, login.actor, login.operation)
           })
           return
         case frameKinds.queries:
@@ -176,7 +176,7 @@ export class ClientPort {
           this.share().actFor(payload)
           return
         case frameKinds.gossip:
-          this.seats ??= rooms.attend(
+          this.seats ??= rooms.addClient(
             this.session,
             this.shared ?? (() => this.login.current),
             passed?.isReadOnly === true,
@@ -194,8 +194,8 @@ export class ClientPort {
     }
   }
 
-  private submitTold(command: Uint8Array, tag: number, actor: Actor, deed: Deed): void {
-    const { acts, replica } = this.options
+  private submitAudited(command: Uint8Array, tag: number, actor: Actor, operation: Deed): void {
+    const { auditRecorder, replica } = this.options
     const submitted = (resolve: () => void, reject: (error: NitroError) => void): void => {
       const completed = (_: number, bytes: Uint8Array): void => {
         this.commands.completed(tag, bytes)
@@ -210,7 +210,7 @@ export class ClientPort {
       replica.submit(command, { completed, failed }, tag)
     }
     // The client has got its answer already.
-    acts.during(actor, deed, () => new Promise<void>(submitted)).catch(() => undefined)
+    auditRecorder.during(actor, operation, () => new Promise<void>(submitted)).catch(() => undefined)
   }
 
   private call(call: Call): void {
@@ -238,9 +238,9 @@ export class ClientPort {
   }
 
   private answer({ method, params }: Call): Promise<CallValue> {
-    const deed = this.login.isPassedOn(params) ? undefined : deedOf(method, params)
+    const operation = this.login.isForwarded(params) ? undefined : auditedCall(method, params)
     const work = (): Promise<CallValue> => this.run(method, params)
-    return deed === undefined ? work() : this.options.acts.during(this.login.actor, deed, work)
+    return operation === undefined ? work() : this.options.auditRecorder.during(this.login.actor, operation, work)
   }
 
   /** Answers a call. A login takes effect at once, for every later request on this connection. */
@@ -263,10 +263,10 @@ export class ClientPort {
       this.login.check(call.method, call.params)
       if (this.streams > streamsMax) throw new NitroError('Overloaded', `${streamsMax} streams are already open`)
       for await (const data of this.options.admin.snapshot()) {
-        while (!this.over && this.session.bufferedBytes > streamUnsentMax) {
-          await pause(this.options.scheduler, lookAgainMs)
+        while (!this.isClosed && this.session.bufferedBytes > streamUnsentMax) {
+          await pause(this.options.scheduler, drainPollMs)
         }
-        if (this.over) return
+        if (this.isClosed) return
         this.send(frameKinds.stream, encodeStreamChunk({ id, seq, data }))
         seq++
       }
@@ -281,12 +281,12 @@ export class ClientPort {
 
   /** Sends one message. If too many bytes are unsent, the node reads nothing from this client for a while. */
   send(kind: number, payload: Uint8Array): void {
-    if (!this.over) this.sent(this.session.send(kind, payload))
+    if (!this.isClosed) this.sent(this.session.send(kind, payload))
   }
 
   /** As {@link send}, but the caller may reuse the payload's memory afterwards. */
   sendCopy(kind: number, payload: Uint8Array): void {
-    if (!this.over) this.sent(this.session.sendCopy(kind, payload))
+    if (!this.isClosed) this.sent(this.session.sendCopy(kind, payload))
   }
 
   private sent(isTaken: boolean): void {
@@ -297,19 +297,19 @@ export class ClientPort {
     if (!this.paused && this.session.bufferedBytes > unsentBytesMax) {
       this.paused = true
       this.session.pause()
-      this.options.scheduler.after(lookAgainMs, () => this.lookAgain())
+      this.options.scheduler.after(drainPollMs, () => this.pollDrain())
     }
   }
 
-  private lookAgain(): void {
-    if (!this.paused || this.over) return
+  private pollDrain(): void {
+    if (!this.paused || this.isClosed) return
     if (this.session.bufferedBytes > unsentBytesMax / 2)
-      this.options.scheduler.after(lookAgainMs, () => this.lookAgain())
+      this.options.scheduler.after(drainPollMs, () => this.pollDrain())
     else this.drained()
   }
 
   private drained(): void {
-    if (!this.paused || this.over) return
+    if (!this.paused || this.isClosed) return
     this.paused = false
     const { waiting } = this
     let at = 0
@@ -320,12 +320,12 @@ export class ClientPort {
 
   /** Whether no further query is to be answered, because too much is unsent or the connection has ended. */
   get isFull(): boolean {
-    return this.paused || this.over
+    return this.paused || this.isClosed
   }
 
   /** Calls `run` when there is room again. */
   whenRoom(run: () => void): void {
-    if (!this.over) this.waiting.push(run)
+    if (!this.isClosed) this.waiting.push(run)
   }
 
   /** Makes sure that gathered results are sent at the end of this turn. */

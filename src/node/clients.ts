@@ -6,11 +6,11 @@ import { NitroError, asNitroError, messageOf } from '../../base/index.ts'
 import { acceptSession } from '../../net/index.ts'
 import type { Hello, Link, LinkSecurity } from '../../net/index.ts'
 import type { Replica, ReplicaPorts } from '../replica/index.ts'
-import type { Acts } from './admin/acts.ts'
+import type { AuditRecorder } from './admin/acts.ts'
 import type { AdminService } from './admin/admin-service.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
-import { passedPage, unguarded } from './auth/passed-pages.ts'
-import type { PassedPage } from './auth/passed-pages.ts'
+import { proxiedPage, publicAccessRefusal } from './auth/passed-pages.ts'
+import type { ProxiedPage } from './auth/passed-pages.ts'
 import { ClientPort } from './client-port.ts'
 import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
@@ -23,7 +23,7 @@ export interface ClientsOptions {
   readonly admin: AdminService
   readonly auth: LocalAuth
   readonly trust: NodeTrust
-  readonly acts: Acts
+  readonly auditRecorder: AuditRecorder
   readonly rooms: NodeRooms
   readonly encryption: NodeEncryption
 }
@@ -46,7 +46,7 @@ export class Clients {
   accept(link: Link): void {
     const { scheduler, logger } = this.options.ports
     let certified: CertifiedUser | undefined
-    let passed: PassedPage | undefined
+    let passed: ProxiedPage | undefined
     const answer = (theirs: Hello): Hello | NitroError => {
       if (theirs.role === 'peer') {
         return link.page === undefined ? this.answerPeer(theirs, link.security) : noMember(link.page)
@@ -75,7 +75,7 @@ export class Clients {
 
   private answerPeer(hello: Hello, security: LinkSecurity | undefined): Hello | NitroError {
     const { handshakes } = this.options.replica
-    const wrong = handshakes.judge({ hello, security, hasDialed: true })
+    const wrong = handshakes.checkPeer({ hello, security, hasDialed: true })
     if (wrong === undefined) {
       this.suspects.delete(hello.name)
       return handshakes.hello(hello.channel, security, false)
@@ -110,11 +110,11 @@ export class Clients {
   /**
    * Returns the trusted details of a proxied link, or undefined for other links. Throws if the page may not connect.
    */
-  private passedAt({ passed, security }: Link): PassedPage | undefined {
+  private passedAt({ passed, security }: Link): ProxiedPage | undefined {
     if (passed === undefined) return undefined
     const { auth, trust } = this.options
-    const page = passedPage(passed, security && trust.userOf(security))
-    const refusal = unguarded(page, auth)
+    const page = proxiedPage(passed, security && trust.userOf(security))
+    const refusal = publicAccessRefusal(page, auth)
     if (refusal !== undefined) throw refusal
     return page
   }
@@ -129,8 +129,8 @@ export class Clients {
   }
 
   /** Tells all clients where the leader is, and whether this node is about to leave. */
-  tellLeader(leaving: boolean): void {
-    for (const client of this.all) client.tellLeader(leaving)
+  sendLeaderHint(leaving: boolean): void {
+    for (const client of this.all) client.sendLeaderHint(leaving)
   }
 
   close(reason: NitroError): void {

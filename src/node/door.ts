@@ -3,7 +3,7 @@ import type { Link, Listener, Transport } from '../../net/index.ts'
 import type { ReplicaPorts } from '../replica/index.ts'
 
 /** Accepts links from the start, and holds them until {@link NodeListener.serve} is called. */
-export class Door {
+export class NodeListener {
   address = ''
   private readonly transport: Transport
   private listener: Listener | undefined
@@ -24,7 +24,7 @@ export class Door {
   }
 
   /** Passes all waiting links and every later link to `take`. */
-  attend(take: (link: Link) => void): void {
+  serve(take: (link: Link) => void): void {
     this.take = take
     for (const link of this.waiting.splice(0)) take(link)
   }

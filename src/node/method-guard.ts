@@ -12,7 +12,7 @@ import type { MethodGuard } from '../../execution/index.ts'
  * The functions to replace: the name of each, the object that holds it, and a setter. Each function has a setter of its own,
  * because a shared setter with the name as an argument takes twice as long. Functions that this runtime does not have are skipped.
  */
-const clocksAndChance: readonly Closed[] = [
+const alwaysForbidden: readonly ForbiddenFunction[] = [
   ['setTimeout', world, (on, it) => (on['setTimeout'] = it)],
   ['setInterval', world, (on, it) => (on['setInterval'] = it)],
   ['setImmediate', world, (on, it) => (on['setImmediate'] = it)],
@@ -39,7 +39,7 @@ const clocksAndChance: readonly Closed[] = [
 ]
 
 /** Functions that are slower to replace and rarely used by mistake. They are replaced only where every method runs twice. */
-const rarelyMeant: readonly Closed[] = [
+const forbiddenIfStrict: readonly ForbiddenFunction[] = [
   ['process.uptime', () => part(globalThis, 'process'), (on, it) => (on['uptime'] = it)],
   ['process.cpuUsage', () => part(globalThis, 'process'), (on, it) => (on['cpuUsage'] = it)],
   ['os.uptime', () => moduleOf('os'), (on, it) => (on['uptime'] = it)],
@@ -63,79 +63,84 @@ const rarelyMeant: readonly Closed[] = [
 type AnyFunction = (this: unknown, ...args: unknown[]) => unknown
 type Holder = Record<string, unknown>
 type Put = (on: Holder, it: unknown) => void
-type Closed = readonly [what: string, holder: () => unknown, put: Put]
+type ForbiddenFunction = readonly [what: string, holder: () => unknown, put: Put]
 
-interface Door {
+interface Replacement {
   readonly holder: Holder
   readonly put: Put
-  readonly open: unknown
-  readonly shut: unknown
+  readonly original: unknown
+  readonly stub: unknown
 }
 
 /** Replaces all functions at once, and puts them back at once. */
 class SwappingGuard implements MethodGuard {
-  private readonly closed: readonly Closed[]
-  private doors: readonly Door[] | undefined
+  private readonly forbidden: readonly ForbiddenFunction[]
+  private replacements: readonly Replacement[] | undefined
   private inside = false
   private used: string | undefined
 
-  constructor(closed: readonly Closed[]) {
-    this.closed = closed
+  constructor(forbidden: readonly ForbiddenFunction[]) {
+    this.forbidden = forbidden
   }
 
   enter(): void {
-    this.doors ??= this.makeDoors()
+    this.replacements ??= this.makeReplacements()
     this.inside = true
     this.used = undefined
-    for (const { holder, put, shut } of this.doors) put(holder, shut)
+    for (const { holder, put, stub } of this.replacements) put(holder, stub)
   }
 
   leave(): string | undefined {
-    for (const { holder, put, open } of this.doors ?? []) put(holder, open)
+    for (const { holder, put, original } of this.replacements ?? []) put(holder, original)
     this.inside = false
     return this.used
   }
 
-  private makeDoors(): Door[] {
-    const doors: Door[] = []
-    for (const [what, holderOf, put] of this.closed) {
+  private makeReplacements(): Replacement[] {
+    const replacements: Replacement[] = []
+    for (const [what, holderOf, put] of this.forbidden) {
       const holder = holderOf() as Holder | undefined
       const name = what.slice(what.lastIndexOf('.') + 1)
-      const open = holder === undefined ? undefined : swappable(holder, name)
-      if (holder === undefined || open === undefined) continue
-      doors.push({ holder, put, open, shut: this.shut(open, what) })
+      const original = holder === undefined ? undefined : swappable(holder, name)
+      if (holder === undefined || original === undefined) continue
+      replacements.push({ holder, put, original, stub: this.stub(original, what) })
     }
-    const { Date: open } = globalThis
-    doors.push({ holder: globalThis, put: (on, it) => (on['Date'] = it), open, shut: this.shutDate(open) })
-    return doors
+    const { Date: original } = globalThis
+    replacements.push({
+      holder: globalThis,
+      put: (on, it) => (on['Date'] = it),
+      original,
+      stub: this.stubDate(original),
+    })
+    return replacements
   }
 
   /** A replacement that throws while a method runs. If a method keeps it and calls it later, it works as the original. */
-  private shut(open: AnyFunction, what: string): AnyFunction {
+  private stub(original: AnyFunction, what: string): AnyFunction {
     const { refuse } = this
-    const shut = function (this: unknown, ...args: unknown[]): unknown {
+    const stub = function (this: unknown, ...args: unknown[]): unknown {
       refuse(what)
-      return new.target === undefined ? open.apply(this, args) : (Reflect.construct(open, args) as unknown)
+      return new.target === undefined ? original.apply(this, args) : (Reflect.construct(original, args) as unknown)
     }
     // `process.hrtime.bigint` and the like.
-    for (const [name, inner] of Object.entries(open)) {
+    for (const [name, inner] of Object.entries(original)) {
       if (typeof inner === 'function')
-        Object.assign(shut, { [name]: this.shut(inner as AnyFunction, `${what}.${name}`) })
+        Object.assign(stub, { [name]: this.stub(inner as AnyFunction, `${what}.${name}`) })
     }
-    return shut
+    return stub
   }
 
   /** A replacement for `Date` that makes dates from numbers and fields, but not from the current time. */
-  private shutDate(open: DateConstructor): unknown {
+  private stubDate(original: DateConstructor): unknown {
     const { refuse } = this
-    const shut = function (...args: unknown[]): unknown {
+    const stub = function (...args: unknown[]): unknown {
       if (new.target === undefined || args.length === 0) refuse('Date')
-      if (new.target === undefined) return open()
-      return Reflect.construct(open, args, new.target === (shut as unknown) ? open : new.target) as unknown
+      if (new.target === undefined) return original()
+      return Reflect.construct(original, args, new.target === (stub as unknown) ? original : new.target) as unknown
     }
-    shut.prototype = open.prototype as unknown
-    const now = this.shut(open.now, 'Date.now')
-    return Object.assign(shut, { now, UTC: open.UTC, parse: open.parse })
+    stub.prototype = original.prototype as unknown
+    const now = this.stub(original.now, 'Date.now')
+    return Object.assign(stub, { now, UTC: original.UTC, parse: original.parse })
   }
 
   private readonly refuse = (what: string): void => {
@@ -146,10 +151,10 @@ class SwappingGuard implements MethodGuard {
 }
 
 /** The normal guard: no clock, no randomness, no timers, no network. It replaces functions of the whole process. */
-export const methodGuard: MethodGuard = new SwappingGuard(clocksAndChance)
+export const methodGuard: MethodGuard = new SwappingGuard(alwaysForbidden)
 
 /** As {@link methodGuard}, but files and other processes can't be used either. */
-export const strictMethodGuard: MethodGuard = new SwappingGuard([...clocksAndChance, ...rarelyMeant])
+export const strictMethodGuard: MethodGuard = new SwappingGuard([...alwaysForbidden, ...forbiddenIfStrict])
 
 function world(): unknown {
   return globalThis

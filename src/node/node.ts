@@ -25,7 +25,7 @@ import type {
   Sync,
   Trust,
 } from '../api/index.ts'
-import { CompanyTokens, decodeInvite, nodeCertificates } from '../identity/index.ts'
+import { OidcVerifier, decodeInvite, nodeCertificates } from '../identity/index.ts'
 import { Replica } from '../replica/index.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import { nodeKeys, nodeSecrets, nodeSignatures } from '../storage/index.ts'
@@ -45,17 +45,17 @@ import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
 import { atMost } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
-import { Acts } from './admin/acts.ts'
+import { AuditRecorder } from './admin/acts.ts'
 import { AdminService } from './admin/admin-service.ts'
-import { Audit } from './admin/audit.ts'
-import { Logins } from './auth/logins.ts'
+import { AuditStream } from './admin/audit.ts'
+import { TokenIssuer } from './auth/logins.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { Clients } from './clients.ts'
-import { Door } from './door.ts'
+import { NodeListener } from './door.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
-import { localAdmin, wholeAdmin } from './admin/local-admin.ts'
+import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
 import type { NodeOptions } from './options.ts'
@@ -63,7 +63,7 @@ import { NodeRooms } from './rooms.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
 import { localTrust } from './trust/local-trust.ts'
-import { warnOfShutOutPages } from './trust/pages.ts'
+import { warnIfBrowsersBlocked } from './trust/pages.ts'
 
 /** A running node. */
 export interface Node<List extends readonly Program[] = readonly []> extends AsyncDisposable {
@@ -146,15 +146,15 @@ export async function openNode<const List extends readonly Program[] = readonly 
   }
   await checkFounding(options, encryption, ports.files)
   await operator?.read()
-  const door = new Door(ports)
-  if (options.listen !== undefined) await door.open(options.listen)
+  const nodeListener = new NodeListener(ports)
+  if (options.listen !== undefined) await nodeListener.open(options.listen)
   try {
     const tickMs = options.tickMs ?? defaultTickMs
     const replica = await Replica.open(
       {
         name: options.name ?? 'node',
         dataDir: options.dataDir ?? 'memory',
-        address: options.advertise ?? (door.address || 'local:0'),
+        address: options.advertise ?? (nodeListener.address || 'local:0'),
         peers: options.peers,
         join: invitation?.endpoints ?? options.join,
         invite: invitation,
@@ -171,10 +171,10 @@ export async function openNode<const List extends readonly Program[] = readonly 
       },
       ports,
     )
-    operator?.keep(replica.stopped)
-    return new RunningNode<List>(replica, ports, door, options, timeoutMs, encryption)
+    operator?.reloadUntil(replica.stopped)
+    return new RunningNode<List>(replica, ports, nodeListener, options, timeoutMs, encryption)
   } catch (error) {
-    await door.close()
+    await nodeListener.close()
     throw error
   }
 }
@@ -195,7 +195,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   readonly stopped: Promise<NitroError | undefined>
   private readonly replica: Replica
   private readonly ports: ReplicaPorts
-  private readonly door: Door
+  private readonly nodeListener: NodeListener
   private readonly service: AdminService
   private readonly clients: Clients
   private readonly rooms: NodeRooms
@@ -207,15 +207,15 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   private readonly acting = new WeakMap<Principal, NodeFor<List>>()
   private readonly timing: UpdatePorts
   private readonly syncs = new Set<EngineSync>()
-  private readonly trusted: NodeTrust
-  private readonly acts: Acts
-  private readonly audit: Audit
+  private readonly nodeTrust: NodeTrust
+  private readonly auditRecorder: AuditRecorder
+  private readonly audit: AuditStream
   private leaderAddress = ''
 
   constructor(
     replica: Replica,
     ports: ReplicaPorts,
-    door: Door,
+    nodeListener: NodeListener,
     options: NodeOptions<List>,
     timeoutMs: number,
     encryption: NodeEncryption,
@@ -223,8 +223,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     const { programs, authTokenTtlMs: tokenTtlMs = defaultTokenTtlMs } = options
     this.replica = replica
     this.ports = ports
-    this.door = door
-    this.address = door.address
+    this.nodeListener = nodeListener
+    this.address = nodeListener.address
     this.service = new AdminService(replica, () => this.auth.memberToken())
     const { clock, scheduler, random } = ports
     const timing = { clock, scheduler, random, defaultTimeoutMs: timeoutMs }
@@ -245,7 +245,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     }
     const rooms = new NodeRooms(replica)
     this.rooms = rooms
-    this.store = createStore(this.engine, { ...timing, lines: [rooms.line(() => 'owner')] })
+    this.store = createStore(this.engine, { ...timing, lines: [rooms.localConnection(() => 'owner')] })
     this.streams = createStreams(this.engine)
     this.draws = createDraws(this.engine, timing)
     this.leases = createLeases(this.engine, scheduler)
@@ -255,9 +255,14 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     this.sync = syncOver(engine, session, ports)
     this.programs = createPrograms<List>(this.engine, programs)
     const appliedIndex = (): number | undefined => replica.group?.machine?.appliedIndex
-    this.audit = new Audit({ ...ports, member: replica.options.name, streams: this.streams })
-    this.acts = new Acts({ logger: ports.logger, audit: this.audit, wallMs: () => clock.wallMs(), appliedIndex })
-    this.admin = wholeAdmin(this.service, createDeployments(engine, timing), this.acts.ofProcess)
+    this.audit = new AuditStream({ ...ports, member: replica.options.name, streams: this.streams })
+    this.auditRecorder = new AuditRecorder({
+      logger: ports.logger,
+      audit: this.audit,
+      wallMs: () => clock.wallMs(),
+      appliedIndex,
+    })
+    this.admin = createNodeAdmin(this.service, createDeployments(engine, timing), this.auditRecorder.ofProcess)
     this.list = programs
     const asOwner: Engine = {
       ...engine,
@@ -276,26 +281,26 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       secrets,
       engine: asOwner,
       store: this.store,
-      logins: new Logins({
+      tokenIssuer: new TokenIssuer({
         clock,
         secrets,
         tokenTtlMs,
         crypto: ports.crypto,
         signatures: nodeSignatures,
         trustOf: (certificate) => nodeCertificates.trustOf(certificate),
-        secret: () => this.trusted.authority.secret(),
+        secret: () => this.nodeTrust.authority.secret(),
       }),
-      company: options.companyLogins && new CompanyTokens(options.companyLogins, () => clock.wallMs()),
+      oidc: options.companyLogins && new OidcVerifier(options.companyLogins, () => clock.wallMs()),
       devices: {
         signatures: nodeSignatures,
         crypto: ports.crypto,
-        admitted: (...args) => this.trusted.service.admitted(...args),
+        admitted: (...args) => this.nodeTrust.service.admitted(...args),
       },
       engineFor: (principal) => this.as(principal).engine,
-      during: this.acts.ofProcess,
-      userAt: (connection) => this.trusted.userAt(connection)?.user,
-      ofCertificate: (certificate) => this.trusted.authority.userOfCertificate(certificate),
-      secret: () => this.trusted.authority.secret(),
+      runAudited: this.auditRecorder.ofProcess,
+      userAt: (connection) => this.nodeTrust.userAt(connection)?.user,
+      ofCertificate: (certificate) => this.nodeTrust.authority.userOfCertificate(certificate),
+      secret: () => this.nodeTrust.authority.secret(),
     })
     this.service.certificateEndMs = () => encryption.endMs
     encryption.trust = () => replica.group?.applier.trust
@@ -306,7 +311,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       ...engine,
       command: (program, method, args, options) => this.commands.command(program, method, args, options, 'owner'),
     }
-    this.trusted = new NodeTrust({
+    this.nodeTrust = new NodeTrust({
       replica,
       ports,
       encryption,
@@ -315,13 +320,13 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       certificates: ports.certificates ?? nodeCertificates,
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
     })
-    this.service.trustWaitingFor = () => this.trusted.waitingFor
-    this.trust = localTrust(this.trusted.service, trustEngine, this.acts.ofProcess)
+    this.service.trustWaitingFor = () => this.nodeTrust.waitingFor
+    this.trust = localTrust(this.nodeTrust.service, trustEngine, this.auditRecorder.ofProcess)
     this.service.admitted = async (invite, taker, check) => {
       const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
       const known = replica.group?.machine?.trust.invites.get(shown.number)
       if (known === undefined || known.kind === 'member')
-        return this.trusted.service.admitted({ ...shown, check }, taker)
+        return this.nodeTrust.service.admitted({ ...shown, check }, taker)
       throw new NitroError('InviteInvalid', `the invite is for ${known.name}, not for a machine`)
     }
     this.clients = new Clients({
@@ -331,10 +336,10 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       rooms,
       admin: this.service,
       auth: this.auth,
-      trust: this.trusted,
-      acts: this.acts,
+      trust: this.nodeTrust,
+      auditRecorder: this.auditRecorder,
     })
-    this.trusted.keep(
+    this.nodeTrust.start(
       () => this.clients.review(),
       (address) => this.admin.updateMember(replica.options.name, address),
     )
@@ -342,9 +347,9 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       await this.shut(reason)
       return reason
     })
-    door.attend((link) => this.clients.accept(link))
+    nodeListener.serve((link) => this.clients.accept(link))
     void this.followLeader()
-    const warn = (): void => warnOfShutOutPages(options, encryption, ports.logger)
+    const warn = (): void => warnIfBrowsersBlocked(options, encryption, ports.logger)
     if (options.allowOrigin !== undefined) this.ready().then(warn, () => undefined)
   }
 
@@ -373,7 +378,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       session,
       sync,
       programs,
-      timing: { ...this.timing, lines: [this.rooms.line(() => auth.renewed(principal))] },
+      timing: { ...this.timing, lines: [this.rooms.localConnection(() => auth.renewed(principal))] },
       admin: localAdmin(service),
     })
   }
@@ -384,12 +389,12 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       const address = this.service.leaderAddress()
       if (address === this.leaderAddress) continue
       this.leaderAddress = address
-      this.clients.tellLeader(false)
+      this.clients.sendLeaderHint(false)
     }
   }
 
   act<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T> {
-    return this.acts.during(actor, deed, work)
+    return this.auditRecorder.during(actor, deed, work)
   }
 
   status(): NodeStatus {
@@ -413,7 +418,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0)
         throw new NitroError('Timeout', `the node is not ready: ${this.service.waitingFor}`, { executed: 'no' })
-      await atMost(scheduler, Math.min(leftMs, 1_000), this.trusted.nextChange(), signal)
+      await atMost(scheduler, Math.min(leftMs, 1_000), this.nodeTrust.nextChange(), signal)
     }
   }
 
@@ -431,13 +436,13 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     // Clients don't get the reason as their error: the fault is in this node, not in their requests.
     const why = reason === undefined ? 'the node is stopping' : `the node has ended: ${reason.message}`
     this.clients.close(new NitroError('Closed', why, { retryable: true }))
-    await this.door.close()
+    await this.nodeListener.close()
   }
 
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
     // As a listener for a signal or an event, close gets an argument that is not meant as options.
     if (typeof options === 'object') closeRules.check(options, 'close')
-    this.clients.tellLeader(true)
+    this.clients.sendLeaderHint(true)
     const withdrawals = [this.sync, ...this.syncs].map((sync) => sync.withdraw())
     await Promise.all([...withdrawals, this.audit.close()])
     await this.replica.close(options)

@@ -5,7 +5,7 @@ import { NitroError, OptionRules, checkList, checkObject, checkOverrides } from 
 import type { Logger, Metrics } from '../../base/index.ts'
 import type { MachineLimits, Program } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
-import type { CompanyService } from '../identity/index.ts'
+import type { OidcProvider } from '../identity/index.ts'
 import { defaultSizes, protocols } from '../replica/index.ts'
 import type { CodeLoaders, Consensus, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import type { TlsMode } from './trust/encryption.ts'
@@ -93,7 +93,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    */
   readonly allowOrigin?: readonly string[] | undefined
   /** An OpenID Connect provider whose tokens are also accepted. Needs the package `jose`. Default: none. */
-  readonly companyLogins?: CompanyService | undefined
+  readonly companyLogins?: OidcProvider | undefined
   /** Takes HTTP/2 connections on the same port. The connections end with the node. */
   readonly http2?: ((socket: Socket) => void) | undefined
   /** Heartbeat interval in milliseconds. Default 50. A lower value gives faster failover and more load. */
@@ -159,7 +159,7 @@ export function checkOptions(options: NodeOptions): void {
   const { peers, join, programs } = options
   for (const name of texts) checkText(options[name], name)
   checkFiles(options)
-  if (options.companyLogins) checkCompanyLogins(options.companyLogins)
+  if (options.companyLogins) checkOidcProvider(options.companyLogins)
   checkFoundingSecret(options.foundingSecret)
   if (options.tls !== undefined && !tlsModes.includes(options.tls)) {
     throw new NitroError('InvalidArgument', `tls is ${JSON.stringify(options.tls)}; it must be on, both or off`)
@@ -189,15 +189,15 @@ function checkFiles({ certFile, keyFile, trustedCaFile, tls }: NodeOptions): voi
   throw new NitroError('InvalidArgument', `${name} has no use with tls off: leave one of them out`)
 }
 
-const companyRules = new OptionRules<CompanyService>({
+const oidcRules = new OptionRules<OidcProvider>({
   issuer: 'string',
   audience: 'any',
   user: 'string',
   roles: 'string',
 })
 
-function checkCompanyLogins(service: CompanyService): void {
-  companyRules.check(service, 'companyLogins')
+function checkOidcProvider(service: OidcProvider): void {
+  oidcRules.check(service, 'companyLogins')
   if (typeof service.audience === 'string' || Array.isArray(service.audience)) return
   throw new NitroError(
     'InvalidArgument',

@@ -12,7 +12,7 @@ import {
   verifySnapshotFile,
   writeIdentity,
 } from '../storage/index.ts'
-import { keepSecret, secretOf, trustIn } from './trust/restoring.ts'
+import { saveSecret, secretOf, trustIn } from './trust/restoring.ts'
 
 const restoreRules = new OptionRules<RestoreOptions>({
   file: 'any',
@@ -95,7 +95,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   const secret = options.keys === undefined ? undefined : await secretOf(trust, options.keys, files)
   await files.makeDirectory(dataDir)
   // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
-  if (secret !== undefined) await keepSecret(secret, dataDir, { files, random: options.random })
+  if (secret !== undefined) await saveSecret(secret, dataDir, { files, random: options.random })
   await saveSnapshotFile(files, `${dataDir}/${seedName}`, readSnapshotFile(files, file), crypto)
   const incarnation = (options.random ?? systemRandom).bytes(incarnationBytes)
   await writeIdentity(files, dataDir, {

@@ -6,8 +6,8 @@
 import { capabilities } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Caller, Machine } from '../../execution/index.ts'
-import { Backlog, Owed, Relay, meshLimits } from '../../net/gossip/rooms.ts'
-import type { Line, LineEnd } from '../../net/gossip/rooms.ts'
+import { Backlog, PresenceQueue, Relay, meshLimits } from '../../net/gossip/rooms.ts'
+import type { RelayConnection, RelayHandle } from '../../net/gossip/rooms.ts'
 import type { Session } from '../../net/index.ts'
 import type { Replica } from '../replica/index.ts'
 import { frameKinds } from '../wire/index.ts'
@@ -27,7 +27,7 @@ export class NodeRooms {
   private readonly relay: Relay
   private readonly backlog = new Backlog(meshLimits.keptBytes)
   /** The connected members that run a relay, each with its pending presence updates. */
-  private readonly peers = new Map<string, Owed>()
+  private readonly peers = new Map<string, PresenceQueue>()
   private timer: Timer | undefined
 
   constructor(replica: Replica) {
@@ -36,21 +36,21 @@ export class NodeRooms {
     this.relay = new Relay({
       ...ports,
       spread: (frame, message, peer) => {
-        for (const [name, owed] of this.peers) {
+        for (const [name, queue] of this.peers) {
           if (message.type === 'show') {
-            owed.add(message)
-            this.pay(name)
+            queue.add(message)
+            this.sendPresence(name)
           } else if (peer === undefined || peer === name) this.send(name, frame)
         }
       },
       keep: (room, frame) => this.keep(room, frame),
       kept: (room) => (this.hasLeader ? [] : this.backlog.of(room)),
     })
-    links.divert(frameKinds.gossip, {
+    links.setRoute(frameKinds.gossip, {
       changed: (name) => this.linkChanged(name),
       message: (name, frame) => {
         // Only count a malformed frame. Closing the link would also interrupt log replication.
-        if (!this.relay.hear(name, frame)) ports.metrics.add('nitrostate_mesh_damaged_total')
+        if (!this.relay.receive(name, frame)) ports.metrics.add('nitrostate_mesh_damaged_total')
       },
     })
   }
@@ -60,13 +60,13 @@ export class NodeRooms {
   }
 
   /** Returns the relay connection for documents that this process opens. */
-  line(caller: () => Caller): Line {
-    return this.relay.line('member', ownRights(this.gate, caller, false))
+  localConnection(caller: () => Caller): RelayConnection {
+    return this.relay.localConnection('member', ownRights(this.gate, caller, false))
   }
 
   /** Adds a client session to the relay. */
-  attend(session: Session, who: SharedLogins | (() => Caller), isReadOnly: boolean): LineEnd {
-    return this.relay.attend({
+  addClient(session: Session, who: SharedLogins | (() => Caller), isReadOnly: boolean): RelayHandle {
+    return this.relay.addClient({
       ...(typeof who === 'function' ? ownRights(this.gate, who, isReadOnly) : sharedRights(this.gate, who)),
       hasRoom: () => session.bufferedBytes < unsentBytesMax,
       send: (frame) => void session.send(frameKinds.gossip, frame),
@@ -78,11 +78,11 @@ export class NodeRooms {
 
   private linkChanged(name: string): void {
     if (this.replica.links.helloOf(name)?.capabilities?.includes(capabilities.rooms) === true) {
-      this.peers.set(name, new Owed(() => this.relay.shows(), goneSeatsMax))
-      this.pay(name)
+      this.peers.set(name, new PresenceQueue(() => this.relay.localPresence(), goneSeatsMax))
+      this.sendPresence(name)
     } else {
       this.peers.delete(name)
-      this.relay.lose(name)
+      this.relay.removePeer(name)
     }
   }
 
@@ -91,8 +91,8 @@ export class NodeRooms {
     return links.bufferedBytes(name, 'bulk') < unsentBytesMax && links.send(name, 'bulk', frameKinds.gossip, frame)
   }
 
-  private pay(name: string): void {
-    if (this.peers.get(name)?.pay((frame) => this.send(name, frame)) === false) this.reviewLater()
+  private sendPresence(name: string): void {
+    if (this.peers.get(name)?.drain((frame) => this.send(name, frame)) === false) this.reviewLater()
   }
 
   private keep(room: string, frame: Uint8Array): void {
@@ -114,7 +114,7 @@ export class NodeRooms {
       if (this.hasLeader && ledReviews >= 2) this.backlog.clear()
       metrics.set('nitrostate_mesh_kept_bytes', this.backlog.bytes)
       if (this.backlog.bytes > 0) this.reviewLater(this.hasLeader ? ledReviews + 1 : 0)
-      for (const name of this.peers.keys()) this.pay(name)
+      for (const name of this.peers.keys()) this.sendPresence(name)
     })
   }
 

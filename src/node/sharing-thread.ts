@@ -4,10 +4,10 @@
  */
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'
-import { NotStarted, TaskThread } from './task-thread.ts'
-import type { ThreadOptions, Work } from './task-thread.ts'
+import { ThreadStartError, TaskThread } from './task-thread.ts'
+import type { ThreadOptions, ThreadSpec } from './task-thread.ts'
 
-const work: Work = {
+const work: ThreadSpec = {
   name: 'nitrostate draws',
   does: 'computes draws',
   path: 'draws/worker',
@@ -45,7 +45,7 @@ export function threadSharing(options: ThreadOptions): Sharing {
 }
 
 function reasonOf(error: unknown): string {
-  if (!(error instanceof NotStarted)) throw error
+  if (!(error instanceof ThreadStartError)) throw error
   if (error.reason.startsWith('the package @noble/curves ')) return error.reason
   const isMissing = error.reason.startsWith("Cannot find package '@noble/curves'")
   return isMissing ? 'the package @noble/curves is not installed' : (error.message.split('\n')[0] as string)

@@ -17,7 +17,7 @@ export interface ThreadOptions {
 }
 
 /** Describes one kind of worker thread. */
-export interface Work extends Required<Pick<WorkerOptions, 'name' | 'resourceLimits'>> {
+export interface ThreadSpec extends Required<Pick<WorkerOptions, 'name' | 'resourceLimits'>> {
   /** For error messages: completes the phrase "the thread that". */
   readonly does: string
   /** The script's path relative to `src/`, without an extension. */
@@ -32,10 +32,10 @@ export interface Work extends Required<Pick<WorkerOptions, 'name' | 'resourceLim
 }
 
 /** A task message and the buffers to transfer with it. */
-export type Posted = readonly [task: unknown, moved?: ArrayBuffer[]]
+export type TaskMessage = readonly [task: unknown, moved?: ArrayBuffer[]]
 
 /** The worker's script could not be started. None of its tasks have run. */
-export class NotStarted extends NitroError {
+export class ThreadStartError extends NitroError {
   readonly reason: string
 
   constructor(does: string, reason: string) {
@@ -44,16 +44,16 @@ export class NotStarted extends NitroError {
   }
 }
 
-interface Waiting {
+interface QueuedTask {
   /** Undefined if the caller only waits for the thread to start. */
-  readonly post: (() => Posted) | undefined
+  readonly post: (() => TaskMessage) | undefined
   readonly resolve: (answer: unknown) => void
   readonly reject: (error: NitroError) => void
 }
 
 const isSource = import.meta.url.endsWith('.ts')
 
-function fileOf({ path, mayUseTsx }: Work): URL {
+function fileOf({ path, mayUseTsx }: ThreadSpec): URL {
   const file = new URL(`../${path}.${isSource ? 'ts' : 'js'}`, import.meta.url)
   if (!isSource || mayUseTsx !== true || Reflect.get(process.features, 'typescript')) return file
   // In Node 20 the loader of a process does not reach its threads.
@@ -68,16 +68,16 @@ function fileOf({ path, mayUseTsx }: Work): URL {
 }
 
 export class TaskThread {
-  private readonly work: Work
+  private readonly work: ThreadSpec
   private readonly options: ThreadOptions
   /** The queue of tasks. The first one is running. */
-  private readonly waiting: Waiting[] = []
+  private readonly waiting: QueuedTask[] = []
   private worker: Worker | undefined
   private isReady = false
   private isClosed = false
   private timer: Timer | undefined
 
-  constructor(work: Work, options: ThreadOptions) {
+  constructor(work: ThreadSpec, options: ThreadOptions) {
     this.work = work
     this.options = options
   }
@@ -91,11 +91,11 @@ export class TaskThread {
    * Resolves with the task's result. `post` is called when the task reaches the head of the queue. Rejects as `open`
    * does, or with `Internal`.
    */
-  run<Answer>(post: () => Posted): Promise<Answer> {
+  run<Answer>(post: () => TaskMessage): Promise<Answer> {
     return this.enqueue(post) as Promise<Answer>
   }
 
-  private enqueue(post: Waiting['post']): Promise<unknown> {
+  private enqueue(post: QueuedTask['post']): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.isClosed) return reject(stopping())
       this.waiting.push({ post, resolve, reject })
@@ -127,10 +127,10 @@ export class TaskThread {
     // loader.
     const worker = new Worker(file, { name, resourceLimits, ...(isSource ? {} : { execArgv: [] }) })
     this.worker = worker
-    worker.on('message', (told: unknown) => {
+    worker.on('message', (message: unknown) => {
       // Ignore a late result from an abandoned thread, which would be mistaken for that of the next task.
       if (worker !== this.worker) return
-      if (this.isReady) return this.done(told)
+      if (this.isReady) return this.done(message)
       this.isReady = true
       this.next()
     })
@@ -150,7 +150,7 @@ export class TaskThread {
     const { does } = this.work
     if (this.isReady)
       this.waiting.shift()?.reject(new NitroError('Internal', `the thread that ${does} failed: ${reason}`))
-    else for (const { reject } of this.waiting.splice(0)) reject(new NotStarted(does, reason))
+    else for (const { reject } of this.waiting.splice(0)) reject(new ThreadStartError(does, reason))
     this.stop()
     this.next()
   }

@@ -8,15 +8,15 @@ import type { Scheduler } from '../../base/index.ts'
 import { boundsOf, defaultLimits, documentsBounds } from '../../execution/index.ts'
 import type { Caller } from '../../execution/index.ts'
 import type { EventBuffer, Watching, WatchOutlet, WatchSpec } from '../replica/index.ts'
-import { frameKinds, readWatchAsks, WatchTellWriter } from '../wire/index.ts'
-import type { WatchAsks, WireWatchRequest } from '../wire/index.ts'
+import { frameKinds, readWatchRequests, WatchUpdateWriter } from '../wire/index.ts'
+import type { WatchRequestHandler, WireWatchRequest } from '../wire/index.ts'
 
 /** A frame that has grown to this size is sent before the turn ends. */
 const frameBytes = 512 << 10
 /** The outlet takes no more events at `roomBytes` unsent bytes, and takes events again below `roomAgainBytes`. */
 const roomBytes = 4 << 20
 const roomAgainBytes = 2 << 20
-const lookAgainMs = 10
+const drainPollMs = 10
 
 export interface RemoteOutletOptions {
   readonly hub: () => Watching | undefined
@@ -31,13 +31,13 @@ export interface RemoteOutletOptions {
   readonly unsentBytes: () => number
 }
 
-export class RemoteOutlet implements WatchOutlet, WatchAsks {
+export class RemoteOutlet implements WatchOutlet, WatchRequestHandler {
   private readonly options: RemoteOutletOptions
-  private readonly tells = new WatchTellWriter()
+  private readonly updates = new WatchUpdateWriter()
   /** Events that go into the frame next, and the ids of the watches that see them. */
   private buffer: EventBuffer | undefined
   private ids: number[] = []
-  private looking = false
+  private isPolling = false
   private gone = false
 
   constructor(options: RemoteOutletOptions) {
@@ -46,7 +46,7 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
 
   /** Takes a frame of the client. Throws `MalformedFrame`. */
   message(payload: Uint8Array): void {
-    readWatchAsks(payload, this)
+    readWatchRequests(payload, this)
   }
 
   /** Called by {@link readWatchRequests}. */
@@ -78,12 +78,12 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
   }
 
   get hasRoom(): boolean {
-    return this.options.unsentBytes() + this.tells.sizeBytes < roomBytes
+    return this.options.unsentBytes() + this.updates.sizeBytes < roomBytes
   }
 
   opened(id: number, revision: number): void {
     this.endEvents()
-    this.tells.opened(id, revision)
+    this.updates.opened(id, revision)
   }
 
   events(buffer: EventBuffer, id: number): void {
@@ -97,10 +97,10 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
   private endEvents(): void {
     const { buffer } = this
     if (buffer === undefined) return
-    this.tells.events(this.ids, buffer.more, buffer.through, buffer.bytes)
+    this.updates.events(this.ids, buffer.more, buffer.through, buffer.bytes)
     this.buffer = undefined
     this.ids = []
-    if (this.tells.sizeBytes >= frameBytes) this.sendFrame()
+    if (this.updates.sizeBytes >= frameBytes) this.sendFrame()
   }
 
   /** Without a revision, this is the client requesting a progress mark. With one, it is the hub delivering the mark. */
@@ -110,37 +110,37 @@ export class RemoteOutlet implements WatchOutlet, WatchAsks {
       return
     }
     this.endEvents()
-    this.tells.progress(id, revision)
+    this.updates.progress(id, revision)
   }
 
   progressAll(revision: number, except: readonly number[]): void {
     this.endEvents()
-    this.tells.progressAll(revision, except)
+    this.updates.progressAll(revision, except)
   }
 
   ended(id: number, error: NitroError): void {
     this.endEvents()
-    this.tells.ended(id, error, this.options.sendsMessages)
+    this.updates.ended(id, error, this.options.sendsMessages)
   }
 
   flush(): void {
     this.endEvents()
-    if (this.tells.sizeBytes > 0) this.sendFrame()
-    if (!this.hasRoom) this.look()
+    if (this.updates.sizeBytes > 0) this.sendFrame()
+    if (!this.hasRoom) this.pollDrain()
   }
 
   private sendFrame(): void {
-    const payload = this.tells.take()
+    const payload = this.updates.take()
     if (!this.gone) this.options.send(frameKinds.watchEvents, payload)
   }
 
-  private look(): void {
-    if (this.looking || this.gone) return
-    this.looking = true
-    this.options.scheduler.after(lookAgainMs, () => {
-      this.looking = false
+  private pollDrain(): void {
+    if (this.isPolling || this.gone) return
+    this.isPolling = true
+    this.options.scheduler.after(drainPollMs, () => {
+      this.isPolling = false
       if (this.gone) return
-      if (this.options.unsentBytes() > roomAgainBytes) this.look()
+      if (this.options.unsentBytes() > roomAgainBytes) this.pollDrain()
       else this.options.hub()?.roomAgain(this)
     })
   }

@@ -20,14 +20,14 @@ export { isMemberName } from './ports/options.ts'
 export { type Consensus, protocols } from './ports/protocols.ts'
 export { decodeOffer, offersOf } from './members/offers.ts'
 export {
-  placeFor,
+  slotFor,
   planAdd,
   planJoin,
   planPromote,
   planRemove,
   planReplace,
   planUpdate,
-  reservedPlace,
+  reservedSlot,
 } from './members/membership.ts'
 export { signChange } from './members/signed-change.ts'
 export type { SetChange } from './members/signed-change.ts'

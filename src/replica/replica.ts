@@ -17,8 +17,8 @@ import type { Ordering } from './commands/ordering.ts'
 import type { LoadModules } from './modules/member-modules.ts'
 import { ChangeSignal } from './ports/change-signal.ts'
 import { memberByName } from './members/configuration.ts'
-import { CutOff } from './members/cut-off.ts'
-import { Directory } from './members/directory.ts'
+import { PeerBans } from './members/cut-off.ts'
+import { AddressBook } from './members/directory.ts'
 import { Bootstrap, askToJoin } from './members/formation.ts'
 import { Group } from './group/group.ts'
 import type { GroupParts } from './data/group-parts.ts'
@@ -31,8 +31,8 @@ import { resolveOptions } from './ports/options.ts'
 import type { ReplicaOptions, ReplicaSettings } from './ports/options.ts'
 import type { PeerChannel } from './members/links.ts'
 import type { ReplicaPorts } from './ports/ports.ts'
-import { votesPlace } from './data/votes.ts'
-import { Vault } from './data/vault.ts'
+import { voteLogLocation } from './data/votes.ts'
+import { DataDirectory } from './data/vault.ts'
 
 type SimplexCode = typeof import('./simplex/index.ts')
 
@@ -56,7 +56,7 @@ export class Replica {
   readonly startId: Uint8Array
   /** The programs and flags that this node supports. */
   readonly own: OwnOffer
-  readonly vault: Vault
+  readonly dataDirectory: DataDirectory
   readonly links: Links
   readonly handshakes: Handshakes
   /** Settles when the replica ends: with undefined after `close`, otherwise with the reason why the replica could not go on. */
@@ -78,8 +78,8 @@ export class Replica {
     const options = resolveOptions(settings)
     const { loadSimplex = () => import('./simplex/index.ts') } = ports
     const simplex = options.consensus === 'bft' ? await loadSimplex() : undefined
-    const vault = await Vault.open(options, ports)
-    const replica = new Replica(options, ports, vault, simplex)
+    const dataDirectory = await DataDirectory.open(options, ports)
+    const replica = new Replica(options, ports, dataDirectory, simplex)
     try {
       await replica.begin()
     } catch (error) {
@@ -92,27 +92,27 @@ export class Replica {
   private constructor(
     options: ReplicaOptions,
     ports: ReplicaPorts & CodeLoaders,
-    vault: Vault,
+    dataDirectory: DataDirectory,
     simplex: SimplexCode | undefined,
   ) {
     this.options = options
     this.simplex = simplex
     this.ports = ports
-    this.vault = vault
+    this.dataDirectory = dataDirectory
     this.startId = ports.random.bytes(startIdBytes)
     this.own = new OwnOffer(options)
     this.startedMs = ports.clock.monotonicMs()
     this.stopped = new Promise((resolve) => (this.settle = resolve))
     this.refusals = new Refusals(ports.logger)
     this.handshakes = new Handshakes({
-      cutOff: new CutOff(ports),
+      bans: new PeerBans(ports),
       settings: options,
       startId: this.startId,
       own: this.own,
-      identity: () => vault.identity,
+      identity: () => dataDirectory.identity,
       keys: () => this.publicKeys(),
       proofs: {
-        sign: (message) => vault.keys.pair.sign(message),
+        sign: (message) => dataDirectory.keys.pair.sign(message),
         verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
         founding: (message) =>
           options.foundingSecret && (ports.secrets ?? nodeSecrets).mac(options.foundingSecret, message),
@@ -129,12 +129,12 @@ export class Replica {
     })
     this.links = new Links(options.name, ports, {
       hello: (channel, security) => this.handshakes.hello(channel, security),
-      judge: (other) => this.handshakes.judge(other),
-      believes: (refusal, security) => this.handshakes.believes(refusal, security),
+      checkPeer: (other) => this.handshakes.checkPeer(other),
+      isAuthenticRefusal: (refusal, security) => this.handshakes.isAuthenticRefusal(refusal, security),
       changed: (name, up) => {
         if (up) this.refusals.end(name)
         if (!up) this.handshakes.bootstrap?.forget(name)
-        else if (this.handshakes.bootstrap !== undefined) this.tellFacts()
+        else if (this.handshakes.bootstrap !== undefined) this.broadcastFacts()
         this.group?.linkChanged(name, up)
       },
       message: (name, channel, kind, payload) => this.message(name, channel, kind, payload),
@@ -146,22 +146,22 @@ export class Replica {
   // ---- becoming a member
 
   private async begin(): Promise<void> {
-    const { identity } = this.vault
+    const { identity } = this.dataDirectory
     const { peers, join } = this.options
     if (identity.stage === 'member') {
-      this.run(await this.vault.openMember())
+      this.run(await this.dataDirectory.openMember())
     } else if (join.length > 0 || identity.stage === 'joining') {
       this.join().catch((error: unknown) => this.fatal(error))
     } else {
       // The digest must be known before links open: a peer linked earlier would hear only half of our facts, and we would drop its facts.
-      const seed = await this.vault.seedDigest()
+      const seed = await this.dataDirectory.seedDigest()
       this.form(peers, seed).catch((error: unknown) => this.fatal(error))
     }
   }
 
   private async form(peers: Readonly<Record<string, string>>, seed: string): Promise<void> {
     const { logger } = this.ports
-    const { identity } = this.vault
+    const { identity } = this.dataDirectory
     if (this.ending !== undefined) return
     this.handshakes.bootstrap = new Bootstrap({
       self: { name: identity.name, incarnation: identity.incarnation, address: this.options.address },
@@ -172,24 +172,24 @@ export class Replica {
       peers,
       seed,
       logger,
-      saveIntent: (founders) => this.vault.saveIntent(founders),
-      tell: () => this.tellFacts(),
+      saveIntent: (founders) => this.dataDirectory.saveIntent(founders),
+      broadcast: () => this.broadcastFacts(),
     })
     this.links.setPeers(Object.entries(peers).map(([name, address]) => ({ name, address })))
-    this.tellFacts()
+    this.broadcastFacts()
     this.handshakes.bootstrap.decide()
     const founders = await this.handshakes.bootstrap.done
     if (this.ending !== undefined) return
-    const parts = await this.vault.form(founders)
+    const parts = await this.dataDirectory.form(founders)
     this.run(parts)
-    this.tellFacts()
+    this.broadcastFacts()
     this.handshakes.bootstrap = undefined
     logger.info({ members: parts.position.configuration.members.map((one) => one.name) }, 'cluster formed')
   }
 
   private async join(): Promise<void> {
-    const { identity } = this.vault
-    if (identity.stage === 'new') await this.vault.saveJoining()
+    const { identity } = this.dataDirectory
+    if (identity.stage === 'new') await this.dataDirectory.saveJoining()
     if (this.options.join.length === 0) {
       throw new NitroError('InvalidArgument', 'this data directory was made to join a cluster: give join again')
     }
@@ -200,7 +200,7 @@ export class Replica {
       target: this.options.target,
       machine: this.own.machine,
       offer: this.own.bytes,
-      ...(this.own.hasKeys ? { keys: this.vault.keys.pair.publicKeys } : {}),
+      ...(this.own.hasKeys ? { keys: this.dataDirectory.keys.pair.publicKeys } : {}),
       ...(this.options.invite === undefined ? {} : { invite: { ...this.options.invite } }),
     }
     const admission = await askToJoin(
@@ -209,17 +209,17 @@ export class Replica {
       this.options.join,
       request,
       () => this.ending !== undefined,
-      this.simplex && ((given) => (this.simplex as SimplexCode).provenBy(given, this.vault)),
+      this.simplex && ((given) => (this.simplex as SimplexCode).verifyAdmission(given, this.dataDirectory)),
     )
     if (this.ending !== undefined) return
-    this.run(await this.vault.admit(admission.configuration, admission.id))
+    this.run(await this.dataDirectory.admit(admission.configuration, admission.id))
     this.ports.logger.info({ id: admission.id }, 'admitted to the cluster')
   }
 
   private run(parts: GroupParts): void {
     if (this.ending !== undefined) return
-    const { name, incarnation } = this.vault.identity
-    const directory = new Directory(name, incarnation, parts.position)
+    const { name, incarnation } = this.dataDirectory.identity
+    const directory = new AddressBook(name, incarnation, parts.position)
     this.group = new Group(parts, {
       selfName: this.options.name,
       startId: this.startId,
@@ -232,9 +232,9 @@ export class Replica {
       loadModules: this.ports.loadModules,
       home: this,
       directory,
-      newMachine: (readBlock) => this.vault.newMachine(readBlock),
+      newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),
       events: {
-        configured: (copy) => this.vault.membership.remember(copy),
+        configured: (copy) => this.dataDirectory.membership.remember(copy),
         changed: () => this.changed(),
         fatal: (error) => this.fatal(error),
       },
@@ -246,14 +246,14 @@ export class Replica {
 
   private simplexOrdering({ SimplexOrdering }: SimplexCode, given: RaftOptions): Ordering {
     const { keys = nodeKeys } = this.ports
-    const { identity } = this.vault
+    const { identity } = this.dataDirectory
     return new SimplexOrdering({
       ...given,
-      ...votesPlace(this.options, identity),
+      ...voteLogLocation(this.options, identity),
       founders: identity.bootstrap,
-      sign: (text) => this.vault.keys.pair.sign(text),
+      sign: (text) => this.dataDirectory.keys.pair.sign(text),
       verify: (publicKeys, text, signature) => keys.verify(publicKeys, text, signature),
-      cutOff: (member) => this.handshakes.cutOff.add(member),
+      cutOff: (member) => this.handshakes.bans.add(member),
     })
   }
 
@@ -261,23 +261,23 @@ export class Replica {
 
   /** Undefined if this node does not offer the flag that enables member keys. */
   private publicKeys(): Uint8Array | undefined {
-    return this.own.hasKeys ? this.vault.keys.pair.publicKeys : undefined
+    return this.own.hasKeys ? this.dataDirectory.keys.pair.publicKeys : undefined
   }
 
-  private tellFacts(): void {
+  private broadcastFacts(): void {
     const payload = encodeFacts(this.handshakes.facts())
     for (const name of Object.keys(this.options.peers)) this.links.send(name, 'control', frameKinds.bootstrap, payload)
   }
 
   private refused(name: string, error: NitroError): void {
-    this.refusals.add(name, error, this.vault.identity.stage === 'joining')
+    this.refusals.add(name, error, this.dataDirectory.identity.stage === 'joining')
     if (this.group === undefined) {
       if (error.code === 'IdentityLost' || error.code === 'Removed') this.handshakes.bootstrap?.fail(error)
       return
     }
     // Only `Removed` is final: a peer that lags behind may not know this member yet, but a member that the log removed stays removed.
-    const liars = this.simplex?.faultyOf(this.group.configuration.members.length) ?? 0
-    if (error.code === 'Removed' && this.refusals.count('Removed') > liars) this.fatal(error)
+    const faulty = this.simplex?.faultyOf(this.group.configuration.members.length) ?? 0
+    if (error.code === 'Removed' && this.refusals.count('Removed') > faulty) this.fatal(error)
   }
 
   /** Takes over an incoming peer session whose hello has been validated. */
@@ -290,7 +290,7 @@ export class Replica {
 
   private message(name: string, channel: PeerChannel, kind: number, payload: Uint8Array): void {
     try {
-      if (kind === frameKinds.bootstrap) this.handshakes.bootstrap?.hear(decodeFacts(payload))
+      if (kind === frameKinds.bootstrap) this.handshakes.bootstrap?.receive(decodeFacts(payload))
       else this.group?.message(name, kind, payload)
     } catch (error) {
       if (!isNitroError(error)) return this.fatal(error)
@@ -304,7 +304,7 @@ export class Replica {
 
   /** Submits an encoded command to the log. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
-    if (this.group === undefined) owner.failed(tag, this.notThereYet())
+    if (this.group === undefined) owner.failed(tag, this.noGroupError())
     else this.group.intake.submit(command, owner, tag)
   }
 
@@ -319,7 +319,7 @@ export class Replica {
     tag: number,
     caller: Caller = 'owner',
   ): void {
-    if (this.group === undefined) owner.failed(tag, this.notThereYet())
+    if (this.group === undefined) owner.failed(tag, this.noGroupError())
     else this.group.intake.query(program, method, args, consistency, timeoutMs, owner, tag, caller)
   }
 
@@ -327,14 +327,14 @@ export class Replica {
   get waitingFor(): string {
     const { group } = this
     if (this.ready) return ''
-    if (group === undefined) return this.notThereYet().message
+    if (group === undefined) return this.noGroupError().message
     if (group.machine === undefined) return 'waiting for a peer to send its state'
     if (!group.modules.areReady) return 'preparing the deployed programs'
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
   }
 
   /** The error that says why there is no group. */
-  notThereYet(): NitroError {
+  noGroupError(): NitroError {
     if (this.ending !== undefined) return new NitroError('Closed', 'the node is stopping', { retryable: true })
     const waiting = this.handshakes.bootstrap?.waitingFor ?? 'waiting to be admitted'
     return new NitroError('NotBootstrapped', `this node has no configuration yet (${waiting})`)
@@ -345,7 +345,9 @@ export class Replica {
     const { keys = nodeKeys } = this.ports
     const configuration = this.group?.configuration
     const isSelf = member === this.options.name
-    const known = isSelf ? this.vault.keys.pair.publicKeys : configuration && memberByName(configuration, member)?.keys
+    const known = isSelf
+      ? this.dataDirectory.keys.pair.publicKeys
+      : configuration && memberByName(configuration, member)?.keys
     return known !== undefined && keys.verify(known, message, signature)
   }
 
@@ -398,7 +400,7 @@ export class Replica {
     try {
       await this.group?.stop(reason)
     } finally {
-      await this.vault.close(this.group === undefined)
+      await this.dataDirectory.close(this.group === undefined)
     }
     this.changed()
   }

@@ -7,7 +7,7 @@ import { isLoopback, parseAddress } from '../../net/index.ts'
 import type { ServerOptions } from './options.ts'
 
 /** `bound` is the address that the node listens on. */
-export function warnIfElsewhere(options: ServerOptions, bound: string, logger: Logger): void {
+export function warnOnAddressMismatch(options: ServerOptions, bound: string, logger: Logger): void {
   const { name, knownAs, advertise, listen, peers, invocation } = options
   // A node that was embedded without a port has no address.
   if (knownAs === undefined || knownAs.endsWith(':0')) return

@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeSync } from 'node:fs'
 import { systemScheduler } from '../../base/index.ts'
-import { LateReader } from './late-reader.ts'
+import { PipeWriter } from './late-reader.ts'
 import { isNpmShell, npmGone, whenGone } from './npm-shell.ts'
 import { parentGone, type StopSource } from './shutdown.ts'
 
@@ -13,7 +13,7 @@ export interface ServerHost {
   /** Writes text to standard error. If the reader is slow, the text is written later. Never throws. */
   writeError(text: string): void
   /** Registers a callback for the number of lines that were dropped because the reader was too slow. */
-  onDropped(tell: (lines: number) => void): void
+  onDropped(report: (lines: number) => void): void
   readonly errorIsTerminal: boolean
   readonly colors: boolean
   /**
@@ -27,19 +27,19 @@ export interface ServerHost {
 
 /** The process this code runs in. */
 export function processHost(colors: boolean): ServerHost {
-  let tellDropped = (_lines: number): void => {}
-  const error = new LateReader({
+  let reportDropped = (_lines: number): void => {}
+  const error = new PipeWriter({
     write: writeStandardError,
     scheduler: systemScheduler,
     pause: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
-    dropped: (lines) => tellDropped(lines),
+    dropped: (lines) => reportDropped(lines),
   })
   process.once('exit', () => error.end())
   return {
     environment: process.env,
     writeError: (text) => error.write(Buffer.from(text)),
-    onDropped: (tell) => {
-      tellDropped = tell
+    onDropped: (report) => {
+      reportDropped = report
     },
     errorIsTerminal: process.stderr.isTTY,
     colors,

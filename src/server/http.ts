@@ -14,8 +14,8 @@ import type { Scheduler } from '../../base/index.ts'
 import { headerBlock } from '../../net/http2/index.ts'
 import type { RequestHandler } from '../../net/http2/index.ts'
 import type { NodeAuth, NodeStatus } from '../api/index.ts'
-import { pageOf } from './pages.ts'
-import { answerPeople, isPeoplePath } from './people.ts'
+import { applyCors } from './pages.ts'
+import { serveLogin, isLoginPath } from './people.ts'
 
 export interface HttpSources {
   /** Facts of the node; undefined while the node is being opened and after it has ended. */
@@ -99,9 +99,9 @@ export const httpPaths: readonly string[] = Object.keys(routes)
 /** The request handler for `openNode({ http })`; never throws. */
 export function httpRoutes(sources: HttpSources): (request: IncomingMessage, response: ServerResponse) => void {
   return (request, response) => {
-    const page = pageOf(sources.allowOrigins, request, response)
+    const page = applyCors(sources.allowOrigins, request, response)
     if (page === 'asked') return
-    if (isPeoplePath(request.url)) return answerPeople(sources, request, response, page === 'stranger')
+    if (isLoginPath(request.url)) return serveLogin(sources, request, response, page === 'stranger')
     if (request.url?.startsWith('/v3/') === true) return sources.etcd(request, response)
     void answer(sources, request)
       .catch((error: unknown) => json(500, { error: { code: 'Internal', message: messageOf(error) } }))

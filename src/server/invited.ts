@@ -18,7 +18,7 @@ const defaultPort = 7401
 const dialMs = 3_000
 
 /** Reads the files that settings name, and fills in what was not chosen. Throws `InvalidArgument`, `InviteInvalid`, `Unavailable`. */
-export async function settledOptions(options: ServerOptions): Promise<ServerOptions> {
+export async function inferOptions(options: ServerOptions): Promise<ServerOptions> {
   const { dataDir, unchosen } = options
   const invite = await textOf(options.invite, 'the invite')
   const secretFile = options.foundingSecret

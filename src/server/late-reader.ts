@@ -15,7 +15,7 @@ const patienceMs = 4_000
 /** Writes to the pipe. Returns how many bytes the pipe took, 0 when it is full; throws when there is no reader any more. */
 export type PipeWrite = (bytes: Uint8Array) => number
 
-export interface LateReaderOptions {
+export interface PipeWriterOptions {
   readonly write: PipeWrite
   readonly scheduler: Scheduler
   /** Blocks the process. It is used only at the end of the process. */
@@ -26,8 +26,8 @@ export interface LateReaderOptions {
 }
 
 /** Writes lines in order. Only {@link end} ever waits. */
-export class LateReader {
-  private readonly options: LateReaderOptions
+export class PipeWriter {
+  private readonly options: PipeWriterOptions
   private readonly keptBytesMax: number
   /** The rest of a line that was written only in part. */
   private current: Uint8Array = new Uint8Array(0)
@@ -36,7 +36,7 @@ export class LateReader {
   private lost = 0
   private timer: Timer | undefined
 
-  constructor(options: LateReaderOptions) {
+  constructor(options: PipeWriterOptions) {
     this.options = options
     this.keptBytesMax = options.keptBytesMax ?? keptBytesMax
   }

@@ -11,7 +11,7 @@ import {
   readMilliseconds,
   readPeers,
   readText,
-  type Given,
+  type SettingValue,
 } from './setting-values.ts'
 import { flagName, settingNames, settings, type SettingName } from './settings.ts'
 
@@ -126,7 +126,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     unchosen: { name: given.name === undefined, listen: given.listen === undefined && peers === undefined },
     insecure: readBoolean(given.insecure) ?? false,
     allowOrigin: (readList(given.allowOrigin) ?? []).map((one) => readOrigin(one, given.allowOrigin?.origin)),
-    ...readCompany(given),
+    ...readOidc(given),
     programs: (readList(given.programs) ?? []).map(homePath),
     consensus: readChoice(given.consensus, protocols),
     operator: readText(given.operator),
@@ -143,9 +143,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
   }
 }
 
-function readCompany(
-  given: GivenSettings,
-): Pick<ServerOptions, 'oidcIssuer' | 'oidcAudience' | 'oidcUser' | 'oidcRoles'> {
+function readOidc(given: GivenSettings): Pick<ServerOptions, 'oidcIssuer' | 'oidcAudience' | 'oidcUser' | 'oidcRoles'> {
   const oidcIssuer = readText(given.oidcIssuer)
   const oidcAudience = readText(given.oidcAudience)
   const oidcUser = readText(given.oidcUser)
@@ -197,7 +195,7 @@ function homePathOf(path: string | undefined): string | undefined {
   return path === undefined ? undefined : homePath(path)
 }
 
-type GivenSettings = Partial<Record<SettingName, Given>>
+type GivenSettings = Partial<Record<SettingName, SettingValue>>
 
 function gather(sources: ServerOptionSources): GivenSettings {
   const file = fileContent(sources.file)
@@ -279,19 +277,19 @@ function checkOwnAddress(
   )
 }
 
-function readAddress(given: Given | undefined): string | undefined {
+function readAddress(given: SettingValue | undefined): string | undefined {
   const value = readText(given)
   if (value !== undefined && given !== undefined) parseAddress(value, given.origin)
   return value
 }
 
-function readAddresses(given: Given | undefined): readonly string[] | undefined {
+function readAddresses(given: SettingValue | undefined): readonly string[] | undefined {
   const values = readList(given)
   if (given !== undefined) for (const value of values ?? []) parseAddress(value, given.origin)
   return values
 }
 
-function readChoice<T extends string>(given: Given | undefined, choices: readonly T[]): T | undefined {
+function readChoice<T extends string>(given: SettingValue | undefined, choices: readonly T[]): T | undefined {
   const value = readText(given)
   if (value === undefined) return undefined
   const choice = choices.find((one) => one === value.toLowerCase())
@@ -299,6 +297,6 @@ function readChoice<T extends string>(given: Given | undefined, choices: readonl
   return choice
 }
 
-function invalid(given: Given | undefined, why: string): NitroError {
+function invalid(given: SettingValue | undefined, why: string): NitroError {
   return new NitroError('InvalidArgument', `${given?.origin ?? 'options'}: ${why}`)
 }

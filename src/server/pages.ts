@@ -9,10 +9,14 @@ import { isPreflight, pageHeaders, preflightHeaders } from '../../net/index.ts'
  * `none`: no Origin header. `listed`: an allowed origin. `asked`: its preflight, which has been answered. `stranger`:
  * any other origin.
  */
-export type Page = 'none' | 'listed' | 'asked' | 'stranger'
+export type CorsResult = 'none' | 'listed' | 'asked' | 'stranger'
 
 /** Classifies a request by its origin. For an allowed origin, sets the CORS headers and answers preflights. */
-export function pageOf(origins: ReadonlySet<string>, request: IncomingMessage, response: ServerResponse): Page {
+export function applyCors(
+  origins: ReadonlySet<string>,
+  request: IncomingMessage,
+  response: ServerResponse,
+): CorsResult {
   const { origin } = request.headers
   // A cache must not give one page the answer for another one.
   if (origins.size > 0) response.setHeader('vary', 'origin')

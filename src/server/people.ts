@@ -17,7 +17,7 @@ const bodyMs = 10_000
 const answerMs = 30_000
 const coordinateBytes = 32
 
-export interface PeopleOptions {
+export interface LoginRoutesOptions {
   readonly scheduler: Scheduler
   /** Throws `Unavailable` while there is no node. */
   readonly auth: () => NodeAuth
@@ -60,13 +60,13 @@ const statuses: Partial<Record<ErrorCode, number>> = {
 }
 
 /** Whether a URL is one of the login routes. */
-export function isPeoplePath(url: string | undefined): boolean {
+export function isLoginPath(url: string | undefined): boolean {
   return Object.hasOwn(routes, pathOf(url))
 }
 
 /** Serves a login route; never throws. `isStranger` means that the request comes from an origin that is not allowed. */
-export function answerPeople(
-  { auth, scheduler }: PeopleOptions,
+export function serveLogin(
+  { auth, scheduler }: LoginRoutesOptions,
   request: IncomingMessage,
   response: ServerResponse,
   isStranger: boolean,

@@ -7,7 +7,7 @@ import type { NodeStatus } from '../api/index.ts'
 import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etcd/index.ts'
 import { openNode, type Node, type NodeOptions } from '../node/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
-import { warnIfElsewhere } from './elsewhere.ts'
+import { warnOnAddressMismatch } from './elsewhere.ts'
 import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
 import { failpointOf } from './failpoint.ts'
 import type { ServerHost } from './host.ts'
@@ -17,13 +17,13 @@ import { prometheusMetrics } from './metrics.ts'
 import type { ServerOptions } from './options.ts'
 import { loadPrograms } from './programs.ts'
 import { nextStop, parentGone, stopWithin, type StopSource } from './shutdown.ts'
-import { type Notify, Supervisor } from './supervisor.ts'
+import { type Notify, ReadinessNotifier } from './supervisor.ts'
 import { version } from './version.ts'
 
 /** Parts that {@link runServer} uses. Tests replace them. */
 export interface ServerParts {
   /** Starts the sidecars (runner and gateway) once the node is ready. Returns a function that stops them. */
-  readonly beside?: ((address: string, logger: Logger) => () => Promise<void>) | undefined
+  readonly sidecars?: ((address: string, logger: Logger) => () => Promise<void>) | undefined
   /** Sends readiness and stop notifications to a service manager such as systemd. */
   readonly notify?: Notify | undefined
   readonly open?: (options: NodeOptions) => Promise<ServedNode>
@@ -64,7 +64,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     allowOrigins,
   })
   const source = host.stops(options.exitWithParent)
-  const supervisor = new Supervisor(parts.notify, scheduler)
+  const supervisor = new ReadinessNotifier(parts.notify, scheduler)
   try {
     const nodeOptions = nodeOptionsOf(options, {
       programs: await loadPrograms(options.programs),
@@ -83,21 +83,21 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     }
     node = opened
     logger.info({ name: options.name, address: node.address, dataDir: options.dataDir, version }, 'listening')
-    warnIfElsewhere(options, node.address ?? options.listen, logger)
+    warnOnAddressMismatch(options, node.address ?? options.listen, logger)
     announceReady(node, logger, supervisor)
-    const endBeside = startBeside(node, parts, logger)
+    const stopSidecars = startSidecars(node, parts, logger)
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])
     stop.cancel()
-    supervisor.stops()
-    if (typeof end === 'string') return await shutDown(node, end, { options, scheduler, source, logger, endBeside })
-    void endBeside()
+    supervisor.reportStopping()
+    if (typeof end === 'string') return await shutDown(node, end, { options, scheduler, source, logger, stopSidecars })
+    void stopSidecars()
     return ended(end.error, options, host)
   } catch (error) {
     return ended(error, options, host)
   } finally {
     etcd.close()
     metrics.close()
-    await supervisor.told
+    await supervisor.lastNotification
   }
 }
 
@@ -144,25 +144,25 @@ function nodeOptionsOf(
   }
 }
 
-function announceReady(node: ServedNode, logger: Logger, supervisor: Supervisor): void {
-  supervisor.waits(() => `not ready: ${firstProblem(node.status()) ?? 'starting'}`)
+function announceReady(node: ServedNode, logger: Logger, supervisor: ReadinessNotifier): void {
+  supervisor.reportWaiting(() => `not ready: ${firstProblem(node.status()) ?? 'starting'}`)
   node.ready().then(
     () => {
       const { role, leader, revision } = node.status()
       logger.info({ role, leader, revision }, 'ready')
-      supervisor.works(`listening on ${node.address}`)
+      supervisor.reportReady(`listening on ${node.address}`)
     },
     (error: unknown) => logger.debug({ reason: messageOf(error) }, 'ended before it was ready'),
   )
 }
 
 /** Starts the sidecars when the node is ready. Returns a function that stops them. */
-function startBeside(node: ServedNode, { beside }: ServerParts, logger: Logger): () => Promise<void> {
+function startSidecars(node: ServedNode, { sidecars }: ServerParts, logger: Logger): () => Promise<void> {
   let end: (() => Promise<void>) | undefined
   let isOver = false
-  if (beside !== undefined) {
+  if (sidecars !== undefined) {
     node.ready().then(
-      () => (end = isOver ? undefined : beside(node.address ?? '', logger)),
+      () => (end = isOver ? undefined : sidecars(node.address ?? '', logger)),
       () => undefined,
     )
   }
@@ -180,18 +180,18 @@ async function shutDown(
     scheduler,
     source,
     logger,
-    endBeside,
+    stopSidecars,
   }: {
     options: ServerOptions
     scheduler: Scheduler
     source: StopSource
     logger: Logger
-    endBeside: () => Promise<void>
+    stopSidecars: () => Promise<void>
   },
 ): Promise<number> {
   logger.info({ reason }, 'stopping')
   // When the parent ends, all its nodes end, so there is nobody to take leadership over.
-  const stop = (): Promise<void> => endBeside().then(() => node.close({ transfer: reason !== parentGone }))
+  const stop = (): Promise<void> => stopSidecars().then(() => node.close({ transfer: reason !== parentGone }))
   const outcome = await stopWithin({ stop, graceMs: options.shutdownGraceMs, scheduler, source })
   if (outcome === 'stopped') {
     logger.info({}, 'stopped')

@@ -5,24 +5,24 @@
 import { NitroError } from '../../base/index.ts'
 
 /** A value, and its origin for error messages. */
-export interface Given {
+export interface SettingValue {
   readonly value: unknown
   readonly origin: string
 }
 
-function refuse(given: Given, wanted: string): NitroError {
+function refuse(given: SettingValue, wanted: string): NitroError {
   return new NitroError('InvalidArgument', `${given.origin}: expected ${wanted}, not ${JSON.stringify(given.value)}`)
 }
 
 /** A non-empty text. Throws `InvalidArgument`. */
-export function readText(given: Given | undefined): string | undefined {
+export function readText(given: SettingValue | undefined): string | undefined {
   if (given === undefined) return undefined
   if (typeof given.value !== 'string' || given.value.trim() === '') throw refuse(given, 'a text')
   return given.value.trim()
 }
 
 /** A boolean: true, false, 1, 0, yes, no. Throws `InvalidArgument`. */
-export function readBoolean(given: Given | undefined): boolean | undefined {
+export function readBoolean(given: SettingValue | undefined): boolean | undefined {
   if (given === undefined) return undefined
   if (typeof given.value === 'boolean') return given.value
   const word = String(given.value).toLowerCase()
@@ -32,17 +32,17 @@ export function readBoolean(given: Given | undefined): boolean | undefined {
 }
 
 /** A whole number of milliseconds in [min, max]. Throws `InvalidArgument`. */
-export function readMilliseconds(given: Given | undefined, min: number, max: number): number | undefined {
+export function readMilliseconds(given: SettingValue | undefined, min: number, max: number): number | undefined {
   return readWhole(given, { min, max, what: 'a whole number of milliseconds' })
 }
 
 /** A whole number in [0, max]. Throws `InvalidArgument`. */
-export function readCount(given: Given | undefined, max: number): number | undefined {
+export function readCount(given: SettingValue | undefined, max: number): number | undefined {
   return readWhole(given, { min: 0, max, what: 'a whole number' })
 }
 
 function readWhole(
-  given: Given | undefined,
+  given: SettingValue | undefined,
   { min, max, what }: { readonly min: number; readonly max: number; readonly what: string },
 ): number | undefined {
   if (given === undefined) return undefined
@@ -55,7 +55,7 @@ function readWhole(
 }
 
 /** A list, which is comma-separated text or an array of strings, and never empty. Throws `InvalidArgument`. */
-export function readList(given: Given | undefined): readonly string[] | undefined {
+export function readList(given: SettingValue | undefined): readonly string[] | undefined {
   if (given === undefined) return undefined
   const parts = typeof given.value === 'string' ? given.value.split(',') : given.value
   if (!Array.isArray(parts)) throw refuse(given, 'a list')
@@ -69,7 +69,7 @@ export function readList(given: Given | undefined): readonly string[] | undefine
 }
 
 /** Names with addresses: `n1=host:port,n2=...` or an object. Throws `InvalidArgument`. */
-export function readPeers(given: Given | undefined): Readonly<Record<string, string>> | undefined {
+export function readPeers(given: SettingValue | undefined): Readonly<Record<string, string>> | undefined {
   if (given === undefined) return undefined
   const pairs =
     typeof given.value === 'object' && given.value !== null && !Array.isArray(given.value)
@@ -96,7 +96,7 @@ export function readPeers(given: Given | undefined): Readonly<Record<string, str
   return peers
 }
 
-function splitPeer(given: Given, item: string): [name: string, address: string] {
+function splitPeer(given: SettingValue, item: string): [name: string, address: string] {
   const at = item.indexOf('=')
   if (at <= 0) throw refuse(given, 'name=host:port pairs separated by commas')
   return [item.slice(0, at).trim(), item.slice(at + 1).trim()]

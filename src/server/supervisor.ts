@@ -14,9 +14,9 @@ export type Notify = (lines: readonly string[]) => Promise<void>
  */
 const patienceMs = 5_000
 
-export class Supervisor {
+export class ReadinessNotifier {
   /** The last notification. Await it before exiting, or it could be attributed to the next process. */
-  told: Promise<void> | undefined
+  lastNotification: Promise<void> | undefined
   private readonly notify: Notify | undefined
   private readonly scheduler: Scheduler
   private timer: Timer | undefined
@@ -32,24 +32,24 @@ export class Supervisor {
    * Call this when the process only waits for other machines. `status` is polled and reported until the process is
    * ready.
    */
-  waits(status: () => string): void {
+  reportWaiting(status: () => string): void {
     if (this.notify === undefined) return
-    const look = (told?: string): void => {
+    const poll = (reported?: string): void => {
       this.timer = this.scheduler.after(patienceMs, () => {
         const now = status()
-        if (now !== told) this.tell('READY=1', now)
-        look(now)
+        if (now !== reported) this.send('READY=1', now)
+        poll(now)
       })
     }
-    look()
+    poll()
   }
 
-  works(status: string): void {
-    if (!this.isStopping) this.tell('READY=1', status)
+  reportReady(status: string): void {
+    if (!this.isStopping) this.send('READY=1', status)
   }
 
-  stops(): void {
-    if (!this.isStopping) this.tell('STOPPING=1', 'stopping')
+  reportStopping(): void {
+    if (!this.isStopping) this.send('STOPPING=1', 'stopping')
     this.isStopping = true
   }
 
@@ -57,8 +57,8 @@ export class Supervisor {
    * Control characters are removed: a status may contain text from other machines, and a line break would inject
    * another assignment.
    */
-  private tell(state: string, status: string): void {
+  private send(state: string, status: string): void {
     this.timer?.cancel()
-    this.told = this.notify?.([state, `STATUS=${status.replaceAll(/\p{Cc}+/gu, ' ').slice(0, 500)}`])
+    this.lastNotification = this.notify?.([state, `STATUS=${status.replaceAll(/\p{Cc}+/gu, ' ').slice(0, 500)}`])
   }
 }

@@ -20,7 +20,7 @@ import { key } from './conditions.ts'
 import { checkNumber, requireNumber } from './input.ts'
 import { del, get, put } from './operations.ts'
 import { updateRules } from './options.ts'
-import { forSomeTime, ttlOf } from './ttl.ts'
+import { writeWithTtl, ttlOf } from './ttl.ts'
 
 const defaultAttempts = 100
 const defaultTimeoutMs = 10_000
@@ -84,9 +84,9 @@ export async function update(
     // The lease is granted only now, so that the time that `change` takes does not count against the key's life.
     const result =
       ttlMs === undefined || value === null
-        ? await step(store, own, before, value, lease, options)
-        : await forSomeTime(engine, ports, ttlMs, options, (leased) =>
-            step(store, own, before, value, leased.lease, leased),
+        ? await compareAndSwap(store, own, before, value, lease, options)
+        : await writeWithTtl(engine, ports, ttlMs, options, (leased) =>
+            compareAndSwap(store, own, before, value, leased.lease, leased),
           )
     if (result.succeeded) return { revision: result.revision, entry: result.entry, attempts: attempt }
     before = result.entry
@@ -113,7 +113,7 @@ async function within(
 }
 
 /** Replaces the record if it has not changed since it was read. Resolves with the key's current record. */
-async function step(
+async function compareAndSwap(
   store: Store,
   name: BytesLike,
   before: Entry | undefined,

@@ -21,7 +21,7 @@ interface Timing extends UpdatePorts {
  * Completes the answer of a transaction: each read whose existing records were all left out gets a page. Throws what reading throws;
  * the transaction has been executed even then.
  */
-export async function readCut(
+export async function completeTruncatedReads(
   engine: Engine,
   txn: Txn,
   answer: Revised<TxnAnswer>,

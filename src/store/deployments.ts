@@ -23,12 +23,12 @@ import type { UpdatePorts } from './conditional.ts'
 const program = 'nitro modules'
 /** Preparing a large module takes several seconds. */
 const deployMs = 60_000
-const askAgainMs = 20
+const pollMs = 20
 /** The largest module that fits into a command. */
 const sentBytesMax = maxCommandBytes - 4096
 
 /** Returns request options with the time remaining until a fixed deadline. */
-type Left = () => RequestOptions & { readonly timeoutMs: number }
+type RemainingOptions = () => RequestOptions & { readonly timeoutMs: number }
 
 export function createDeployments(engine: Engine, ports: UpdatePorts): Deployments {
   const { clock, scheduler, defaultTimeoutMs = 10_000 } = ports
@@ -45,11 +45,11 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
         "the node's answer",
       )
     } catch (error) {
-      throw explained(error)
+      throw explainError(error)
     }
   }
 
-  function deadline(options: RequestOptions = {}): Left {
+  function deadline(options: RequestOptions = {}): RemainingOptions {
     requestRules.check(options, 'a deployment')
     const { signal, timeoutMs } = options
     const untilMs = clock.monotonicMs() + checkTimeout(timeoutMs ?? Math.max(deployMs, defaultTimeoutMs))
@@ -57,7 +57,7 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
   }
 
   /** Sleeps, or returns false immediately if that would pass the deadline. */
-  async function wait(ms: number, left: Left): Promise<boolean> {
+  async function wait(ms: number, left: RemainingOptions): Promise<boolean> {
     const { signal, timeoutMs } = left()
     if (ms < timeoutMs) await pause(scheduler, ms, signal)
     signal?.throwIfAborted()
@@ -65,7 +65,7 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
   }
 
   /** Changes to one program are serialized: each waits until the previous one is active. */
-  async function change(method: string, args: ValueMap, left: Left): Promise<Fields> {
+  async function change(method: string, args: ValueMap, left: RemainingOptions): Promise<Fields> {
     for (;;) {
       try {
         return await ask('command', method, args, left())
@@ -78,10 +78,10 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
   return {
     async deployProgram(name, module, options) {
       const left = deadline(options)
-      const answer = await change('deploy', { name: deployedName(name), module: slim(module) }, left)
+      const answer = await change('deploy', { name: deployedName(name), module: stripCustomSections(module) }, left)
       const deployed = programOf(answer)
       const { version } = deployed
-      for (let ms = answer.count('inMs'); await wait(ms, left); ms = askAgainMs) {
+      for (let ms = answer.count('inMs'); await wait(ms, left); ms = pollMs) {
         const state = await ask('query', 'awaits', { name, version }, left()).catch(afterDeploy)
         if (state?.isTrue('isAwaited') === false) return deployed
       }
@@ -89,7 +89,14 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
       throw new NitroError('Timeout', message, { executed: 'yes' })
     },
     checkProgram: async (name, module, options) =>
-      factsOf(await ask('query', 'check', { name: deployedName(name), module: slim(module) }, deadline(options)())),
+      factsOf(
+        await ask(
+          'query',
+          'check',
+          { name: deployedName(name), module: stripCustomSections(module) },
+          deadline(options)(),
+        ),
+      ),
     rollbackProgram: async (name, options) =>
       programOf(await change('rollback', { name: deployedName(name) }, deadline(options))),
     removeProgram: async (name, options) =>
@@ -127,7 +134,7 @@ function afterDeploy(cause: unknown): undefined {
  * offsets stay the same. The name section is kept for error messages if it fits. Invalid modules are left for the node
  * to reject.
  */
-function slim(module: Uint8Array): Uint8Array {
+function stripCustomSections(module: Uint8Array): Uint8Array {
   if (!(module instanceof Uint8Array)) {
     throw new NitroError('InvalidArgument', 'a module is a Uint8Array with the bytes of a .wasm file')
   }
@@ -153,7 +160,7 @@ function slim(module: Uint8Array): Uint8Array {
 }
 
 /** Adds a readable message to a node's error, which carries only a code and details. */
-function explained(cause: unknown): unknown {
+function explainError(cause: unknown): unknown {
   if (!isNitroError(cause)) return cause
   const { code, details, executed } = cause
   // The first release knows no such command.

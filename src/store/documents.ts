@@ -57,11 +57,11 @@ export class LazyDocuments implements DocumentStore {
     const { logger = silentLogger, storage, random = systemRandom, lines = [], ...ports } = this.ports
     const parts = { engine: this.engine, ports: { ...ports, random }, lines }
     if (storage === undefined) return new (await this.loadCode()).Documents(parts)
-    const [{ Documents, Upkeep }, opened] = await Promise.all([this.loadCode(), storage()])
+    const [{ Documents, DeviceMaintenance }, opened] = await Promise.all([this.loadCode(), storage()])
     return new Documents({
       ...parts,
       lines: [...lines, opened.line],
-      upkeep: (host) => new Upkeep(host, opened, logger),
+      maintenance: (host) => new DeviceMaintenance(host, opened, logger),
     })
   }
 

@@ -44,7 +44,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
       } while (leftMs() >= leastMs)
     } catch (error) {
       if (signal?.aborted === true) throw error
-      if (!isNitroError(error, 'Timeout')) throw explained(error)
+      if (!isNitroError(error, 'Timeout')) throw explainError(error)
       // The node's queue of waiting requests was full until the deadline.
       if (isNitroError(error.cause, 'Overloaded'))
         throw new NitroError('Overloaded', error.cause.message, { executed: executed(method), cause: error })
@@ -66,7 +66,7 @@ export function createDraws(engine: Engine, { clock, defaultTimeoutMs = 10_000 }
 /**
  * Gives a node's error a message about draws. It carries only a code and details, and the default messages don't fit.
  */
-function explained(cause: unknown): unknown {
+function explainError(cause: unknown): unknown {
   if (!isNitroError(cause)) return cause
   const { code, details } = cause
   // The first release knows no such command.

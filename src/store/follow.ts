@@ -1,5 +1,5 @@
 /** Implements `store.follow()`: reads a range at one revision, and then watches it from the next. */
-import { isClosedInOrder, isNitroError } from '../../base/index.ts'
+import { isClosedByOwner, isNitroError } from '../../base/index.ts'
 import type { Entry, FollowItem, FollowOptions, KeyRange, ReadOptions, Watch, WatchOptions } from '../api/index.ts'
 import { followRules, keyRangeRules } from './options.ts'
 
@@ -31,7 +31,7 @@ export async function* follow(
   try {
     yield* statesAndEvents(source, range, { prev, signal, consistency })
   } catch (error) {
-    if (!isClosedInOrder(error)) throw error
+    if (!isClosedByOwner(error)) throw error
   }
 }
 

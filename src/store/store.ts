@@ -75,7 +75,7 @@ import {
   valueBytes,
 } from './input.ts'
 import { conditionalRules, deleteRules, getRules, historyRules, putRules, rangeRules } from './options.ts'
-import { forSomeTime, ttlOf } from './ttl.ts'
+import { writeWithTtl, ttlOf } from './ttl.ts'
 import { storeTxn } from './txn.ts'
 import { openWatch } from './watch.ts'
 
@@ -144,7 +144,7 @@ export class EngineStore implements Store {
     // Checked first, so that a key or value that can't be written costs no lease.
     const ownKey = new Uint8Array(keyBytes(key))
     const ownValue = new Uint8Array(valueBytes(value))
-    return forSomeTime(this.engine, this.ports, ttlMs, options, (leased) => this.write(ownKey, ownValue, leased))
+    return writeWithTtl(this.engine, this.ports, ttlMs, options, (leased) => this.write(ownKey, ownValue, leased))
   }
 
   private putArgs(key: Uint8Array, value: Uint8Array): Uint8Array {
@@ -265,7 +265,7 @@ export class EngineStore implements Store {
     if (ttlMs === undefined) return putIfRevision(this, key, value, modRevision, options)
     const ownKey = new Uint8Array(keyBytes(key))
     const ownValue = new Uint8Array(valueBytes(value))
-    return forSomeTime(this.engine, this.ports, ttlMs, options, (leased) =>
+    return writeWithTtl(this.engine, this.ports, ttlMs, options, (leased) =>
       putIfRevision(this, ownKey, ownValue, modRevision, leased),
     )
   }

@@ -6,7 +6,7 @@ import { NitroError, isNitroError, quotedIfNeeded } from '../../base/index.ts'
 import type { ErrorDetails } from '../../base/index.ts'
 
 /** Returns the error with a specific message, or unchanged if none applies. */
-export function explained(error: unknown, stream: string): unknown {
+export function explainStreamError(error: unknown, stream: string): unknown {
   if (!isNitroError(error)) return error
   const { code, details, executed } = error
   const message = messageOf(code, details, quotedIfNeeded(stream))

@@ -37,7 +37,7 @@ export const moved: EventStreams['moved'] = (stream, group, moves, options = {})
  * Explains a transaction's error. Until the streams flag is active, members reject stream operations as malformed, as
  * older releases do.
  */
-export function explainedTxn(error: unknown, txn: Txn): unknown {
+export function explainTxnError(error: unknown, txn: Txn): unknown {
   if (!isNitroError(error, 'MalformedFrame') || error.executed !== 'no' || !hasStreams(txn)) return error
   return new NitroError('UnknownProgram', 'streams need flag 5', { details: { program: 'streams' } })
 }

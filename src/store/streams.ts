@@ -42,7 +42,7 @@ import {
   streamReadRules,
   streamSettingsRules,
 } from './options.ts'
-import { explained } from './stream-errors.ts'
+import { explainStreamError } from './stream-errors.ts'
 import { appendArgs, appended, groupBytes, groupOf, moveArgs, moved, streamBytes } from './stream-operations.ts'
 
 /** The default timeout of a long-poll read, in addition to its waiting time. */
@@ -52,7 +52,7 @@ const answerMs = 10_000
 export function createStreams(engine: Engine): EventStreams {
   function command(stream: string, method: string, args: Uint8Array, options?: RequestOptions): Promise<Uint8Array> {
     return engine.command('nitro streams', method, args, options).catch((error: unknown) => {
-      throw explained(error, stream)
+      throw explainStreamError(error, stream)
     })
   }
 
@@ -86,7 +86,7 @@ export function createStreams(engine: Engine): EventStreams {
       })
       const given = wait === 0 ? options : { ...options, timeoutMs: wait + (timeoutMs ?? answerMs) }
       const payload = await engine.query('nitro streams', 'read', args, given).catch((error: unknown) => {
-        throw explained(error, stream)
+        throw explainStreamError(error, stream)
       })
       const { events, ...page } = decodeStreamReading(owned(payload))
       return { ...page, events: events.map((event) => eventOf(event, page.partitions)) }

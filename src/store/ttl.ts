@@ -17,7 +17,7 @@ export function ttlOf(options: ConditionalOptions): number | undefined {
  * Grants a lease and writes a key under it, both within one deadline. If the key was surely not written, the lease is revoked.
  * Throws what granting and writing throw.
  */
-export async function forSomeTime<T extends PutResult | ConditionalResult, O extends RequestOptions>(
+export async function writeWithTtl<T extends PutResult | ConditionalResult, O extends RequestOptions>(
   engine: Engine,
   { clock, scheduler, defaultTimeoutMs = 10_000 }: UpdatePorts,
   ttlMs: number,
@@ -27,14 +27,14 @@ export async function forSomeTime<T extends PutResult | ConditionalResult, O ext
   const untilMs = clock.monotonicMs() + (options.timeoutMs ?? defaultTimeoutMs)
   const leases = createLeases(engine, scheduler)
   const { id } = await leases.grant({ ttlMs, signal: options.signal, timeoutMs: options.timeoutMs })
-  const giveBack = (): void => void leases.revoke(id).catch(() => {})
+  const revoke = (): void => void leases.revoke(id).catch(() => {})
   try {
     const timeoutMs = Math.max(1, untilMs - clock.monotonicMs())
     const result = await write({ ...options, lease: id, timeoutMs })
-    if ('succeeded' in result && !result.succeeded) giveBack()
+    if ('succeeded' in result && !result.succeeded) revoke()
     return result
   } catch (error) {
-    if (isNitroError(error) && error.executed === 'no') giveBack()
+    if (isNitroError(error) && error.executed === 'no') revoke()
     throw error
   }
 }

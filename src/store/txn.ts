@@ -7,11 +7,11 @@ import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution
 import type { Operation, OperationAnswer, TxnAnswer } from '../../execution/codec.ts'
 import type { Condition, Engine, Op, RequestOptions, StoreTxn, Txn } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
-import { readCut } from './cut-reads.ts'
+import { completeTruncatedReads } from './cut-reads.ts'
 import { owned } from './entry.ts'
 import { expected } from './operations.ts'
 import { commitRules } from './options.ts'
-import { explainedTxn } from './stream-operations.ts'
+import { explainTxnError } from './stream-operations.ts'
 
 /** Begins a transaction that is used as an operation of another: it has conditions, and operations such as `put` and `get`. */
 export function txn(): Txn {
@@ -27,7 +27,7 @@ export function storeTxn(engine: Engine, ports: UpdatePorts): StoreTxn {
 const depthMax = 64
 const operationsMax = maxCommandBytes / 4
 
-function tooMuch(name: string, limit: number): NitroError {
+function limitExceeded(name: string, limit: number): NitroError {
   return new NitroError('LimitExceeded', `${name}: at most ${limit}`, { details: { name, limit } })
 }
 
@@ -35,13 +35,13 @@ function isObject(value: unknown): boolean {
   return typeof value === 'object' && value !== null
 }
 
-function notOne(what: string, example: string): NitroError {
+function invalidPart(what: string, example: string): NitroError {
   return new NitroError('InvalidArgument', `this is no ${what} of a transaction, as ${example} gives one`)
 }
 
 function checkOps(ops: readonly Op[]): void {
   for (const one of ops) {
-    if (!isObject(one) || typeof one.result !== 'function') throw notOne('operation', "put('a', '1')")
+    if (!isObject(one) || typeof one.result !== 'function') throw invalidPart('operation', "put('a', '1')")
   }
 }
 
@@ -88,7 +88,7 @@ class TxnBuilder implements Op<Outcome> {
 
   if(...conditions: readonly Condition[]): TxnBuilder {
     for (const one of conditions)
-      if (!isObject(one) || typeof one.target !== 'string') throw notOne('condition', "key('a').exists()")
+      if (!isObject(one) || typeof one.target !== 'string') throw invalidPart('condition', "key('a').exists()")
     return new TxnBuilder(this.store, [...this.conditions, ...conditions], this.success, this.failure)
   }
 
@@ -133,8 +133,8 @@ class TxnBuilder implements Op<Outcome> {
     const { store } = this
     if (store === undefined) throw new NitroError('InvalidArgument', 'only a transaction of a store can be committed')
     // Checked before encoding: the encoded form might not fit into memory, and would never reach the limits of the state machine.
-    if (this.depth > depthMax) throw tooMuch('transactionDepth', depthMax)
-    if (this.operations > operationsMax) throw tooMuch('transactionOperations', operationsMax)
+    if (this.depth > depthMax) throw limitExceeded('transactionDepth', depthMax)
+    if (this.operations > operationsMax) throw limitExceeded('transactionOperations', operationsMax)
     const { engine, ports } = store
     const beganMs = ports.clock.monotonicMs()
     const { txn: request } = this.operation
@@ -142,9 +142,13 @@ class TxnBuilder implements Op<Outcome> {
     try {
       payload = await engine.command('kv', 'txn', encodeTxnArgs(request), options)
     } catch (error) {
-      throw explainedTxn(error, request)
+      throw explainTxnError(error, request)
     }
-    const answer = await readCut(engine, request, decodeTxnResult(owned(payload)), { ...ports, beganMs, options })
+    const answer = await completeTruncatedReads(engine, request, decodeTxnResult(owned(payload)), {
+      ...ports,
+      beganMs,
+      options,
+    })
     return { ...this.outcome(answer), revision: answer.revision }
   }
 }

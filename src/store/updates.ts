@@ -6,7 +6,7 @@ import {
   ByteReader,
   NitroError,
   fromLatin1,
-  isClosedInOrder,
+  isClosedByOwner,
   isNitroError,
   latin1,
   text,
@@ -86,16 +86,16 @@ export class EngineUpdates implements UpdateLog {
   async follow(take: (updates: StoredUpdates) => void, options: RequestOptions = {}): Promise<void> {
     if (typeof take !== 'function') throw new NitroError('InvalidArgument', 'follow takes a function')
     let at: Position = { createRevision: 0, revision: 0 }
-    const tell = (next: StoredUpdates): void => {
+    const deliver = (next: StoredUpdates): void => {
       const { createRevision, revision } = next
       if (at.createRevision !== 0 && createRevision !== at.createRevision) throw gone()
       at = { createRevision, revision }
       take(next)
     }
     for (;;) {
-      await this.readAfter(at.revision, options).then(tell)
+      await this.readAfter(at.revision, options).then(deliver)
       try {
-        return await this.watchFrom(at, tell, options.signal)
+        return await this.watchFrom(at, deliver, options.signal)
       } catch (error) {
         if (!isNitroError(error, 'Compacted')) throw error
       }
@@ -106,7 +106,7 @@ export class EngineUpdates implements UpdateLog {
    * Uses the engine's listener API directly. A gateway has thousands of these watches, and an iterator takes several
    * times the memory.
    */
-  private watchFrom(from: Position, tell: (next: StoredUpdates) => void, signal?: AbortSignal): Promise<void> {
+  private watchFrom(from: Position, deliver: (next: StoredUpdates) => void, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
     const [start, end] = documentBounds(this.name)
     const range = { start: fromLatin1(start), end: fromLatin1(end) }
@@ -115,7 +115,7 @@ export class EngineUpdates implements UpdateLog {
       const ended = (error: unknown): void => {
         watch.close()
         signal?.removeEventListener('abort', aborted)
-        if (isClosedInOrder(error)) resolve()
+        if (isClosedByOwner(error)) resolve()
         else reject(error)
       }
       const aborted = (): void => ended(signal?.reason)
@@ -129,7 +129,7 @@ export class EngineUpdates implements UpdateLog {
               if (readDocumentKey(latin1(key))?.kind === 'base') {
                 baseOf(decodeDocumentBase(bytes))
                 createRevision = revision
-              } else tell({ createRevision, revision, base: undefined, updates: [{ revision, bytes }] })
+              } else deliver({ createRevision, revision, base: undefined, updates: [{ revision, bytes }] })
             }
           }
           watch.consumed(delivery.sizeBytes)

@@ -2,7 +2,7 @@
  * Implements `store.watch()` as an async iterator that yields one batch per revision. Delivered events are buffered up
  * to the watch's flow control credit, and consuming them returns the credit.
  */
-import { NitroError, isClosedInOrder, timerMsMax } from '../../base/index.ts'
+import { NitroError, isClosedByOwner, timerMsMax } from '../../base/index.ts'
 import type { DecodedRevision } from '../../execution/codec.ts'
 import type {
   Engine,
@@ -79,7 +79,7 @@ class IteratedWatch implements Watch {
       opened: (revision) => this.settleOpened.resolve(revision),
       delivered: queue,
       progress: queue,
-      ended: (error) => this.finish(isClosedInOrder(error) ? undefined : error),
+      ended: (error) => this.finish(isClosedByOwner(error) ? undefined : error),
     }
   }
 

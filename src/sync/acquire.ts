@@ -26,8 +26,8 @@ import type { AcquireOptions, RequestOptions } from '../api/index.ts'
 import { inTime, onAbort, unlessAborted } from '../waiting/index.ts'
 import { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
-import { checkAcquire, waitOver } from './options.ts'
-import type { Wanted } from './options.ts'
+import { checkAcquire, waitTimeoutError } from './options.ts'
+import type { AcquireRequest } from './options.ts'
 import type { SyncPorts } from './ports.ts'
 import { SessionPool } from './shared-session.ts'
 import type { SharedSession } from './shared-session.ts'
@@ -39,7 +39,7 @@ const sessionTries = 3
 
 /** One acquisition in progress. */
 interface Attempt {
-  readonly wanted: Wanted
+  readonly wanted: AcquireRequest
   readonly options: AcquireOptions
   readonly shared: SharedSession
   readonly acquireId: Uint8Array
@@ -72,7 +72,7 @@ export class Acquirer {
   }
 
   /** Waits as long as the options say. Resolves with undefined if `wait` is 0 and there is no grant at once. */
-  async acquire(wanted: Wanted, options: AcquireOptions): Promise<Grant | undefined> {
+  async acquire(wanted: AcquireRequest, options: AcquireOptions): Promise<Grant | undefined> {
     checkAcquire(wanted, options)
     const stop = new AbortController()
     const detach = this.limit(stop, options)
@@ -114,7 +114,7 @@ export class Acquirer {
     const plan = (): void => {
       if (untilMs === Infinity) return
       const leftMs = untilMs - this.ports.clock.monotonicMs()
-      if (leftMs <= 0) stop.abort(waitOver(wait))
+      if (leftMs <= 0) stop.abort(waitTimeoutError(wait))
       else timer = this.ports.scheduler.after(Math.min(leftMs, timerMsMax), plan)
     }
     plan()
@@ -125,7 +125,7 @@ export class Acquirer {
   }
 
   private async attempt(
-    wanted: Wanted,
+    wanted: AcquireRequest,
     options: AcquireOptions,
     shared: SharedSession,
     stop: AbortController,

@@ -15,7 +15,7 @@ import type { Grant } from './grant.ts'
 import { Scope } from './reentrancy.ts'
 import { groupResource } from './names.ts'
 import { sharesOf } from './shares.ts'
-import { tell } from './tell.ts'
+import { callOnError } from './tell.ts'
 
 const retryMs = 1_000
 const graceDefaultMs = 10_000
@@ -32,7 +32,7 @@ interface Job {
 export class GroupMember implements Assignment {
   private readonly job: Job
   private readonly leaving = new AbortController()
-  private readonly items = new Map<string, ItemKeeper>()
+  private readonly items = new Map<string, ItemWorker>()
   private readonly done: Promise<void>
   private readonly detach: () => void
 
@@ -45,7 +45,7 @@ export class GroupMember implements Assignment {
   }
 
   get owned(): readonly string[] {
-    return [...this.items].flatMap(([item, keeper]) => (keeper.isOwned ? [item] : [])).sort()
+    return [...this.items].flatMap(([item, worker]) => (worker.isOwned ? [item] : [])).sort()
   }
 
   leave(): Promise<void> {
@@ -68,10 +68,10 @@ export class GroupMember implements Assignment {
       try {
         const { ttl, label, timeoutMs } = options
         grant = await acquirer.acquire({ resource, mode: 'shared', capacity: 0 }, { ttl, label, timeoutMs, signal })
-        if (grant !== undefined) await this.keepUp(grant)
+        if (grant !== undefined) await this.followMembership(grant)
       } catch (error) {
         if (signal.aborted) break
-        tell(options.onError, error)
+        callOnError(options.onError, error)
         if (isNitroError(error, 'Closed')) break
         await pause(acquirer.ports.scheduler, retryMs, signal)
       } finally {
@@ -88,7 +88,7 @@ export class GroupMember implements Assignment {
   }
 
   /** Takes items and gives items up as members come and go. Rejects when the membership is lost, or when this member leaves. */
-  private async keepUp(grant: Grant): Promise<void> {
+  private async followMembership(grant: Grant): Promise<void> {
     const { acquirer, options } = this.job
     const either = new AbortController()
     const abort = (): void => either.abort(new NitroError('LockLost', 'the membership is over'))
@@ -110,19 +110,19 @@ export class GroupMember implements Assignment {
     for (const item of share) {
       if (this.items.get(item)?.isEnding === false) continue
       const before = this.items.get(item)?.stop()
-      this.items.set(item, new ItemKeeper(this.job, item, before))
+      this.items.set(item, new ItemWorker(this.job, item, before))
     }
   }
 
   private async drop(item: string): Promise<void> {
-    const keeper = this.items.get(item)
-    await keeper?.stop()
-    if (this.items.get(item) === keeper) this.items.delete(item)
+    const worker = this.items.get(item)
+    await worker?.stop()
+    if (this.items.get(item) === worker) this.items.delete(item)
   }
 }
 
 /** Holds one item, from the moment this member is to own it until it is given up. */
-class ItemKeeper {
+class ItemWorker {
   private readonly job: Job
   private readonly item: string
   private readonly stopping = new AbortController()
@@ -164,7 +164,7 @@ class ItemKeeper {
         if (this.grant !== undefined) await this.workUnder(this.grant)
       } catch (error) {
         if (signal.aborted) break
-        tell(options.onError, error)
+        callOnError(options.onError, error)
         if (isNitroError(error, 'Closed')) break
         await pause(acquirer.ports.scheduler, retryMs, signal)
       } finally {
@@ -200,7 +200,7 @@ class ItemKeeper {
           return
         } catch (error) {
           if (either.signal.aborted) return
-          tell(options.onError, error)
+          callOnError(options.onError, error)
         }
         await pause(scheduler, retryMs, either.signal)
       }

@@ -8,7 +8,7 @@ import type { SyncCell, SyncResource } from '../../execution/codec.ts'
 import { readRules, waitRules } from '../api/codec.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from '../api/index.ts'
 import { withinLimits } from '../waiting/index.ts'
-import { persist } from './entries.ts'
+import { retryThroughOutages } from './entries.ts'
 import { watchKeys } from './key-watch.ts'
 import type { SyncPorts } from './ports.ts'
 
@@ -76,7 +76,7 @@ export class Cell {
     given: AbortSignal | undefined,
   ): Promise<void> {
     const signal = given ?? new AbortController().signal
-    await persist(this.ports.scheduler, signal, async () => {
+    await retryThroughOutages(this.ports.scheduler, signal, async () => {
       const { revision, cell } = await this.readAt({ signal })
       if (enough(cell?.value)) return
       const range = { start: syncCellKey(this.resource) }

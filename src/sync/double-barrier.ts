@@ -12,7 +12,7 @@ import { withinLimits } from '../waiting/index.ts'
 import { followEntries } from './entries.ts'
 import type { Grant } from './grant.ts'
 import { watchKeys } from './key-watch.ts'
-import { Held } from './locks.ts'
+import { GrantHandle } from './locks.ts'
 import type { SyncPorts } from './ports.ts'
 
 /** Waits until `count` participants are in. Gives the grant back if that fails. */
@@ -25,7 +25,7 @@ export async function enterTogether(
   try {
     return await withinLimits(ports.scheduler, limits, async (signal) => {
       const either = signal === undefined ? grant.signal : AbortSignal.any([signal, grant.signal])
-      return new Arrival(ports, grant, await untilOpen(ports, grant, count, either))
+      return new Participant(ports, grant, await untilOpen(ports, grant, count, either))
     })
   } catch (error) {
     await grant[Symbol.asyncDispose]()
@@ -49,7 +49,7 @@ async function untilOpen(ports: SyncPorts, grant: Grant, count: number, signal: 
   return inside
 }
 
-class Arrival extends Held implements Together {
+class Participant extends GrantHandle implements Together {
   private readonly ports: SyncPorts
   private readonly others: ReadonlySet<number>
 

@@ -31,7 +31,7 @@ export function followEntries(
   signal: AbortSignal,
   see: (entries: Entries) => boolean,
 ): Promise<void> {
-  return persist(ports.scheduler, signal, async () => {
+  return retryThroughOutages(ports.scheduler, signal, async () => {
     const payload = await ports.engine.query('sync', 'inspect', encodeInspectArgs(resource), { signal })
     const { revision, holders, waiters } = decodeInspectResult(payload)
     const entries = new Map([...holders, ...waiters].map((one) => [one.sequence, one as SyncEntry]))
@@ -46,7 +46,11 @@ export function followEntries(
 }
 
 /** Repeats `work` while the cluster can't be reached, or has compacted away the revisions that `work` needs. */
-export async function persist(scheduler: Scheduler, signal: AbortSignal, work: () => Promise<void>): Promise<void> {
+export async function retryThroughOutages(
+  scheduler: Scheduler,
+  signal: AbortSignal,
+  work: () => Promise<void>,
+): Promise<void> {
   for (;;) {
     try {
       await work()

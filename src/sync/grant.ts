@@ -11,7 +11,7 @@ import { text } from './names.ts'
 import type { SyncPorts } from './ports.ts'
 import type { SharedSession } from './shared-session.ts'
 
-export interface GrantFacts {
+export interface GrantParams {
   readonly resource: SyncResource
   readonly token: number
   /** The revision at which the acquisition was enqueued. */
@@ -31,14 +31,14 @@ export class Grant implements Hold {
   readonly sequence: number
   readonly resource: SyncResource
   protected readonly ports: SyncPorts
-  private readonly facts: GrantFacts
+  private readonly facts: GrantParams
   private readonly controller = new AbortController()
   private readonly leave: () => void
   private ended: 'lost' | 'released' | undefined
   private timer: Timer | undefined
   private releasing: Promise<void> | undefined
 
-  constructor(ports: SyncPorts, facts: GrantFacts) {
+  constructor(ports: SyncPorts, facts: GrantParams) {
     this.ports = ports
     this.facts = facts
     this.resource = facts.resource

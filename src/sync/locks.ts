@@ -8,7 +8,7 @@ import { bytesOf } from './names.ts'
 import type { SyncPorts } from './ports.ts'
 
 /** The methods that all kinds have. */
-export abstract class Held {
+export abstract class GrantHandle {
   protected readonly grant: Grant
 
   constructor(grant: Grant) {
@@ -49,7 +49,7 @@ export abstract class Held {
 }
 
 /** A lock, one side of a read-write lock, or a permit of a semaphore. */
-export class HeldLock extends Held implements Lock {
+export class HeldLock extends GrantHandle implements Lock {
   async unlock(options?: RequestOptions): Promise<void> {
     requestRules.check(options, 'unlock')
     return this.grant.give(options)
@@ -57,7 +57,7 @@ export class HeldLock extends Held implements Lock {
 }
 
 /** The leadership of a candidate that has won an election. */
-export class HeldLeader extends Held implements Leader {
+export class HeldLeader extends GrantHandle implements Leader {
   private readonly ports: SyncPorts
 
   constructor(grant: Grant, ports: SyncPorts) {

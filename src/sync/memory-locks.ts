@@ -7,7 +7,7 @@ import type { Clock, Scheduler, Timer } from '../../base/index.ts'
 import type { AcquireOptions, Condition, Hold, HoldState } from '../api/index.ts'
 import { onAbort } from '../waiting/index.ts'
 import { nameBytes } from './names.ts'
-import { checkSignal, checkTimes, waitOver } from './options.ts'
+import { checkSignal, checkTimes, waitTimeoutError } from './options.ts'
 
 /** The source of grants for the plain interface. */
 export interface Grants {
@@ -55,7 +55,7 @@ export class MemoryLocks implements Grants {
     const queue = this.queues.get(key) ?? { holder: undefined, waiters: [] }
     this.queues.set(key, queue)
     if (queue.holder === undefined) return this.hold(key, queue, id, maxHold)
-    if (wait === 0) throw waitOver(wait)
+    if (wait === 0) throw waitTimeoutError(wait)
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined
       const settle = (end: () => void): void => {
@@ -70,7 +70,7 @@ export class MemoryLocks implements Grants {
       const untilMs = this.clock.monotonicMs() + (wait ?? Infinity)
       const plan = (): void => {
         const leftMs = untilMs - this.clock.monotonicMs()
-        if (leftMs <= 0) settle(() => reject(waitOver(wait)))
+        if (leftMs <= 0) settle(() => reject(waitTimeoutError(wait)))
         else if (leftMs < Infinity) timer = this.scheduler.after(Math.min(leftMs, timerMsMax), plan)
       }
       queue.waiters.push(waiter)

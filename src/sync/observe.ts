@@ -1,5 +1,5 @@
 /** Watches the leader of an election. A slow reader sees the latest leader, not every leader in between. */
-import { NitroError, isClosedInOrder } from '../../base/index.ts'
+import { NitroError, isClosedByOwner } from '../../base/index.ts'
 import type { SyncResource } from '../../execution/codec.ts'
 import type { LeaderView } from '../api/index.ts'
 import { onAbort } from '../waiting/index.ts'
@@ -19,7 +19,7 @@ export class Observation implements AsyncIterableIterator<LeaderView | undefined
   private readonly detach: () => void
   private latest: { readonly view: LeaderView | undefined } | undefined
   /** Token and value of the leader that was reported last. */
-  private told = ''
+  private lastReported = ''
   private steps: Step[] = []
   private ended: { error: unknown } | undefined
 
@@ -28,7 +28,7 @@ export class Observation implements AsyncIterableIterator<LeaderView | undefined
     if (signal?.aborted === true) this.finish(signal.reason)
     if (this.ended !== undefined) return
     followEntries(ports, resource, this.stop.signal, (entries) => this.see(entries)).catch((error: unknown) => {
-      this.finish(isClosedInOrder(error) ? undefined : error)
+      this.finish(isClosedByOwner(error) ? undefined : error)
     })
   }
 
@@ -42,8 +42,8 @@ export class Observation implements AsyncIterableIterator<LeaderView | undefined
     // A handover is one step with two revisions. The waiter gets its grant in the second, and no read can see the state in between.
     if (leader === undefined && entries.size > 0) return false
     const key = leader === undefined ? 'none' : `${leader.token} ${leader.value.join()}`
-    if (key !== this.told) {
-      this.told = key
+    if (key !== this.lastReported) {
+      this.lastReported = key
       this.latest = { view: leader }
       this.serve()
     }

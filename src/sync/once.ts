@@ -18,19 +18,19 @@ import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
-import { tell } from './tell.ts'
+import { callOnError } from './tell.ts'
 import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 
 const retryMs = 1_000
 /** The longest interval between checks of the wall clock, which may jump. */
-const lookMs = 10_000
+const clockCheckMs = 10_000
 /**
  * The job waits for a recorded time that is at most this far ahead, so that small clock corrections don't repeat a run.
  */
 const aheadMsMax = 60_000
 
-export interface OnceFacts {
+export interface JobParams {
   readonly resource: SyncResource
   readonly options: OnceOptions
   readonly schedule: Schedule | Promise<Schedule>
@@ -40,7 +40,7 @@ export interface OnceFacts {
 /** The part that one member takes in a job. */
 export class ScheduledJob implements OnceJob {
   private readonly acquirer: Acquirer
-  private readonly facts: OnceFacts
+  private readonly facts: JobParams
   private readonly cell: Cell
   private readonly scope: Scope
   private readonly stopping = new AbortController()
@@ -48,7 +48,7 @@ export class ScheduledJob implements OnceJob {
   private grant: Grant | undefined
   private readonly detach: () => void
 
-  constructor(acquirer: Acquirer, facts: OnceFacts) {
+  constructor(acquirer: Acquirer, facts: JobParams) {
     this.acquirer = acquirer
     this.facts = facts
     this.cell = new Cell(acquirer.ports, facts.resource)
@@ -108,15 +108,15 @@ export class ScheduledJob implements OnceJob {
     const { resource, options } = this.facts
     const { ttl, timeoutMs } = options
     const clock = new ClusterClock(this.acquirer, resource, { ttl, timeoutMs, signal: this.stopping.signal })
-    let noted = await this.cell.read({ timeoutMs })
-    if (noted === undefined) noted = await this.note(grant, noted, Math.floor(await clock.nowMs()))
-    while (noted !== undefined) {
-      const due = await this.untilDue(grant, schedule, clock, timeOf(noted))
+    let recorded = await this.cell.read({ timeoutMs })
+    if (recorded === undefined) recorded = await this.record(grant, recorded, Math.floor(await clock.nowMs()))
+    while (recorded !== undefined) {
+      const due = await this.untilDue(grant, schedule, clock, timeOf(recorded))
       if (due === undefined || !this.goesOn(grant)) return
       const { dueMs, nowMs } = due
       // Several missed times get one run, for the first of them, and all are recorded as done.
-      noted = await this.note(grant, noted, lastBefore(schedule, dueMs, nowMs))
-      if (noted !== undefined && this.goesOn(grant)) await this.run(grant, dueMs)
+      recorded = await this.record(grant, recorded, lastBefore(schedule, dueMs, nowMs))
+      if (recorded !== undefined && this.goesOn(grant)) await this.run(grant, dueMs)
     }
   }
 
@@ -129,19 +129,19 @@ export class ScheduledJob implements OnceJob {
     grant: Grant,
     schedule: Schedule,
     clock: ClusterClock,
-    notedMs: number,
+    recordedMs: number,
   ): Promise<{ readonly dueMs: number; readonly nowMs: number } | undefined> {
     // After the last time of the schedule the lock stays held, so that the other members go on waiting.
     let dueMs = Infinity
     while (this.goesOn(grant)) {
-      const nowMs = presentTime(notedMs, await clock.nowMs(), this.acquirer.ports.clock.wallMs())
-      const nextMs = nextTime(schedule, notedMs, nowMs, this.facts.options.missed)
-      const wasRewound = dueMs < notedMs
-      if (nextMs < notedMs && !wasRewound) this.report(notedInFuture(notedMs - nowMs))
+      const nowMs = presentTime(recordedMs, await clock.nowMs(), this.acquirer.ports.clock.wallMs())
+      const nextMs = nextTime(schedule, recordedMs, nowMs, this.facts.options.missed)
+      const wasRewound = dueMs < recordedMs
+      if (nextMs < recordedMs && !wasRewound) this.report(recordedInFuture(recordedMs - nowMs))
       // A planned time stays due when the clock passes it, unless it was planned by a clock that has turned out to be behind.
-      dueMs = wasRewound && nowMs >= notedMs ? nextMs : Math.min(dueMs, nextMs)
+      dueMs = wasRewound && nowMs >= recordedMs ? nextMs : Math.min(dueMs, nextMs)
       if (dueMs <= nowMs) return { dueMs, nowMs }
-      await this.sleep(Math.min(dueMs - nowMs, lookMs), grant)
+      await this.sleep(Math.min(dueMs - nowMs, clockCheckMs), grant)
     }
     return undefined
   }
@@ -159,7 +159,7 @@ export class ScheduledJob implements OnceJob {
    * Records a time. Returns undefined if another member has written the cell, which is impossible while the grant is
    * held. Throws `NotHeld`.
    */
-  private async note(grant: Grant, was: SyncCell | undefined, timeMs: number): Promise<SyncCell | undefined> {
+  private async record(grant: Grant, was: SyncCell | undefined, timeMs: number): Promise<SyncCell | undefined> {
     const writer = new ByteWriter(16)
     writer.uint(timeMs)
     const { timeoutMs } = this.facts.options
@@ -184,7 +184,7 @@ export class ScheduledJob implements OnceJob {
   }
 
   private report(error: unknown): void {
-    tell(this.facts.options.onError, error)
+    callOnError(this.facts.options.onError, error)
   }
 }
 
@@ -193,31 +193,31 @@ function timeOf(cell: SyncCell): number {
   return new ByteReader(cell.value).uint()
 }
 
-function isInFuture(notedMs: number, nowMs: number): boolean {
-  return notedMs - nowMs > aheadMsMax
+function isInFuture(recordedMs: number, nowMs: number): boolean {
+  return recordedMs - nowMs > aheadMsMax
 }
 
 /**
  * Returns the cluster's time, or the local time if both it and the recorded time show that the cluster's clock has
  * fallen behind.
  */
-function presentTime(notedMs: number, clusterMs: number, localMs: number): number {
-  return isInFuture(notedMs, clusterMs) && !isInFuture(notedMs, localMs) ? localMs : clusterMs
+function presentTime(recordedMs: number, clusterMs: number, localMs: number): number {
+  return isInFuture(recordedMs, clusterMs) && !isInFuture(recordedMs, localMs) ? localMs : clusterMs
 }
 
 /**
  * Returns the next time to run, or Infinity if there is none. It is never the recorded time itself, which has already
  * run.
  */
-function nextTime(schedule: Schedule, notedMs: number, nowMs: number, missed: OnceOptions['missed']): number {
-  if (isInFuture(notedMs, nowMs)) {
+function nextTime(schedule: Schedule, recordedMs: number, nowMs: number, missed: OnceOptions['missed']): number {
+  if (isInFuture(recordedMs, nowMs)) {
     const upcomingMs = schedule(nowMs) ?? Infinity
-    if (upcomingMs < notedMs) return upcomingMs
+    if (upcomingMs < recordedMs) return upcomingMs
   }
-  return schedule(missed === 'run' ? notedMs : Math.max(notedMs, nowMs)) ?? Infinity
+  return schedule(missed === 'run' ? recordedMs : Math.max(recordedMs, nowMs)) ?? Infinity
 }
 
-function notedInFuture(aheadMs: number): NitroError {
+function recordedInFuture(aheadMs: number): NitroError {
   const seconds = Math.round(aheadMs / 1_000)
   const message = `the last run of the job is stored as ${seconds} s in the future, so a clock is or was wrong; the job goes on from the present`
   return new NitroError('Conflict', message, { details: { aheadMs } })

@@ -9,7 +9,7 @@ import { checkMs } from './names.ts'
 export const timeToLiveMs = 10_000
 
 /** The resource that an acquisition asks for, and how. */
-export interface Wanted {
+export interface AcquireRequest {
   readonly resource: SyncResource
   readonly mode: SyncMode
   readonly capacity: number
@@ -17,7 +17,7 @@ export interface Wanted {
 }
 
 /** Checks all options of an acquisition. Throws `InvalidArgument`, `KeyTooLarge`, `ValueTooLarge`. */
-export function checkAcquire({ value }: Pick<Wanted, 'value'>, options: AcquireOptions): void {
+export function checkAcquire({ value }: Pick<AcquireRequest, 'value'>, options: AcquireOptions): void {
   checkTimes(options)
   if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs)
   checkSignal(options.signal)
@@ -42,7 +42,7 @@ export function checkTimes({ ttl, maxHold, wait }: Pick<AcquireOptions, 'ttl' | 
 /**
  * The error when `wait` has elapsed. Its detail `waitMs` distinguishes it from the timeout of an unresponsive cluster.
  */
-export function waitOver(wait: number | undefined): NitroError {
+export function waitTimeoutError(wait: number | undefined): NitroError {
   const message = wait === 0 ? 'others hold it, or wait for it' : `not granted within ${wait} ms`
   return new NitroError('Timeout', message, { executed: 'no', details: { waitMs: wait ?? 0 } })
 }

@@ -27,13 +27,13 @@ const plainRules = new OptionRules<PlainSyncOptions>({ cluster: 'any', namespace
 export function plainSync(options: PlainSyncOptions = {}): PlainSync {
   const { cluster, namespace } = readSyncOptions(options, plainRules, 'plainSync')
   namespaceBytes(namespace)
-  if (cluster === undefined) return new HeldByName(new MemoryLocks(), namespace)
+  if (cluster === undefined) return new NamedLocks(new MemoryLocks(), namespace)
   checkOptions(cluster)
   for (const verb of ['lock', 'leader']) checkFunction(Reflect.get(cluster, verb), `cluster.${verb}`)
-  return new HeldByName(cluster, namespace)
+  return new NamedLocks(cluster, namespace)
 }
 
-class HeldByName implements PlainSync {
+class NamedLocks implements PlainSync {
   private readonly grants: Grants
   private readonly namespace: BytesLike | undefined
   private readonly held = new Map<string, Hold & { unlock(): Promise<void> }>()

@@ -74,7 +74,7 @@ import {
   semaphoreRules,
   syncListRules,
 } from './option-rules.ts'
-import { checkAcquire, checkFunction, checkSignal, waitOver } from './options.ts'
+import { checkAcquire, checkFunction, checkSignal, waitTimeoutError } from './options.ts'
 import type { SyncPorts } from './ports.ts'
 import { refuseReentrant, runUnder } from './reentrancy.ts'
 import { scheduleOf } from './schedule.ts'
@@ -264,7 +264,7 @@ export class EngineSync implements Sync {
     refuseReentrant(this.ports.context, this.owner, resource)
     const grant = await this.acquirer.acquire({ resource, mode, capacity, value }, options)
     if (grant !== undefined) return grant
-    throw waitOver(0)
+    throw waitTimeoutError(0)
   }
 }
 

@@ -24,9 +24,9 @@ export interface SimulatedAppOptions extends Omit<AppOptions, 'cluster' | 'ports
 }
 
 /** How long a process waits before it tries again to reach the cluster. */
-const againMs = 100
+const retryMs = 100
 
-interface Ended {
+interface PendingStop {
   readonly promise: Promise<void>
   readonly resolve: () => void
 }
@@ -40,8 +40,8 @@ export class AppProcess {
   private readonly options: SimulatedAppOptions
   private opened: { readonly app: App; readonly client: Client } | undefined
   private starting: Promise<App> | undefined
-  private breakOff: (error: NitroError) => void = () => undefined
-  private ended: Ended | undefined
+  private rejectStart: (error: NitroError) => void = () => undefined
+  private ended: PendingStop | undefined
 
   constructor(process: ClientProcess, machine: Loopback, logger: Logger, options: SimulatedAppOptions) {
     simulatedRules.check(options, 'app')
@@ -91,7 +91,7 @@ export class AppProcess {
   private begin(): Promise<App> {
     this.process.start()
     this.starting = new Promise<App>((resolve, reject) => {
-      this.breakOff = reject
+      this.rejectStart = reject
       this.open().then(resolve, (error: unknown) => {
         reject(error)
         this.kill()
@@ -128,7 +128,7 @@ export class AppProcess {
         return await this.process.connect()
       } catch (error) {
         if (!isNitroError(error) || !error.retryable) throw error
-        await new Promise<void>((resolve) => void this.process.life.scheduler.after(againMs, resolve))
+        await new Promise<void>((resolve) => void this.process.life.scheduler.after(retryMs, resolve))
       }
     }
   }
@@ -160,7 +160,7 @@ export class AppProcess {
     this.machine.left(this.name)
     this.starting = undefined
     this.opened = undefined
-    this.breakOff(new NitroError('Closed', `${this.name} ended before its app had started`))
+    this.rejectStart(new NitroError('Closed', `${this.name} ended before its app had started`))
     this.ended?.resolve()
     this.ended = undefined
   }

@@ -18,7 +18,7 @@ import type { Inviters, LiveIdentity } from './trust/identities.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
 /** How often a client checks whether its certificate is still valid. */
-const lookAgainMs = 1_000
+const certificateCheckMs = 1_000
 
 export interface ClientWorld extends Inviters {
   readonly tls: 'on' | 'both' | undefined
@@ -123,10 +123,10 @@ export class ClientProcess implements ClusterClient {
 
   /** Redeems a new invite whenever the certificate has become invalid, because members cannot renew it then. */
   private watch(own: LiveIdentity, life: Life): void {
-    life.scheduler.after(lookAgainMs, () => void this.look(own, life))
+    life.scheduler.after(certificateCheckMs, () => void this.checkCertificate(own, life))
   }
 
-  private async look(own: LiveIdentity, life: Life): Promise<void> {
+  private async checkCertificate(own: LiveIdentity, life: Life): Promise<void> {
     if (this.own !== own) return
     try {
       if (own.isVoidAt(life.clock.wallMs())) own.replace(await this.invited())

@@ -6,7 +6,7 @@ import type { ReplicaSizes } from '../replica/index.ts'
 import type { DiskTiming } from './disk/disk.ts'
 import type { FoldSizes } from './folding.ts'
 import type { Life } from './process.ts'
-import type { LieName } from './reached/rows.ts'
+import type { BehaviourName } from './reached/rows.ts'
 
 /**
  * An older release to mix with this one. Until `untilMs`, each start of a member picks one of the two at random, and
@@ -43,7 +43,7 @@ export interface ClusterOptions {
   /**
    * The Byzantine members of a BFT cluster, each with its behaviour. They run all the time, and checkers ignore them.
    */
-  readonly liars?: Readonly<Record<string, LieName>>
+  readonly liars?: Readonly<Record<string, BehaviourName>>
   /** An older release that some members run until they are upgraded. */
   readonly older?: OlderRelease
   /**

@@ -22,7 +22,7 @@ import { addStandardCheckers } from './checkers/standard.ts'
 import { History } from './checkers/history.ts'
 import type { AppProcess, SimulatedAppOptions } from './app-process.ts'
 import type { ClientProcess, ClientTraits } from './client-process.ts'
-import { Guests } from './guests.ts'
+import { SimulatedProcesses } from './guests.ts'
 import type { StandardCheckers } from './checkers/standard.ts'
 import { Violations } from './checkers/violations.ts'
 import type { ClusterClient, ClusterOptions } from './cluster-options.ts'
@@ -30,16 +30,16 @@ import type { Damage } from './disk/damage.ts'
 import type { KvDamage } from './disk/faulty-kv.ts'
 import { Adversary } from './liars/adversary.ts'
 import { Member, addressOf } from './member.ts'
-import type { MemberEntry, MemberWorld } from './member.ts'
-import { defaultElectionTimeoutMs, defaultSkew, memberWorld, recentMsOf } from './member-world.ts'
+import type { MemberEntry, MemberContext } from './member.ts'
+import { defaultElectionTimeoutMs, defaultSkew, memberContext, recentMsOf } from './member-world.ts'
 import { VirtualProcess } from './process.ts'
 import type { Life } from './process.ts'
 import { SeededRandom } from './random.ts'
 import { Coverage } from './reached/coverage.ts'
-import { CoveragePicture } from './reached/picture.ts'
+import { NodeCoverage } from './reached/picture.ts'
 import type { DurabilityPoint } from './reached/rows.ts'
-import { ServicePicture } from './reached/service-picture.ts'
-import { SyncPicture } from './reached/sync-picture.ts'
+import { ServiceCoverage } from './reached/service-picture.ts'
+import { SyncCoverage } from './reached/sync-picture.ts'
 import { Trace } from './trace.ts'
 import { certifyMs } from './trust/certificates.ts'
 import { VirtualTime } from './virtual-time.ts'
@@ -98,9 +98,9 @@ export class Cluster {
   /** How long a frame takes in the network without faults. */
   readonly delayMs: readonly [min: number, max: number]
   /** The simulated processes other than nodes: clients, apps and runners. */
-  readonly guests: Guests
+  readonly guests: SimulatedProcesses
   private readonly members = new Map<string, Member>()
-  private readonly world: MemberWorld
+  private readonly world: MemberContext
   /** How members encrypt; undefined if they don't. */
   readonly tls: ClusterOptions['tls']
 
@@ -124,10 +124,10 @@ export class Cluster {
         isHonest: (name) => this.names.includes(name),
         answerBytesPerSecond: options.sizes?.answerBytesPerSecond,
       })
-    this.checkers.add(new CoveragePicture(this.coverage))
-    this.checkers.add(new ServicePicture(this.coverage))
+    this.checkers.add(new NodeCoverage(this.coverage))
+    this.checkers.add(new ServiceCoverage(this.coverage))
     const { log } = this.watched.sync
-    this.checkers.add(log.add(new SyncPicture(log, this.coverage)))
+    this.checkers.add(log.add(new SyncCoverage(log, this.coverage)))
     const { clock, scheduler } = new VirtualProcess('network', this.time).begin()
     this.network = new MemoryNetwork({
       clock,
@@ -138,8 +138,8 @@ export class Cluster {
     })
     const founders = Array.from({ length: size }, (_, i) => `n${i + 1}`)
     this.names = founders.filter((name) => !(name in liars))
-    this.world = memberWorld(this, options)
-    this.guests = new Guests(this, this.world)
+    this.world = memberContext(this, options)
+    this.guests = new SimulatedProcesses(this, this.world)
     const peers = Object.fromEntries(founders.map((name) => [name, addressOf(name)]))
     for (const name of founders) this.make(name, { peers })
   }

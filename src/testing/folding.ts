@@ -3,7 +3,7 @@
  * keep so little history that the compaction frontier advances often.
  */
 import type { Scheduler } from '../../base/index.ts'
-import { carryOut } from '../documents/fold-task.ts'
+import { runFoldTask } from '../documents/fold-task.ts'
 import { inlineFolding } from '../node/index.ts'
 import type { Folding } from '../replica/index.ts'
 
@@ -26,7 +26,7 @@ export function simulatedFolding(
   differs: (difference: string) => void,
 ): Folding {
   const keepBytes = sizes?.keepBytes ?? usualBytes
-  const folding = inlineFolding(scheduler, () => (task) => carryOut(task, keepBytes))
+  const folding = inlineFolding(scheduler, () => (task) => runFoldTask(task, keepBytes))
   return {
     timing: sizes,
     async fold(source, all) {

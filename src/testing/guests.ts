@@ -7,22 +7,22 @@ import { ClientProcess } from './client-process.ts'
 import type { ClientTraits, ClientWorld } from './client-process.ts'
 import { Loopback } from './loopback.ts'
 import { addressOf } from './member.ts'
-import type { MemberWorld } from './member.ts'
+import type { MemberContext } from './member.ts'
 import type { SeededRandom } from './random.ts'
 import type { RunnerMachine } from './workload/runners/machine.ts'
 
 /** How a simulated client process behaves, apart from its product options. */
-export interface GuestTraits extends Partial<Omit<ClientTraits, 'endpoints'>> {
+export interface ProcessTraits extends Partial<Omit<ClientTraits, 'endpoints'>> {
   /** Nodes that may be added later, and whose addresses the process knows. */
   readonly extra?: readonly string[] | undefined
 }
 
-interface GuestWorld extends ClientWorld {
+interface ProcessContext extends ClientWorld {
   readonly random: SeededRandom
   hosts(): readonly string[]
 }
 
-export class Guests {
+export class SimulatedProcesses {
   /** In the order in which they were made. */
   readonly names: string[] = []
   /** Clients that faults can hit. */
@@ -31,16 +31,16 @@ export class Guests {
   /** Processes that change documents, with and without a disk. */
   readonly devices: ClientProcess[] = []
   readonly machines: RunnerMachine[] = []
-  private readonly world: GuestWorld
-  private readonly logs: Pick<MemberWorld, 'logger'>
+  private readonly world: ProcessContext
+  private readonly logs: Pick<MemberContext, 'logger'>
   private readonly machine = new Loopback()
 
-  constructor(world: GuestWorld, logs: Pick<MemberWorld, 'logger'>) {
+  constructor(world: ProcessContext, logs: Pick<MemberContext, 'logger'>) {
     this.world = world
     this.logs = logs
   }
 
-  client(name: string, { extra = [], followLeader = true, ...traits }: GuestTraits): ClientProcess {
+  client(name: string, { extra = [], followLeader = true, ...traits }: ProcessTraits): ClientProcess {
     const { world } = this
     assert(!world.hosts().includes(name), () => `${name} is taken`)
     this.names.push(name)
@@ -48,19 +48,19 @@ export class Guests {
     return new ClientProcess(name, world, world.random.split(name), { ...traits, endpoints, followLeader })
   }
 
-  mortalClient(name: string, traits: GuestTraits): ClientProcess {
+  mortalClient(name: string, traits: ProcessTraits): ClientProcess {
     const client = this.client(name, traits)
     this.mortals.push(client)
     return client
   }
 
-  device(name: string, traits: GuestTraits): ClientProcess {
+  device(name: string, traits: ProcessTraits): ClientProcess {
     const device = this.client(name, traits)
     this.devices.push(device)
     return device
   }
 
-  app(name: string, options: SimulatedAppOptions, traits: GuestTraits): AppProcess {
+  app(name: string, options: SimulatedAppOptions, traits: ProcessTraits): AppProcess {
     const app = new AppProcess(this.client(name, traits), this.machine, this.logs.logger(name), options)
     this.apps.push(app)
     return app

@@ -11,7 +11,7 @@ import {
   clientFaultKinds,
   deviceFaultKinds,
   faultKinds,
-  lieNames,
+  behaviourNames,
   runnerFaultKinds,
 } from './reached/rows.ts'
 import type {
@@ -20,7 +20,7 @@ import type {
   DeviceFaultKind,
   DurabilityPoint,
   FaultKind,
-  LieName,
+  BehaviourName,
   RunnerFaultKind,
 } from './reached/rows.ts'
 import type { DiskTiming } from './disk/disk.ts'
@@ -40,7 +40,7 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   /** The consensus protocol. */
   readonly consensus: 'raft' | 'bft'
   /** The Byzantine members, each with its behaviour. */
-  readonly liars: Readonly<Record<string, LieName>>
+  readonly liars: Readonly<Record<string, BehaviourName>>
   /** The length of the fault phase. */
   readonly faultsMs: number
   /** Whether the cluster has formed before the first fault. */
@@ -145,7 +145,7 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
 }
 
 /** Ranges of the pause between faults, from long enough for normal work down to so short that there is hardly ever a quorum. */
-const rhythms: readonly (readonly [number, number])[] = [
+const faultPauses: readonly (readonly [number, number])[] = [
   [4_000, 12_000],
   [2_000, 6_000],
   [1_000, 3_500],
@@ -187,7 +187,7 @@ const commonness: Partial<Record<FaultKind, number>> = { blackout: 0.2, 'crash a
 /** The probability that a run leaves a kind out altogether. */
 const absentRate = 0.3
 
-export function drawKnobs(random: SeededRandom): Knobs {
+export function pickKnobs(random: SeededRandom): Knobs {
   const size = random.between(0, 1)
   const nodes = size < 0.85 ? 3 : size < 0.95 ? 5 : 1
   const lot = random.between(0, 1)
@@ -199,8 +199,8 @@ export function drawKnobs(random: SeededRandom): Knobs {
     faultsMs: 60_000,
     formFirst: random.chance(0.8),
     firstCrash: random.chance(0.25) ? random.pick(formingPoints) : undefined,
-    pauseMs: random.pick(rhythms),
-    weights: drawWeights(random, damage),
+    pauseMs: random.pick(faultPauses),
+    weights: pickWeights(random, damage),
     aimAtLeader: random.between(0.1, 0.7),
     damage,
     reconfigure: nodes === 3 && random.chance(0.35),
@@ -213,11 +213,11 @@ export function drawKnobs(random: SeededRandom): Knobs {
     clients: 3,
     workers: 2,
     stateClients: 2,
-    ...drawSync(random.split('sync')),
-    ...drawServices(random.split('services')),
-    ...drawStreams(random.split('streams')),
-    ...drawDocuments(random.split('documents')),
-    ...drawRunners(random.split('runners')),
+    ...pickSync(random.split('sync')),
+    ...pickServices(random.split('services')),
+    ...pickStreams(random.split('streams')),
+    ...pickDocuments(random.split('documents')),
+    ...pickRunners(random.split('runners')),
     ...knobsOfDraws(random.split('draws')),
     ...knobsOfModules(random.split('modules')),
     historyRevisions: random.split('history').pick([100_000, 100_000, 40]),
@@ -235,7 +235,7 @@ export function drawKnobs(random: SeededRandom): Knobs {
       [2, 20],
     ]),
     skew: random.pick([0, 0.005, 0.05, 0.2]),
-    disk: drawDisk(random),
+    disk: pickDisk(random),
     sizes: {
       flushIntervalMs: random.pick([10, 40, 200]),
       logRetainEntries: random.pick([4, 12, 60]),
@@ -259,14 +259,14 @@ export function drawKnobs(random: SeededRandom): Knobs {
  * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services, documents and
  * runners are tested on Raft only.
  */
-export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
+export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
   const random = from.split('liars')
   const drawnNodes = random.chance(0.9) ? 4 : 7
   const nodes = givenNodes ?? drawnNodes
   const founders = Array.from({ length: nodes }, (_, at) => `n${at + 1}`)
-  const liars: Record<string, LieName> = {}
+  const liars: Record<string, BehaviourName> = {}
   for (let left = faultyOf(nodes); left > 0; left--)
-    if (random.chance(0.7)) liars[random.pick(founders)] = random.pick(lieNames)
+    if (random.chance(0.7)) liars[random.pick(founders)] = random.pick(behaviourNames)
   return {
     nodes,
     liars,
@@ -300,7 +300,7 @@ export function drawLiars(from: SeededRandom, givenNodes?: number): Partial<Knob
   }
 }
 
-function drawWeights(random: SeededRandom, damage: DamageRule): Record<FaultKind, number> {
+function pickWeights(random: SeededRandom, damage: DamageRule): Record<FaultKind, number> {
   const weights: Partial<Record<FaultKind, number>> = {}
   for (const kind of faultKinds) {
     const absent = random.chance(absentRate) || (damage === 'none' && damagingKinds.has(kind))
@@ -315,7 +315,7 @@ function drawWeights(random: SeededRandom, damage: DamageRule): Record<FaultKind
  * Picks the knobs of clients with locks. It uses a random source of its own, so that it does not affect the other knobs
  * of a seed.
  */
-function drawSync(
+function pickSync(
   random: SeededRandom,
 ): Pick<Knobs, 'syncClients' | 'syncEveryMs' | 'syncMs' | 'syncPauseMs' | 'syncWeights'> {
   const weights = clientFaultKinds.map((kind) => [kind, random.chance(absentRate) ? 0 : random.between(0.2, 1)])
@@ -323,13 +323,13 @@ function drawSync(
     syncClients: random.pick([0, 0, 0, 2, 3]),
     syncEveryMs: random.between(200, 1_000),
     syncMs: 12_000,
-    syncPauseMs: random.pick(rhythms),
+    syncPauseMs: random.pick(faultPauses),
     syncWeights: Object.fromEntries(weights) as Record<ClientFaultKind, number>,
   }
 }
 
 /** Picks the knobs of services, also from a source of its own. */
-function drawServices(
+function pickServices(
   random: SeededRandom,
 ): Pick<Knobs, 'instances' | 'callEveryMs' | 'callMs' | 'appPauseMs' | 'appWeights'> {
   const weights = appFaultKinds.map((kind) => [kind, random.chance(absentRate) ? 0 : random.between(0.2, 1)])
@@ -337,13 +337,13 @@ function drawServices(
     instances: random.pick([0, 0, 0, 0, 0, 0, 0, 2, 2, 3]),
     callEveryMs: random.between(50, 300),
     callMs: 12_000,
-    appPauseMs: random.pick(rhythms),
+    appPauseMs: random.pick(faultPauses),
     appWeights: Object.fromEntries(weights) as Record<AppFaultKind, number>,
   }
 }
 
 /** Picks the knobs of streams, also from a source of its own. */
-function drawStreams(
+function pickStreams(
   random: SeededRandom,
 ): Pick<Knobs, 'streamApps' | 'streamEveryMs' | 'partitions' | 'retention' | 'consumerTtlMs' | 'streamSizes'> {
   return {
@@ -362,7 +362,7 @@ function drawStreams(
 }
 
 /** Picks the knobs of documents, also from a source of its own. */
-function drawDocuments(
+function pickDocuments(
   random: SeededRandom,
 ): Pick<Knobs, 'devices' | 'documentEveryMs' | 'documentMs' | 'devicePauseMs' | 'deviceWeights' | 'folds'> {
   const weights = deviceFaultKinds.map((kind) => [kind, random.chance(absentRate) ? 0 : random.between(0.2, 1)])
@@ -370,7 +370,7 @@ function drawDocuments(
     devices: random.pick([0, 0, 0, 0, 0, 0, 0, 0, 2, 3]),
     documentEveryMs: random.between(100, 600),
     documentMs: 20_000,
-    devicePauseMs: random.pick(rhythms),
+    devicePauseMs: random.pick(faultPauses),
     deviceWeights: Object.fromEntries(weights) as Record<DeviceFaultKind, number>,
     folds: {
       updateBytes: random.pick([200, 1_000, 4_000]),
@@ -382,19 +382,19 @@ function drawDocuments(
 }
 
 /** Picks the knobs of runners, also from a source of its own. */
-function drawRunners(
+function pickRunners(
   random: SeededRandom,
 ): Pick<Knobs, 'runners' | 'deployEveryMs' | 'runnerPauseMs' | 'runnerWeights'> {
   const weights = runnerFaultKinds.map((kind) => [kind, random.chance(absentRate) ? 0 : random.between(0.2, 1)])
   return {
     runners: random.split('number of machines').pick([2, 3, 3, 0, 0, 0, 0, 0]),
     deployEveryMs: random.between(2_000, 8_000),
-    runnerPauseMs: random.pick(rhythms.slice(0, 3)),
+    runnerPauseMs: random.pick(faultPauses.slice(0, 3)),
     runnerWeights: Object.fromEntries(weights) as Record<RunnerFaultKind, number>,
   }
 }
 
-function drawDisk(random: SeededRandom): DiskTiming {
+function pickDisk(random: SeededRandom): DiskTiming {
   const slow = random.pick([1, 1, 4])
   return {
     plainMs: [0.01 * slow, 0.1 * slow],

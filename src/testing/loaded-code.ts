@@ -6,7 +6,7 @@ import type { CodeLoaders } from '../replica/index.ts'
 import * as modules from '../replica/modules/index.ts'
 import * as simplex from '../replica/simplex/index.ts'
 
-export const loadedCode: CodeLoaders = {
+export const preloadedCode: CodeLoaders = {
   loadSimplex: () => Promise.resolve(simplex),
   loadModules: () => Promise.resolve(modules),
 }

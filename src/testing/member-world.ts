@@ -8,13 +8,13 @@ import type { ClusterOptions } from './cluster-options.ts'
 import type { Cluster } from './cluster.ts'
 import { defaultDiskTiming } from './disk/disk.ts'
 import { drawPorts } from './draws/habits.ts'
-import type { MemberWorld } from './member.ts'
-import { earFor } from './liars/ear.ts'
-import { Liar } from './liars/liar.ts'
-import { lies } from './liars/lies.ts'
+import type { MemberContext } from './member.ts'
+import { honestObserver } from './liars/ear.ts'
+import { ByzantineMember } from './liars/liar.ts'
+import { byzantineBehaviours } from './liars/lies.ts'
 import { nodeLogger } from './node-log.ts'
 import { durabilityPoints } from './reached/rows.ts'
-import type { CoverageRow, DurabilityPoint, LieName } from './reached/rows.ts'
+import type { CoverageRow, DurabilityPoint, BehaviourName } from './reached/rows.ts'
 
 /** The heartbeat interval, as in production. */
 export const defaultTickMs: number = defaultTiming.tickMs
@@ -45,7 +45,7 @@ const endings = {
   engine: 'module: member halted by its engine',
 } as const satisfies Record<string, CoverageRow>
 
-export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWorld {
+export function memberContext(cluster: Cluster, options: ClusterOptions): MemberContext {
   const { adversary, time, network, checkers, coverage, violations } = cluster
   return {
     time,
@@ -64,11 +64,14 @@ export function memberWorld(cluster: Cluster, options: ClusterOptions): MemberWo
     skew: options.skew ?? defaultSkew,
     logger: (name) => nodeLogger(name, () => time.nowMs, coverage, options.log),
     observer: (name) => (options.liars?.[name] === undefined ? checkers.observer(name) : undefined),
-    ear: (name) => earFor(name, checkers),
-    liar(member, random) {
+    honestObserver: (name) => honestObserver(name, checkers),
+    byzantine(member, random) {
       const name = options.liars?.[member.name]
-      const lied = (): void => coverage.hit(`liar: ${name as LieName}`)
-      return name && new Liar({ adversary, random, lied, status: () => member.node?.status() }, lies[name])
+      const lied = (): void => coverage.hit(`liar: ${name as BehaviourName}`)
+      return (
+        name &&
+        new ByzantineMember({ adversary, random, lied, status: () => member.node?.status() }, byzantineBehaviours[name])
+      )
     },
     draws: (member, life, random) => drawPorts(cluster, member, life, random),
     said: (name, said) => checkers.said(name, said),

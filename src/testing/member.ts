@@ -10,7 +10,7 @@ import { openNode } from '../node/index.ts'
 import type { Node } from '../node/index.ts'
 import type { ReplicaObserver, ReplicaSizes } from '../replica/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
-import type { Said } from './checkers/said.ts'
+import type { SentFrame } from './checkers/said.ts'
 import type { OlderRelease } from './cluster-options.ts'
 import type { DrawPorts } from './draws/habits.ts'
 import { simulatedFolding } from './folding.ts'
@@ -21,28 +21,28 @@ import type { DiskTiming } from './disk/disk.ts'
 import { VirtualProcess } from './process.ts'
 import type { Life } from './process.ts'
 import { operatorKey, simulatedKeys } from './liars/keys.ts'
-import type { Liar } from './liars/liar.ts'
-import { loadedCode } from './loaded-code.ts'
+import type { ByzantineMember } from './liars/liar.ts'
+import { preloadedCode } from './loaded-code.ts'
 import { engineError, simulatedWasm } from './modules/engine.ts'
 import type { EngineFaults } from './modules/engine.ts'
 import type { SeededRandom } from './random.ts'
-import type { Habit } from './reached/draw-rows.ts'
+import type { DrawMisbehaviour } from './reached/draw-rows.ts'
 import { socketTransport } from './socket.ts'
-import type { Mischief, SaysOn, Tongue } from './socket.ts'
+import type { MessageFaults, SentFrameListener, FrameInterceptor } from './socket.ts'
 import { simulatedCertificates } from './trust/certificates.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
 /** The context that all members share, and the callbacks through which they report. */
-export interface MemberWorld {
+export interface MemberContext {
   readonly time: VirtualTime
   readonly network: MemoryNetwork
   readonly programs: readonly Program[]
   readonly older: OlderRelease | undefined
   readonly consensus: 'raft' | 'bft'
   /** Creates the interceptor that observes an honest member of a BFT cluster. */
-  ear(name: string): Tongue
+  honestObserver(name: string): FrameInterceptor
   /** Creates the interceptor for one life of a Byzantine member. Returns undefined for an honest member. */
-  liar(member: Member, random: SeededRandom): Liar | undefined
+  byzantine(member: Member, random: SeededRandom): ByzantineMember | undefined
   /** A member's ports for draws in this life. */
   draws(member: Member, life: Life, random: SeededRandom): DrawPorts
   readonly tls: 'on' | 'both' | undefined
@@ -58,7 +58,7 @@ export interface MemberWorld {
   logger(name: string): Logger
   observer(name: string): ReplicaObserver | undefined
   /** A node of an encrypted cluster has sent a frame on a link that it has accepted. */
-  said(name: string, said: Said): void
+  said(name: string, said: SentFrame): void
   /** A node has found that a document was folded wrongly. */
   foldDiffers(name: string, difference: string): void
   /** A node's process has ended. */
@@ -80,7 +80,7 @@ export type MemberEntry =
   | { readonly invite: string }
 
 /** Whether a node may find its log or identity damaged or lost (`maybe`), or has found that (`sure`). */
-export type Ruin = 'no' | 'maybe' | 'sure'
+export type DataLoss = 'no' | 'maybe' | 'sure'
 
 export const addressOf = (name: string): string => `${name}:7400`
 
@@ -105,17 +105,17 @@ export class Member {
   lives = 0
   /** The last life in which the node was opened. That life has read everything that was on the disk at its start. */
   openedIn = 0
-  ruin: Ruin = 'no'
+  ruin: DataLoss = 'no'
   /** The faults on the node's outgoing messages to its peers. */
-  mischief: Mischief | undefined
+  mischief: MessageFaults | undefined
   /** How the node cheats in draws; empty for an honest node. */
-  habits: readonly Habit[] = []
+  habits: readonly DrawMisbehaviour[] = []
   engineFaults: EngineFaults | undefined
   /** The programs with which the node is started next. */
   programs: readonly Program[]
   /** The highest flag that the node offers when it is started next; undefined for all. */
   flagsUpTo: number | undefined
-  private readonly world: MemberWorld
+  private readonly world: MemberContext
   private entry: MemberEntry
   private readonly random: SeededRandom
   private disks = 0
@@ -126,7 +126,7 @@ export class Member {
   /** Whether this life lacks flags of the newest release. */
   private isHeldBack = false
 
-  constructor(name: string, world: MemberWorld, random: SeededRandom, entry: MemberEntry) {
+  constructor(name: string, world: MemberContext, random: SeededRandom, entry: MemberEntry) {
     this.name = name
     this.entry = entry
     this.address = addressOf(name)
@@ -164,8 +164,8 @@ export class Member {
     const number = ++this.lives
     this.running = true
     this.trace('start')
-    const liar = world.liar(this, this.random.split(`lies ${number}`))
-    const { sharing, keys, tongue } = world.draws(this, life, this.random.split(`draws ${number}`))
+    const byzantine = world.byzantine(this, this.random.split(`lies ${number}`))
+    const { sharing, keys, interceptor } = world.draws(this, life, this.random.split(`draws ${number}`))
     const log = { name, trace: time.trace, nowMs: () => time.nowMs }
     const { open, flags } = this.release(number)
     open({
@@ -184,7 +184,7 @@ export class Member {
       ...(world.tls === undefined ? {} : { tls: world.tls, foundingSecret, certificateTtlMs: world.certificateTtlMs }),
       ports: {
         ...this.disk.mount(life),
-        ...loadedCode,
+        ...preloadedCode,
         clock: life.clock,
         scheduler: life.scheduler,
         random: this.random.split(`life ${number}`),
@@ -193,13 +193,13 @@ export class Member {
         ...(world.tls === undefined
           ? {}
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
-        keys: consensus === 'bft' ? (liar?.keys ?? simulatedKeys) : keys,
+        keys: consensus === 'bft' ? (byzantine?.keys ?? simulatedKeys) : keys,
         sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(network.transport(name), life, log, {
           mischief: () => this.mischief,
-          says: this.ear(life),
-          tongue: liar ?? (consensus === 'bft' ? world.ear(name) : tongue),
+          onSent: this.frameListener(life),
+          interceptor: byzantine ?? (consensus === 'bft' ? world.honestObserver(name) : interceptor),
         }),
         logger: world.logger(name),
         metrics: silentMetrics,
@@ -223,7 +223,7 @@ export class Member {
   }
 
   /** Reports the frames sent on inbound links to the checkers. Unencrypted clusters need no such reports. */
-  private ear({ clock }: Life): SaysOn | undefined {
+  private frameListener({ clock }: Life): SentFrameListener | undefined {
     const { name, process, world } = this
     if (world.tls === undefined) return undefined
     return (security, version, kind) => {

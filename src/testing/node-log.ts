@@ -4,7 +4,7 @@
  */
 import type { LogFields, Logger } from '../../base/index.ts'
 import type { Coverage } from './reached/coverage.ts'
-import { marks } from './reached/rows.ts'
+import { rowsByLogMessage } from './reached/rows.ts'
 
 /** Makes the logger of one node. `line` gets the text of each line. Without `line`, no text is made. */
 export function nodeLogger(
@@ -16,7 +16,7 @@ export function nodeLogger(
   const write =
     (level: string) =>
     (fields: LogFields, message: string): void => {
-      const row = marks[message]
+      const row = rowsByLogMessage[message]
       if (row !== undefined) coverage.hit(row)
       line?.(`${nowMs().toFixed(3)} ${name} ${level} ${message} ${JSON.stringify(fields)}`)
     }

@@ -7,7 +7,7 @@ import { isNitroError, messageOf } from '../../base/index.ts'
 import type { Admin } from '../api/index.ts'
 import type { ClusterClient } from './cluster-options.ts'
 import type { Cluster } from './cluster.ts'
-import type { Atlas } from './faults/atlas.ts'
+import type { DamageBudget } from './faults/atlas.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf } from './member.ts'
 import type { SeededRandom } from './random.ts'
@@ -37,7 +37,7 @@ export class Operator {
   doing = ''
   lastError = ''
   private readonly cluster: Cluster
-  private readonly atlas: Atlas
+  private readonly damageBudget: DamageBudget
   private readonly knobs: Knobs
   private readonly random: SeededRandom
   private readonly process: ClusterClient
@@ -48,11 +48,11 @@ export class Operator {
   private next: number
   private ended = false
 
-  constructor(cluster: Cluster, atlas: Atlas, knobs: Knobs, renews?: () => void) {
+  constructor(cluster: Cluster, damageBudget: DamageBudget, knobs: Knobs, renews?: () => void) {
     this.renews = renews
     this.removalMs = knobs.drawers === 0 ? callMs : 10_000
     this.cluster = cluster
-    this.atlas = atlas
+    this.damageBudget = damageBudget
     this.knobs = knobs
     this.random = cluster.random.split('operator')
     this.process = cluster.client('operator')
@@ -63,7 +63,7 @@ export class Operator {
   async begin(): Promise<void> {
     for (;;) {
       await this.rest(this.random.between(...this.knobs.operatorPauseMs))
-      await this.mend()
+      await this.replaceLostMembers()
       if (this.ended) return
       this.busy = true
       await this.anyTask()
@@ -72,7 +72,7 @@ export class Operator {
   }
 
   /** Replaces every lost member. If another task is in progress, that task is completed first. */
-  async mend(): Promise<void> {
+  async replaceLostMembers(): Promise<void> {
     if (this.busy) return
     this.busy = true
     for (const name of this.cluster.ruined) await this.replace(name)
@@ -125,26 +125,26 @@ export class Operator {
 
   /** Changes the members, but not before the cluster is founded, and not while a node is damaged. */
   private async changeMembers(): Promise<void> {
-    if (!this.atlas.founded || this.atlas.broken().length > 0) return
-    this.atlas.changing = true
+    if (!this.damageBudget.founded || this.damageBudget.broken().length > 0) return
+    this.damageBudget.changing = true
     const { consensus, liars, names } = this.cluster
     const [sizeMin, sizeMax] = sizes[consensus]
     const size = names.length + liars.length
     if (size < sizeMax && (size <= sizeMin || this.random.chance(0.5))) await this.add(`n${this.next++}`)
-    else if (this.random.chance(0.7) || this.atlas.spare === 0) await this.remove()
+    else if (this.random.chance(0.7) || this.damageBudget.spare === 0) await this.remove()
     else await this.replaceHealthy()
     this.changes++
-    this.atlas.changing = false
+    this.damageBudget.changing = false
   }
 
   private async add(name: string): Promise<void> {
     this.note(`adds ${name}`)
     if (!this.signs)
-      await this.persist((admin) => admin.addMember(name, addressOf(name), { timeoutMs: 2_000 }), 'MemberExists')
+      await this.retry((admin) => admin.addMember(name, addressOf(name), { timeoutMs: 2_000 }), 'MemberExists')
     if (this.cluster.tls === undefined) this.cluster.add(name)
     else this.cluster.add(name, await this.invite())
     this.cluster.start(name)
-    if (this.signs) await this.persist(this.signed({ joining: [name] }), 'MemberExists')
+    if (this.signs) await this.retry(this.signed({ joining: [name] }), 'MemberExists')
     await this.promotion(name)
     this.cluster.coverage.hit('operator: member added')
   }
@@ -164,7 +164,7 @@ export class Operator {
 
   private async promotion(name: string): Promise<void> {
     this.note(`waits for the promotion of ${name}`)
-    await this.persist((admin) => checkVoter(admin, name), 'none')
+    await this.retry((admin) => checkVoter(admin, name), 'none')
     // A signed change makes the member a voter at once. It counts towards quorums from then on, but has no state yet.
     while (this.signs && this.cluster.node(name)?.status().ready !== true) await this.sleep(100)
   }
@@ -175,7 +175,7 @@ export class Operator {
     // The removed node ends by itself, perhaps before the answer arrives.
     this.cluster.release(name)
     const remove = (admin: Admin): Promise<void> => admin.removeMember(name, { timeoutMs: this.removalMs })
-    if (this.signs) await this.persist(this.signed({ leaving: [name] }), 'MemberUnknown')
+    if (this.signs) await this.retry(this.signed({ leaving: [name] }), 'MemberUnknown')
     else await this.takeOut(remove, 'MemberUnknown')
     await this.sleep(this.random.between(0, 2_000))
     this.cluster.crash(name)
@@ -189,7 +189,7 @@ export class Operator {
     this.note(`takes ${name} out of service`)
     this.cluster.wipe(name)
     await this.replace(name)
-    this.atlas.changing = true
+    this.damageBudget.changing = true
     this.cluster.coverage.hit('operator: member replaced')
   }
 
@@ -212,16 +212,16 @@ export class Operator {
       return
     }
     this.note(`replaces ${name}`)
-    this.atlas.changing = true
+    this.damageBudget.changing = true
     this.cluster.crash(name)
     // A repeated call does no harm. It only replaces the place that the first call made, which nobody has claimed.
     if (!this.signs)
       await this.takeOut((admin) => admin.replaceMember(name, undefined, { timeoutMs: this.removalMs }), 'none', name)
     if (this.cluster.tls === undefined) this.cluster.replace(name)
     else this.cluster.replace(name, await this.invite())
-    if (this.signs) await this.persist(this.signed({ joining: [name], leaving: [name] }), 'MemberExists', name)
+    if (this.signs) await this.retry(this.signed({ joining: [name], leaving: [name] }), 'MemberExists', name)
     await this.promotion(name)
-    this.atlas.changing = false
+    this.damageBudget.changing = false
     this.cluster.coverage.hit('repair: member replaced after damage')
   }
 
@@ -230,7 +230,7 @@ export class Operator {
    * as the error advises.
    */
   private takeOut(change: (admin: Admin) => Promise<void>, done: string, except = ''): Promise<void> {
-    if (this.knobs.drawers === 0) return this.persist(change, done, except)
+    if (this.knobs.drawers === 0) return this.retry(change, done, except)
     let refusals = 0
     const attempt = async (admin: Admin): Promise<void> => {
       if (refusals >= 2) {
@@ -244,7 +244,7 @@ export class Operator {
         throw error
       })
     }
-    return this.persist(attempt, done, except, this.removalMs)
+    return this.retry(attempt, done, except, this.removalMs)
   }
 
   // ---- the rest
@@ -296,12 +296,7 @@ export class Operator {
   }
 
   /** Asks one node after the other until the change is made. The error code `done` shows that an earlier attempt has made it. */
-  private async persist(
-    change: (admin: Admin) => Promise<void>,
-    done: string,
-    except = '',
-    ms = callMs,
-  ): Promise<void> {
+  private async retry(change: (admin: Admin) => Promise<void>, done: string, except = '', ms = callMs): Promise<void> {
     for (;;) {
       const name = this.random.pick(this.cluster.names)
       const node = name === except ? undefined : this.cluster.node(name)

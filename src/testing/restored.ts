@@ -11,10 +11,10 @@ import { labelOf } from './checkers/streams/facts.ts'
 import type { StreamLog } from './checkers/streams/log.ts'
 import { cluster } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
-import type { DrawWork } from './draws/work.ts'
+import type { DrawWorkload } from './draws/work.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf, dataDir } from './member.ts'
-import type { ModuleWork } from './modules/work.ts'
+import type { ModuleWorkload } from './modules/work.ts'
 import type { SavedSnapshot } from './operator.ts'
 import { limitsOf, sizesOf } from './settings-of-knobs.ts'
 import { standardPrograms } from './workload/standard.ts'
@@ -34,8 +34,8 @@ export async function checkRestored(
   history: History,
   run: Cluster,
   knobs: Knobs,
-  drawWork: DrawWork,
-  moduleWork: ModuleWork,
+  drawWork: DrawWorkload,
+  moduleWork: ModuleWorkload,
 ): Promise<void> {
   const world = cluster(3, {
     seed,
@@ -78,7 +78,7 @@ export async function checkRestored(
   const client = await world.answer(connected(world))
   for (const key of history.keys()) {
     const entry = await world.answer(client.store.get(key))
-    const wrong = judge(key, history.on(key), revision, entry?.text(), entry?.modRevision)
+    const wrong = keyError(key, history.on(key), revision, entry?.text(), entry?.modRevision)
     if (wrong !== undefined) report(wrong)
   }
   for (const what of await world.answer(wrongEvents(client, run.watched.streams.log)))
@@ -125,7 +125,7 @@ async function wrongEvents({ streams }: Client, log: StreamLog): Promise<string[
 }
 
 /** The error in the content of a key, if there is one. Counters are skipped, as they have no acknowledged revisions to compare with. */
-function judge(
+function keyError(
   key: string,
   operations: readonly Operation[],
   revision: number,

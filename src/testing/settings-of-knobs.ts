@@ -8,7 +8,7 @@ const apartSkew = 0.01
 const apartTtlMs = 180_000
 
 /** The same knobs without apps, devices, runners, draws and modules. */
-export function withoutGuests(knobs: Knobs): Knobs {
+export function withoutOptionalWorkloads(knobs: Knobs): Knobs {
   return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0, moduleCallers: 0 }
 }
 

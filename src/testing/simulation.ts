@@ -13,36 +13,36 @@ import type { Cluster } from './cluster.ts'
 import type { OlderRelease } from './cluster-options.ts'
 import { describeNodes } from './describe-nodes.ts'
 import { drawersOf } from './draws/knobs.ts'
-import { DrawWork } from './draws/work.ts'
+import { DrawWorkload } from './draws/work.ts'
 import { planAppFaults } from './faults/apps.ts'
-import { Atlas } from './faults/atlas.ts'
+import { DamageBudget } from './faults/atlas.ts'
 import { planClientFaults } from './faults/clients.ts'
 import { planDeviceFaults } from './faults/devices.ts'
 import { planDrawFaults } from './faults/draws.ts'
 import { planRunnerFaults } from './faults/runners.ts'
-import { Faults, planFaults } from './faults/schedule.ts'
+import { FaultInjector, planFaults } from './faults/schedule.ts'
 import type { PlannedFault } from './faults/schedule.ts'
 import { planTrustFaults } from './faults/trust.ts'
-import { drawKnobs, drawLiars } from './knobs.ts'
+import { pickKnobs, pickBftKnobs } from './knobs.ts'
 import type { Knobs } from './knobs.ts'
 import { moduleCallersOf } from './modules/knobs.ts'
-import { ModuleWork } from './modules/work.ts'
+import { ModuleWorkload } from './modules/work.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from './random.ts'
 import type { CoverageList } from './reached/coverage.ts'
-import type { LieName } from './reached/rows.ts'
+import type { BehaviourName } from './reached/rows.ts'
 import { watchRejections } from './real-turn.ts'
 import { checkRestored } from './restored.ts'
-import { certificateTtlMs, limitsOf, sizesOf, withoutGuests } from './settings-of-knobs.ts'
+import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './settings-of-knobs.ts'
 import type { Trace } from './trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workload/standard.ts'
 import type { WorkloadOperation } from './workload/operation.ts'
-import { DocumentWork } from './workload/documents/work.ts'
-import { RunnerWork } from './workload/runners/work.ts'
-import { ServiceWork } from './workload/services/work.ts'
-import { StreamWork } from './workload/streams/work.ts'
-import { SyncWork } from './workload/sync/work.ts'
-import { Workload } from './workload/workload.ts'
+import { DocumentWorkload } from './workload/documents/work.ts'
+import { RunnerWorkload } from './workload/runners/work.ts'
+import { ServiceWorkload } from './workload/services/work.ts'
+import { StreamWorkload } from './workload/streams/work.ts'
+import { SyncWorkload } from './workload/sync/work.ts'
+import { StoreWorkload } from './workload/workload.ts'
 
 const simulationRules = new OptionRules<SimulationOptions>({
   knobs: 'object',
@@ -100,10 +100,10 @@ const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFault
 /** The knobs of a seed, with some overridden. */
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
-  const knobs = { ...drawKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
-  if (given.consensus === 'bft') Object.assign(knobs, drawLiars(random, given.nodes), given, onlyOnRaft)
+  const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
+  if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
-  if (knobs.sessions < fewSessions) return withoutGuests(knobs)
+  if (knobs.sessions < fewSessions) return withoutOptionalWorkloads(knobs)
   return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
 }
 
@@ -116,8 +116,8 @@ function hasActivator({ liars }: Knobs): boolean {
  * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with an older release, `usurper` replaces
  * those.
  */
-function withMilderLies(knobs: Knobs): Knobs {
-  const fatal: readonly LieName[] = ['forger', 'time shifter', 'activator']
+function withMilderBehaviours(knobs: Knobs): Knobs {
+  const fatal: readonly BehaviourName[] = ['forger', 'time shifter', 'activator']
   const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
   return { ...knobs, liars: Object.fromEntries(liars) }
 }
@@ -126,9 +126,9 @@ function withMilderLies(knobs: Knobs): Knobs {
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
   const drawn = knobsOf(seed, options.knobs)
-  const knobs = options.older === undefined ? drawn : withMilderLies(drawn)
+  const knobs = options.older === undefined ? drawn : withMilderBehaviours(drawn)
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
-  const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutGuests(knobs) : knobs, options)
+  const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutOptionalWorkloads(knobs) : knobs, options)
   return run.whole()
 }
 
@@ -142,17 +142,17 @@ class Run {
   private readonly knobs: Knobs
   private readonly world: Cluster
   private readonly history: History
-  private readonly workload: Workload
-  private readonly stateWork: Workload
-  private readonly syncWork: SyncWork
-  private readonly serviceWork: ServiceWork
-  private readonly streamWork: StreamWork
-  private readonly documentWork: DocumentWork
-  private readonly runnerWork: RunnerWork
-  private readonly drawWork: DrawWork
-  private readonly moduleWork: ModuleWork
-  private readonly atlas: Atlas
-  private readonly faults: Faults
+  private readonly workload: StoreWorkload
+  private readonly stateWork: StoreWorkload
+  private readonly syncWork: SyncWorkload
+  private readonly serviceWork: ServiceWorkload
+  private readonly streamWork: StreamWorkload
+  private readonly documentWork: DocumentWorkload
+  private readonly runnerWork: RunnerWorkload
+  private readonly drawWork: DrawWorkload
+  private readonly moduleWork: ModuleWorkload
+  private readonly damageBudget: DamageBudget
+  private readonly faults: FaultInjector
   private readonly planned: readonly PlannedFault[]
   private readonly operator: Operator
   private readonly random: SeededRandom
@@ -184,8 +184,8 @@ class Run {
     })
     this.world.onNote = note
     this.history = this.world.history
-    const work = (name: string, operations: readonly WorkloadOperation[]): Workload =>
-      new Workload(name, this.world, this.history, {
+    const work = (name: string, operations: readonly WorkloadOperation[]): StoreWorkload =>
+      new StoreWorkload(name, this.world, this.history, {
         operations,
         everyMs: knobs.everyMs,
         hurryRate: knobs.hurryRate,
@@ -194,19 +194,19 @@ class Run {
       })
     this.workload = work('workload', standardOperations)
     this.stateWork = work('state workload', stateOperations)
-    this.syncWork = new SyncWork(this.world, knobs)
-    this.serviceWork = new ServiceWork(this.world, knobs)
-    this.streamWork = new StreamWork(this.world, knobs)
-    this.documentWork = new DocumentWork(this.world, knobs)
-    this.runnerWork = new RunnerWork(this.world, knobs)
-    this.drawWork = new DrawWork(this.world, knobs)
-    this.moduleWork = new ModuleWork(this.world, knobs)
-    this.atlas = new Atlas(this.world, knobs.damage)
-    this.faults = new Faults(this.world, this.atlas)
+    this.syncWork = new SyncWorkload(this.world, knobs)
+    this.serviceWork = new ServiceWorkload(this.world, knobs)
+    this.streamWork = new StreamWorkload(this.world, knobs)
+    this.documentWork = new DocumentWorkload(this.world, knobs)
+    this.runnerWork = new RunnerWorkload(this.world, knobs)
+    this.drawWork = new DrawWorkload(this.world, knobs)
+    this.moduleWork = new ModuleWorkload(this.world, knobs)
+    this.damageBudget = new DamageBudget(this.world, knobs.damage)
+    this.faults = new FaultInjector(this.world, this.damageBudget)
     const all = planFaults(this.world, knobs)
     for (const plan of plans) all.push(...plan(this.world, knobs, all.length))
     this.planned = only === undefined ? all : all.filter(({ number }) => only.has(number))
-    this.operator = new Operator(this.world, this.atlas, knobs, () => this.drawWork.key.renews())
+    this.operator = new Operator(this.world, this.damageBudget, knobs, () => this.drawWork.key.renews())
     this.random = this.world.random.split('simulation')
     this.safetyOnly = knobs.damage === 'any'
   }
@@ -299,7 +299,7 @@ class Run {
     const { world, workload, operator, knobs } = this
     operator.end()
     this.syncWork.hurry = true
-    for (const work of [this.streamWork, this.drawWork, this.moduleWork]) work.calm()
+    for (const work of [this.streamWork, this.drawWork, this.moduleWork]) work.endFaults()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
     if (kept !== undefined) {
       const down = world.names.filter((name) => !kept.includes(name))
@@ -311,7 +311,7 @@ class Run {
     world.note('all', 'healed')
     this.faults.end()
     const healedMs = world.time.nowMs
-    await this.operated()
+    await this.awaitOperator()
     await this.progress()
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
@@ -325,13 +325,13 @@ class Run {
   }
 
   /** Waits until the operator's task is done and every lost member is replaced, even if a loss shows only when the member starts. */
-  private async operated(): Promise<void> {
+  private async awaitOperator(): Promise<void> {
     const { world, operator } = this
     await world.until(
       () => world.names.every((name) => world.node(name) !== undefined || world.ruined.has(name)),
       progressMs,
     )
-    void operator.mend()
+    void operator.replaceLostMembers()
     if (await world.until(() => operator.idle, replacementMs)) return
     const { doing, lastError } = operator
     world.violations.add('progress', `the operator gets stuck, ${doing}: ${lastError}; ${describeNodes(world)}`)
@@ -339,12 +339,13 @@ class Run {
 
   /** A bare majority of nodes that can go on alone; undefined while members are being changed or a node is lost. */
   private bareMajority(): string[] | undefined {
-    const { world, atlas, operator, random } = this
+    const { world, damageBudget, operator, random } = this
     // All nodes are needed to found the cluster and to activate the first version of each program.
     if (world.watched.machines.highest === 0 || !world.watched.inForce.whole) return undefined
-    if (atlas.spare === 0 || atlas.broken().length > 0 || operator.busy) return undefined
+    if (damageBudget.spare === 0 || damageBudget.broken().length > 0 || operator.busy) return undefined
     const names = [...world.names]
-    while (names.length > world.names.length - atlas.spare) names.splice(Math.floor(random.between(0, names.length)), 1)
+    while (names.length > world.names.length - damageBudget.spare)
+      names.splice(Math.floor(random.between(0, names.length)), 1)
     return names
   }
 
@@ -368,10 +369,10 @@ class Run {
   /** Waits until every watch has reached the newest revision, and every lease that nobody renews has ended. */
   private async stateSettles(): Promise<void> {
     const { world, knobs } = this
-    const { desk } = this.stateWork
+    const { shared } = this.stateWork
     const { history, leases } = world.watched
-    desk.hurry = true
-    const leftMs = desk.ttlMsMax / (1 - knobs.skew) + progressMs
+    shared.hurry = true
+    const leftMs = shared.ttlMsMax / (1 - knobs.skew) + progressMs
     if (!(await world.until(() => leases.attached().length === 0, leftMs))) {
       world.violations.add(
         'lease bound',
@@ -381,10 +382,10 @@ class Run {
     const { revision } = history
     // The request is repeated, because a node that lags answers with an older revision, and a lost connection loses the request.
     for (let asked = 0; asked < progressRequests; asked++) {
-      for (const { watch } of desk.behind(revision)) watch.requestProgress()
-      if (await world.until(() => desk.behind(revision).length === 0, progressMs / progressRequests)) return
+      for (const { watch } of shared.behind(revision)) watch.requestProgress()
+      if (await world.until(() => shared.behind(revision).length === 0, progressMs / progressRequests)) return
     }
-    const behind = desk.behind(revision).map(({ name, through }) => `${name} is at ${through}`)
+    const behind = shared.behind(revision).map(({ name, through }) => `${name} is at ${through}`)
     world.violations.add('watch guarantees', `watches do not come to revision ${revision}: ${behind.join('; ')}`)
   }
 
@@ -420,7 +421,7 @@ class Run {
       )
     }
     // Damage to a file that is read only at a start shows now.
-    await this.operated()
+    await this.awaitOperator()
     await this.convergence(' after a loss of power')
   }
 

@@ -23,7 +23,7 @@ const ordering: ReadonlySet<number> = new Set([frameKinds.raft, frameKinds.bft])
  * Faults on a core's outgoing messages. Links deliver each message in order and once, but the core promises to work with weaker
  * guarantees. That is tested here, so that links can be replaced by a transport that does not have these guarantees.
  */
-export interface Mischief {
+export interface MessageFaults {
   readonly random: SeededRandom
   /** The share of messages that are sent twice. `heldRate` is the share that is held back for up to `heldMs`, so that others overtake. */
   readonly twiceRate: number
@@ -32,29 +32,29 @@ export interface Mischief {
 }
 
 /** Receives the first two bytes of each frame that the process sends on inbound links. */
-export type SaysOn = (security: LinkSecurity | undefined, version: number, kind: number) => void
+export type SentFrameListener = (security: LinkSecurity | undefined, version: number, kind: number) => void
 
 /** Observes the frames of a process, and can replace those that it sends. */
-export interface Tongue {
+export interface FrameInterceptor {
   /** Returns the frames to send in place of this one, or undefined to send it unchanged. */
-  says(link: Link, frame: readonly Uint8Array[]): readonly Uint8Array[] | undefined
+  onSend(link: Link, frame: readonly Uint8Array[]): readonly Uint8Array[] | undefined
   /** A frame was received. */
-  hears(frame: Uint8Array): void
+  onReceive(frame: Uint8Array): void
   /** The process ends a link because of an error. */
-  closes?(link: Link, error: NitroError): void
+  onClose?(link: Link, error: NitroError): void
 }
 
 /** The optional hooks between a process and its links. */
-export interface SocketTraits {
-  readonly mischief?: () => Mischief | undefined
-  readonly says?: SaysOn | undefined
-  readonly tongue?: Tongue | undefined
+export interface SocketHooks {
+  readonly mischief?: () => MessageFaults | undefined
+  readonly onSent?: SentFrameListener | undefined
+  readonly interceptor?: FrameInterceptor | undefined
 }
 
 /** A transport whose callbacks and promises belong to one life of a process. */
-export function socketTransport(network: Transport, life: Life, log: SocketLog, traits: SocketTraits = {}): Transport {
+export function socketTransport(network: Transport, life: Life, log: SocketLog, traits: SocketHooks = {}): Transport {
   const socket = (link: Link, isHeard = false): Link =>
-    new Socket(link, life, log, isHeard ? traits : { ...traits, says: undefined })
+    new Socket(link, life, log, isHeard ? traits : { ...traits, onSent: undefined })
   return {
     listen: (address, accept) =>
       network.listen(address, (link) => life.enter('accept', 0, () => accept(socket(link, true)))),
@@ -78,13 +78,13 @@ class Socket implements Link {
   private readonly link: Link
   private readonly life: Life
   private readonly log: SocketLog
-  private readonly traits: SocketTraits
+  private readonly traits: SocketHooks
   private queue: Delivery[] = []
   private planned = false
   private paused = false
   private closed = false
 
-  constructor(link: Link, life: Life, log: SocketLog, traits: SocketTraits) {
+  constructor(link: Link, life: Life, log: SocketLog, traits: SocketHooks) {
     this.traits = traits
     this.link = link
     this.life = life
@@ -130,24 +130,24 @@ class Socket implements Link {
       else if (!(next instanceof Uint8Array)) handlers.close(next.error)
       else if (!this.closed) {
         log.trace.add(log.nowMs(), log.name, 'frame', next)
-        this.traits.tongue?.hears(next)
+        this.traits.interceptor?.onReceive(next)
         handlers.frame(next)
       }
     }
   }
 
-  private hear([header]: readonly Uint8Array[]): void {
-    this.traits.says?.(this.security, header?.[0] ?? 0, header?.[1] ?? 0)
+  private reportSent([header]: readonly Uint8Array[]): void {
+    this.traits.onSent?.(this.security, header?.[0] ?? 0, header?.[1] ?? 0)
   }
 
   send(frame: Uint8Array): boolean {
-    this.hear([frame])
+    this.reportSent([frame])
     return this.link.send(frame)
   }
 
   sendParts(parts: readonly Uint8Array[]): boolean {
-    this.hear(parts)
-    const instead = this.traits.tongue?.says(this.link, parts)
+    this.reportSent(parts)
+    const instead = this.traits.interceptor?.onSend(this.link, parts)
     if (instead !== undefined) {
       for (const frame of instead) this.link.send(frame)
       return true
@@ -167,7 +167,7 @@ class Socket implements Link {
   }
 
   sendCopy(parts: readonly Uint8Array[]): boolean {
-    this.hear(parts)
+    this.reportSent(parts)
     return this.link.sendCopy(parts)
   }
 
@@ -191,7 +191,7 @@ class Socket implements Link {
   }
 
   close(error?: NitroError): void {
-    if (error !== undefined) this.traits.tongue?.closes?.(this.link, error)
+    if (error !== undefined) this.traits.interceptor?.onClose?.(this.link, error)
     this.closed = true
     this.link.close(error)
   }

@@ -26,7 +26,7 @@ import { encodeCommand, encodeSessionArgs, maxCommandBytes, sessionIdBytes } fro
 import type { Caller } from '../../execution/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
 import type { CommandChannel } from './channel.ts'
-import { MachineRequests, Request, worthRepeating } from './requests.ts'
+import { MachineRequests, Request, isRetryable } from './requests.ts'
 import type { PayloadReader, RequestsOptions } from './requests.ts'
 
 /** How many numbers the machine keeps answers for. */
@@ -219,7 +219,7 @@ export class CommandSession extends MachineRequests<Command> {
 
   private attempt(command: Command, bytes: Uint8Array): void {
     const { start, end, args } = command
-    const tag = this.underWay.add(command)
+    const tag = this.inFlight.add(command)
     command.tag = tag
     if (command.isSplit) this.channel.submitParts?.(bytes, start, end, args, this, tag)
     else this.channel.submit(bytes.subarray(start, end), this, tag)
@@ -321,7 +321,7 @@ export class CommandSession extends MachineRequests<Command> {
     this.state = 'none'
     if (this.closed) return
     if (error.code === 'UserEmpty' && opening !== undefined && this.canBeNamed(opening)) return this.open(true)
-    if (worthRepeating(error)) {
+    if (isRetryable(error)) {
       this.state = 'refused'
       for (let at = this.queueAt; at < this.queue.length; at++) (this.queue[at] as Command).lastError = error
       this.retryLater()

@@ -33,12 +33,12 @@ export { type PayloadReader, Request, Requests, type RequestsOptions } from './r
 export { TagTable } from './tags.ts'
 export { WatchChunk, type WatchChannel, type WatchPort, type WatchSink } from './watch-channel.ts'
 export {
-  readWatchAsks,
-  readWatchTells,
-  type WatchAsks,
-  WatchAskWriter,
-  type WatchTells,
-  WatchTellWriter,
+  readWatchRequests,
+  readWatchUpdates,
+  type WatchRequestHandler,
+  WatchRequestWriter,
+  type WatchUpdateHandler,
+  WatchUpdateWriter,
   type WireWatchRequest,
 } from './watch-frames.ts'
 export { WatchSession, type WatchSessionOptions } from './watch-session.ts'

@@ -17,7 +17,7 @@ interface ReadingOptions extends ReadOptions {
   readonly reader?: PayloadReader<unknown>
 }
 
-class QueryTry extends Request<unknown> {
+class PendingQuery extends Request<unknown> {
   readonly consistency: Consistency
   readonly caller: Caller | undefined
 
@@ -33,7 +33,7 @@ export interface QueryRetrierOptions extends RequestsOptions {
 }
 
 /** Repeats queries until they are answered, their deadline passes, or they are aborted. */
-export class QueryRetrier extends MachineRequests<QueryTry> {
+export class QueryRetrier extends MachineRequests<PendingQuery> {
   protected override readonly optionRules = readRules
   private readonly channel: QueryChannel
 
@@ -60,19 +60,19 @@ export class QueryRetrier extends MachineRequests<QueryTry> {
       const message = `consistency is ${JSON.stringify(consistency)}; it must be linearizable or committed`
       return Promise.reject(new NitroError('InvalidArgument', message))
     }
-    const request = new QueryTry(program, method, args, consistency, caller)
+    const request = new PendingQuery(program, method, args, consistency, caller)
     request.reader = options?.reader
     return this.begin(request, options) as Promise<Uint8Array>
   }
 
-  protected override enter(request: QueryTry): void {
+  protected override enter(request: PendingQuery): void {
     this.again(request)
   }
 
-  protected override again(request: QueryTry): void {
+  protected override again(request: PendingQuery): void {
     const { program, method, args, consistency, caller } = request
     const leftMs = Math.max(1, request.deadlineMs - this.clock.monotonicMs())
-    request.tag = this.underWay.add(request)
+    request.tag = this.inFlight.add(request)
     this.channel.query(program, method, args, consistency, leftMs, this, request.tag, caller)
   }
 

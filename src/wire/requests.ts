@@ -90,7 +90,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   protected readonly clock: Clock
   protected readonly scheduler: Scheduler
   protected readonly random: Random
-  protected readonly underWay = new TagTable<R>()
+  protected readonly inFlight = new TagTable<R>()
   protected closed = false
   private closedBy: NitroError | undefined
   private readonly defaultTimeoutMs: number
@@ -199,7 +199,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
 
   /** Ends the attempt with this tag and returns its request; undefined when no request waits for the attempt. */
   protected take(tag: number): R | undefined {
-    const request = this.underWay.take(tag)
+    const request = this.inFlight.take(tag)
     if (request !== undefined) request.tag = -1
     return request
   }
@@ -215,7 +215,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   /** An attempt ended in an error. */
   protected refused(request: R, error: NitroError): void {
     request.lastError = error
-    if (this.closed || !worthRepeating(error)) {
+    if (this.closed || !isRetryable(error)) {
       this.fail(request, request.uncertain && error.executed === 'no' ? withExecuted(error, 'maybe') : error)
       return
     }
@@ -312,7 +312,7 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
     this.live--
     this.liveBytes -= request.args.length
     request.signal?.removeEventListener('abort', request)
-    if (tag >= 0) this.underWay.take(tag)
+    if (tag >= 0) this.inFlight.take(tag)
     request.tag = -1
   }
 }
@@ -360,7 +360,7 @@ export abstract class MachineRequests<R extends Request<unknown>> extends Reques
  * Whether another attempt may succeed. `Closed` counts as repeatable: it says that the other end is closed, and another node can replace
  * that one. When this end is closed, nothing is repeated anyway.
  */
-export function worthRepeating(error: NitroError): boolean {
+export function isRetryable(error: NitroError): boolean {
   // The machine has decided, and would give the same answer to a retry. Only the caller can issue a new command.
   if (error.code === 'Conflict' || (error.code === 'Overloaded' && error.details['reason'] !== undefined)) return false
   return (error.retryable || error.code === 'Closed') && error.executed !== 'yes'

@@ -19,8 +19,8 @@ import { decodeResult, errorResult, explainedResult, readKeyRange, writeKeyRange
 import type { Caller } from '../../execution/codec.ts'
 import type { WatchRequest } from '../api/index.ts'
 
-const asks = { open: 0, close: 1, credit: 2, progress: 3 } as const
-const tells = { opened: 0, events: 1, progress: 2, progressAll: 3, ended: 4 } as const
+const requestKinds = { open: 0, close: 1, credit: 2, progress: 3 } as const
+const updateKinds = { opened: 0, events: 1, progress: 2, progressAll: 3, ended: 4 } as const
 const bits = { puts: 1, deletes: 2, emits: 4, previous: 8 } as const
 /** The most watches that one message can be about. */
 const idsMax = 1 << 20
@@ -32,7 +32,7 @@ export type WireWatchRequest = Omit<WatchRequest, 'progressMs'> & {
 }
 
 /** Gathers the requests of a client. */
-export class WatchAskWriter {
+export class WatchRequestWriter {
   private readonly out = new ByteWriter(1024)
 
   get empty(): boolean {
@@ -42,7 +42,7 @@ export class WatchAskWriter {
   open(id: number, request: WireWatchRequest): void {
     const { out } = this
     const { puts, deletes, emits, previous } = request
-    out.u8(asks.open)
+    out.u8(requestKinds.open)
     out.uint(id)
     writeKeyRange(out, request.range)
     out.u8(
@@ -53,18 +53,18 @@ export class WatchAskWriter {
   }
 
   close(id: number): void {
-    this.out.u8(asks.close)
+    this.out.u8(requestKinds.close)
     this.out.uint(id)
   }
 
   credit(id: number, bytes: number): void {
-    this.out.u8(asks.credit)
+    this.out.u8(requestKinds.credit)
     this.out.uint(id)
     this.out.uint(bytes)
   }
 
   progress(id: number): void {
-    this.out.u8(asks.progress)
+    this.out.u8(requestKinds.progress)
     this.out.uint(id)
   }
 
@@ -77,7 +77,7 @@ export class WatchAskWriter {
 }
 
 /** Takes the requests of a client. */
-export interface WatchAsks {
+export interface WatchRequestHandler {
   open(id: number, request: WireWatchRequest): void
   close(id: number): void
   credit(id: number, bytes: number): void
@@ -85,15 +85,15 @@ export interface WatchAsks {
 }
 
 /** Reads a watch frame. Byte strings are views. Throws `MalformedFrame` at damage, after passing on the requests before it. */
-export function readWatchAsks(payload: Uint8Array, to: WatchAsks): void {
+export function readWatchRequests(payload: Uint8Array, to: WatchRequestHandler): void {
   const from = new ByteReader(payload)
   while (from.remaining > 0) {
     const kind = from.u8()
     const id = from.uint()
-    if (kind === asks.open) to.open(id, readRequest(from))
-    else if (kind === asks.close) to.close(id)
-    else if (kind === asks.credit) to.credit(id, from.uint())
-    else if (kind === asks.progress) to.progress(id)
+    if (kind === requestKinds.open) to.open(id, readRequest(from))
+    else if (kind === requestKinds.close) to.close(id)
+    else if (kind === requestKinds.credit) to.credit(id, from.uint())
+    else if (kind === requestKinds.progress) to.progress(id)
     else throw malformed(`unknown request kind ${kind}`)
   }
 }
@@ -115,7 +115,7 @@ function readRequest(from: ByteReader): WireWatchRequest {
 }
 
 /** Gathers the messages of a node to its watches. */
-export class WatchTellWriter {
+export class WatchUpdateWriter {
   private out = new ByteWriter(4096)
 
   get sizeBytes(): number {
@@ -123,14 +123,14 @@ export class WatchTellWriter {
   }
 
   opened(id: number, revision: number): void {
-    this.out.u8(tells.opened)
+    this.out.u8(updateKinds.opened)
     this.out.uint(id)
     this.out.uint(revision)
   }
 
   events(ids: readonly number[], more: boolean, through: number, events: Uint8Array): void {
     const { out } = this
-    out.u8(tells.events)
+    out.u8(updateKinds.events)
     out.u8(more ? 1 : 0)
     this.ids(ids)
     out.uint(through)
@@ -138,19 +138,19 @@ export class WatchTellWriter {
   }
 
   progress(id: number, revision: number): void {
-    this.out.u8(tells.progress)
+    this.out.u8(updateKinds.progress)
     this.out.uint(id)
     this.out.uint(revision)
   }
 
   progressAll(revision: number, except: readonly number[]): void {
-    this.out.u8(tells.progressAll)
+    this.out.u8(updateKinds.progressAll)
     this.out.uint(revision)
     this.ids(except)
   }
 
   ended(id: number, error: NitroError, withMessage = false): void {
-    this.out.u8(tells.ended)
+    this.out.u8(updateKinds.ended)
     this.out.uint(id)
     this.out.blob(withMessage ? explainedResult(error) : errorResult(error))
   }
@@ -169,7 +169,7 @@ export class WatchTellWriter {
 }
 
 /** Takes the messages of a node to its watches. */
-export interface WatchTells {
+export interface WatchUpdateHandler {
   opened(id: number, revision: number): void
   events(ids: readonly number[], more: boolean, through: number, events: Uint8Array): void
   progress(id: number, revision: number): void
@@ -178,18 +178,18 @@ export interface WatchTells {
 }
 
 /** Reads a watchEvents frame. Byte strings are views. Throws `MalformedFrame` at damage, after passing on the messages before it. */
-export function readWatchTells(payload: Uint8Array, to: WatchTells): void {
+export function readWatchUpdates(payload: Uint8Array, to: WatchUpdateHandler): void {
   const from = new ByteReader(payload)
   while (from.remaining > 0) {
     const kind = from.u8()
-    if (kind === tells.opened) to.opened(from.uint(), from.uint())
-    else if (kind === tells.events) {
+    if (kind === updateKinds.opened) to.opened(from.uint(), from.uint())
+    else if (kind === updateKinds.events) {
       const more = from.u8()
       if (more > 1) throw malformed(`events with more ${more}`)
       to.events(readIds(from), more === 1, from.uint(), from.blob())
-    } else if (kind === tells.progress) to.progress(from.uint(), from.uint())
-    else if (kind === tells.progressAll) to.progressAll(from.uint(), readIds(from))
-    else if (kind === tells.ended) to.ended(from.uint(), readError(from.blob()))
+    } else if (kind === updateKinds.progress) to.progress(from.uint(), from.uint())
+    else if (kind === updateKinds.progressAll) to.progressAll(from.uint(), readIds(from))
+    else if (kind === updateKinds.ended) to.ended(from.uint(), readError(from.blob()))
     else throw malformed(`unknown update kind ${kind}`)
   }
 }

@@ -14,7 +14,7 @@ import type { Backoff, Random, Scheduler, Timer } from '../../base/index.ts'
 import type { Caller, DecodedRevision } from '../../execution/codec.ts'
 import type { WatchDelivery, WatchHandle, WatchListener, WatchRequest } from '../api/index.ts'
 import { requestBackoff } from './alarm.ts'
-import { worthRepeating } from './requests.ts'
+import { isRetryable } from './requests.ts'
 import type { WatchChannel, WatchChunk, WatchPort, WatchSink } from './watch-channel.ts'
 
 /** A request for a watch, with the user for whom it is: undefined for the channel's own user. */
@@ -28,22 +28,22 @@ export interface WatchSessionOptions {
   readonly random: Random
   readonly channel: WatchChannel
   /** Further errors after which a watch is opened again. Default: none. */
-  readonly isPassing?: (error: NitroError) => boolean
+  readonly isTransient?: (error: NitroError) => boolean
 }
 
 /** All watches of one client or node. */
 export class WatchSession {
   readonly scheduler: Scheduler
   readonly channel: WatchChannel
-  private readonly isPassing: (error: NitroError) => boolean
+  private readonly isTransient: (error: NitroError) => boolean
   private readonly backoff: Backoff
   private readonly live = new Set<ResumingWatch>()
   private waiting: ResumingWatch[] = []
   private retryTimer: Timer | undefined
   private closedWith: NitroError | undefined
 
-  constructor({ scheduler, random, channel, isPassing = () => false }: WatchSessionOptions) {
-    this.isPassing = isPassing
+  constructor({ scheduler, random, channel, isTransient = () => false }: WatchSessionOptions) {
+    this.isTransient = isTransient
     this.scheduler = scheduler
     this.channel = channel
     this.backoff = requestBackoff(random)
@@ -66,7 +66,7 @@ export class WatchSession {
 
   /** For {@link ResumingWatch} only: whether another attempt makes sense. */
   mayRepeat(error: NitroError): boolean {
-    return worthRepeating(error) || this.isPassing(error)
+    return isRetryable(error) || this.isTransient(error)
   }
 
   /** For {@link ResumingWatch} only: another attempt after a while. */
@@ -90,12 +90,12 @@ export class WatchSession {
   }
 
   /** For {@link ResumingWatch} only: resets the backoff after a watch has opened. */
-  wentWell(): void {
+  resetBackoff(): void {
     this.backoff.reset()
   }
 
   /** For {@link ResumingWatch} only: removes a watch that has ended. */
-  over(watch: ResumingWatch): void {
+  remove(watch: ResumingWatch): void {
     this.live.delete(watch)
   }
 
@@ -109,7 +109,7 @@ export class WatchSession {
 }
 
 /** Several chunks, delivered together because they hold parts of one revision. */
-class Joined implements WatchDelivery {
+class JoinedChunks implements WatchDelivery {
   readonly sizeBytes: number
   private readonly chunks: readonly WatchChunk[]
 
@@ -145,7 +145,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
   /** Bytes that were delivered and that the owner has not consumed. */
   private unusedBytes = 0
   /** Consumed bytes that have not been returned to the node as credit yet. */
-  private untoldBytes = 0
+  private unreportedBytes = 0
   private asked = false
   private silence: Timer | undefined
   private ending = false
@@ -161,7 +161,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
   attempt(): void {
     if (this.ending) return
     const { request } = this
-    this.untoldBytes = 0
+    this.unreportedBytes = 0
     const creditBytes = Math.max(0, request.creditBytes - this.unusedBytes)
     const port = this.session.channel.watch({ ...request, fromRevision: this.next, creditBytes }, this)
     if (isNitroError(port)) return this.ended(port)
@@ -170,11 +170,11 @@ class ResumingWatch implements WatchHandle, WatchSink {
   }
 
   opened(revision: number): void {
-    this.session.wentWell()
+    this.session.resetBackoff()
     if (this.next === 0) this.next = revision + 1
     if (this.announced) return
     this.announced = true
-    this.listen()
+    this.restartIdleTimer()
     this.listener.opened(revision)
   }
 
@@ -184,12 +184,12 @@ class ResumingWatch implements WatchHandle, WatchSink {
       return
     }
     const { held } = this
-    const delivery = held.length === 0 ? chunk : new Joined([...held, chunk], chunk.sizeBytes)
+    const delivery = held.length === 0 ? chunk : new JoinedChunks([...held, chunk], chunk.sizeBytes)
     this.held = []
     this.heldBytes = 0
     this.next = chunk.through + 1
     this.unusedBytes += chunk.sizeBytes
-    this.listen()
+    this.restartIdleTimer()
     this.listener.delivered(delivery)
   }
 
@@ -208,7 +208,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
     this.next = revision + 1
     if (!asked || !this.asked) return
     this.asked = false
-    this.listen()
+    this.restartIdleTimer()
     this.listener.progress(revision)
   }
 
@@ -223,10 +223,10 @@ class ResumingWatch implements WatchHandle, WatchSink {
 
   consumed(bytes: number): void {
     this.unusedBytes -= bytes
-    this.untoldBytes += bytes
-    if (this.port === undefined || this.untoldBytes < this.request.creditBytes / 4) return
-    this.port.credit(this.untoldBytes)
-    this.untoldBytes = 0
+    this.unreportedBytes += bytes
+    if (this.port === undefined || this.unreportedBytes < this.request.creditBytes / 4) return
+    this.port.credit(this.unreportedBytes)
+    this.unreportedBytes = 0
   }
 
   requestProgress(): void {
@@ -236,7 +236,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
   }
 
   /** Restarts the idle timer: after `progressMs` without a delivery, a progress mark is requested. */
-  private listen(): void {
+  private restartIdleTimer(): void {
     const { progressMs } = this.request
     if (progressMs === 0) return
     this.silence?.cancel()
@@ -250,7 +250,7 @@ class ResumingWatch implements WatchHandle, WatchSink {
     this.held = []
     this.port?.close()
     this.port = undefined
-    this.session.over(this)
+    this.session.remove(this)
   }
 
   /** Ends the watch for good, and tells the listener why. */

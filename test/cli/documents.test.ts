@@ -1,6 +1,6 @@
 /** Commands over documents, on a real node under virtual time. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { carryOut } from '../../src/documents/fold-task.ts'
+import { runFoldTask } from '../../src/documents/fold-task.ts'
 import { inlineFolding, openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import type { DocumentChanges } from '../../src/api/index.ts'
@@ -13,7 +13,7 @@ let node: Node
 
 beforeAll(async () => {
   const { time } = world
-  const folding = inlineFolding(time, () => carryOut)
+  const folding = inlineFolding(time, () => runFoldTask)
   node = await openNode({ sizes: { logSegmentBytes: 1 << 20 }, ports: { clock: time, scheduler: time, folding } })
   await node.ready()
 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ByteWriter, NitroError, utf8 } from '../../base/index.ts'
 import { errorResult, okResult } from '../../execution/codec.ts'
-import { areBothRight, comparisonFor } from '../../src/client/agree/comparisons.ts'
+import { areEqualOrBothOk, comparisonFor } from '../../src/client/agree/comparisons.ts'
 
 const written = (write: (out: ByteWriter) => void): Uint8Array => {
   const out = new ByteWriter(64)
@@ -42,6 +42,6 @@ test('what nobody can read is no answer, whichever comes first', () => {
 
 test('other queries must have equal answers, and sessions equal outcomes', () => {
   const [yes, no] = [okResult(Uint8Array.of(1)), okResult(Uint8Array.of(0))]
-  expect([comparisonFor('counter', 'get')(yes, no), areBothRight(yes, no)]).toEqual([false, true])
-  expect([areBothRight(yes, failed), areBothRight(failed, failed)]).toEqual([false, true])
+  expect([comparisonFor('counter', 'get')(yes, no), areEqualOrBothOk(yes, no)]).toEqual([false, true])
+  expect([areEqualOrBothOk(yes, failed), areEqualOrBothOk(failed, failed)]).toEqual([false, true])
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { certificateLeadMs } from '../../base/index.ts'
+import { certificateBackdateMs } from '../../base/index.ts'
 import { Identity } from '../../src/client/index.ts'
 import { nodeCertificates as certificates } from '../../src/identity/index.ts'
 
@@ -8,7 +8,7 @@ const [start, day] = [Date.UTC(2030, 0, 1), 86_400_000]
 const authority = await certificates.found(start, start + 7000 * day)
 /** Issues a certificate for four days, by a clock that shows `atMs`. */
 const issue = async (key: Uint8Array, publicKey: Uint8Array, atMs = start) => {
-  const dates = { startMs: atMs - certificateLeadMs, endMs: atMs + 4 * day }
+  const dates = { startMs: atMs - certificateBackdateMs, endMs: atMs + 4 * day }
   const certificate = await certificates.issue(authority, {
     ...dates,
     publicKey,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { ConnectionWatches } from '../../src/client/watches.ts'
-import { readWatchAsks, WatchTellWriter } from '../../src/wire/index.ts'
+import { readWatchRequests, WatchUpdateWriter } from '../../src/wire/index.ts'
 import type { WatchPort, WatchSink, WireWatchRequest } from '../../src/wire/index.ts'
 
 const request: WireWatchRequest = {
@@ -29,15 +29,15 @@ class Scene {
     return this.watches.open(request, sink)
   }
 
-  tell(write: (writer: WatchTellWriter) => void): void {
-    const writer = new WatchTellWriter()
+  tell(write: (writer: WatchUpdateWriter) => void): void {
+    const writer = new WatchUpdateWriter()
     write(writer)
     this.watches.message(writer.take())
   }
 
   asks(): unknown[] {
     const out: unknown[] = []
-    readWatchAsks(this.watches.asks.take(), {
+    readWatchRequests(this.watches.asks.take(), {
       open: (id, { fromRevision }) => out.push(['open', id, fromRevision]),
       close: (id) => out.push(['close', id]),
       credit: (id, bytes) => out.push(['credit', id, bytes]),
@@ -76,7 +76,7 @@ describe('the watches of a connection', () => {
     const scene = new Scene()
     scene.open('a')
     scene.open('b')
-    const writer = new WatchTellWriter()
+    const writer = new WatchUpdateWriter()
     writer.events([1, 2], false, 7, Uint8Array.of(1, 2, 3))
     const frame = writer.take()
     scene.watches.message(frame)

@@ -1,10 +1,10 @@
 /** What every adapter of the Sharing port must do. It knows nothing of curves, so a stand-in can pass it. */
 import { afterAll, describe, expect, it } from 'vitest'
 import { concatBytes, hex, present, sharedKeyBytes, sharedSignatureBytes, utf8 } from '../../base/index.ts'
-import type { CombineTask, Dealing, Joined, JudgeTask, Sharing } from '../../base/index.ts'
+import type { CombineTask, Dealing, JoinResult, VerifyDealingTask, Sharing } from '../../base/index.ts'
 
 /** What each holder has of one key, by place. */
-export type Holders = readonly Joined[]
+export type Holders = readonly JoinResult[]
 
 export const nth = <Item>(items: readonly Item[], place: number): Item => present(items[place - 1], `place ${place}`)
 export const seedOf = (number: number): Uint8Array => new Uint8Array(32).fill(number)
@@ -94,7 +94,7 @@ export function testSharing(name: string, make: () => Sharing): void {
     const honest = once(async () => gather(sharing, await three(), [1, 3], names))
     const signatures = once(async () => signaturesOf(sharing, await honest()))
 
-    const judge = ({ commitments, proof }: Dealing, change: Partial<JudgeTask> = {}): Promise<boolean> =>
+    const judge = ({ commitments, proof }: Dealing, change: Partial<VerifyDealingTask> = {}): Promise<boolean> =>
       sharing.judge({ commitments, proof, threshold: 2, context, before: undefined, shares: [], ...change })
     const sign = async (holders: Holders, places: number[], asked = names): Promise<string[]> =>
       signaturesOf(sharing, await gather(sharing, holders, places, asked))

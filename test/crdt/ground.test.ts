@@ -2,12 +2,12 @@
 import { describe, expect, test } from 'vitest'
 import { ByteReader, isNitroError } from '../../base/index.ts'
 import { readUpdate } from '../../crdt/codec/update.ts'
-import { readFloor } from '../../crdt/doc/ground.ts'
+import { readFrontier } from '../../crdt/doc/ground.ts'
 import { shapesOf } from '../../crdt/doc/state.ts'
 import { openEnvelope } from '../../crdt/doc/envelope.ts'
 import { Doc } from '../../crdt/index.ts'
 import type { Version } from '../../crdt/index.ts'
-import { lastingMarks } from '../../crdt/text/lasting.ts'
+import { survivingMarks } from '../../crdt/text/lasting.ts'
 import { openAgainAndAgain } from './laws/openings.ts'
 import { codeOf, must } from './support.ts'
 
@@ -173,7 +173,7 @@ describe('the newest writers', () => {
   test('and the heads can be read without the document', () => {
     const { doc } = settled()
     const { ground } = readUpdate(new ByteReader(openEnvelope(doc.encode(), undefined)), shapesOf)
-    expect(readFloor(must(ground))).toEqual({ counts: new Map([[1, 21]]), heads: [{ rid: 1, seq: 20 }] })
+    expect(readFrontier(must(ground))).toEqual({ counts: new Map([[1, 21]]), heads: [{ rid: 1, seq: 20 }] })
   })
 })
 
@@ -188,17 +188,17 @@ describe('marks that nobody can see', () => {
 
   test('are those under later ones, those without text, and those that take away nothing', () => {
     const [low, left, right] = [mark(1, 8, 'a'), mark(0, 4, 'b'), mark(4, 9, 'c')]
-    expect(lastingMarks([low, left, right])).toEqual([left, right])
-    expect(lastingMarks([left, right, low])).toEqual([left, right, low])
-    expect(lastingMarks([mark(3, 3, 'a'), mark(5, 3, 'a'), mark(0, 3, null)])).toEqual([])
+    expect(survivingMarks([low, left, right])).toEqual([left, right])
+    expect(survivingMarks([left, right, low])).toEqual([left, right, low])
+    expect(survivingMarks([mark(3, 3, 'a'), mark(5, 3, 'a'), mark(0, 3, null)])).toEqual([])
     const [bold, hole] = [mark(0, 9, 'a'), mark(3, 5, null)]
-    expect(lastingMarks([bold, hole, mark(3, 5, null, 'link')])).toEqual([bold, hole])
-    expect(lastingMarks([bold, mark(0, 9, null)])).toEqual([])
+    expect(survivingMarks([bold, hole, mark(3, 5, null, 'link')])).toEqual([bold, hole])
+    expect(survivingMarks([bold, mark(0, 9, null)])).toEqual([])
   })
 
   test('are found in little time among very many', () => {
     const marks = Array.from({ length: 20_000 }, (_none, i) => mark(i, 40_001 - i, i % 2 === 0 ? null : 'x'))
-    expect(lastingMarks(marks)).toHaveLength(19_999)
+    expect(survivingMarks(marks)).toHaveLength(19_999)
   })
 })
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import type { Access, Permission } from '../../src/api/index.ts'
-import { Painter } from '../../src/platform/dashboard/parts/painter.ts'
+import { RenderThrottle } from '../../src/platform/dashboard/parts/painter.ts'
 import { clockText, commandLine } from '../../src/platform/dashboard/parts/words.ts'
 import { callsUrl, curlOf, formOf, inputOf } from '../../src/platform/dashboard/services/form.ts'
 import { ratesOf } from '../../src/platform/dashboard/services/traffic.ts'
@@ -47,12 +47,12 @@ test('however many changes come, they are painted at once, and then every 250 ms
     endOfTurn: (run) => void due.push({ ms: 0, run }),
     after: (ms, run) => (due.push({ ms, run }), { cancel: () => undefined }),
   }
-  const painter = new Painter(scheduler)
+  const painter = new RenderThrottle(scheduler)
   const painted: number[] = []
   let nowMs = 0
   const paint = (): void => void painted.push(nowMs)
   for (let round = 0; round < 10; round++) {
-    for (let change = 0; round < 3 && change < 100; change++) painter.ask(paint)
+    for (let change = 0; round < 3 && change < 100; change++) painter.schedule(paint)
     const next = due.shift()
     nowMs += next?.ms ?? 0
     next?.run()

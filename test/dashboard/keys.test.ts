@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import type { Access, Permission, Store } from '../../src/api/index.ts'
 import { fill } from '../../src/cli/txn/document.ts'
-import { commandFor, commit, transactionOf, wordsOf } from '../../src/platform/dashboard/data/changes.ts'
+import { commandFor, commit, transactionOf, cliCommand } from '../../src/platform/dashboard/data/changes.ts'
 import {
   allowedSpans,
   homeOf,
@@ -173,7 +173,7 @@ test('a change is shown as put or del, unless its key or value is no argument', 
 })
 
 test('no argument of a command is taken for a flag', () => {
-  expect(wordsOf('user add', ['-x'], ['--no-password'])).toEqual([
+  expect(cliCommand('user add', ['-x'], ['--no-password'])).toEqual([
     'nitrostate',
     'user',
     'add',
@@ -181,5 +181,5 @@ test('no argument of a command is taken for a flag', () => {
     '--',
     '-x',
   ])
-  expect(wordsOf('get', ['a\0'])).toBeUndefined()
+  expect(cliCommand('get', ['a\0'])).toBeUndefined()
 })

@@ -3,13 +3,13 @@ import type { MemberInfo, NodeStatus } from '../../src/api/index.ts'
 import { clusterProblems } from '../../src/platform/dashboard/overview/cluster-problems.ts'
 import { clusterAfter } from '../../src/platform/dashboard/overview/facts.ts'
 import type { Cluster } from '../../src/platform/dashboard/overview/facts.ts'
-import { dated, headline } from '../../src/platform/dashboard/overview/problem.ts'
+import { withFirstSeen, headline } from '../../src/platform/dashboard/overview/problem.ts'
 import type { Finding } from '../../src/platform/dashboard/overview/problem.ts'
 import { serviceProblems } from '../../src/platform/dashboard/overview/service-problems.ts'
-import type { ServiceFacts } from '../../src/platform/dashboard/overview/service-problems.ts'
+import type { ServicesStatus } from '../../src/platform/dashboard/overview/service-problems.ts'
 import { clockText } from '../../src/platform/dashboard/parts/words.ts'
 import { servicesOf } from '../../src/platform/dashboard/services/model.ts'
-import type { Progress, Wanted } from '../../src/platform/runner/codec.ts'
+import type { Progress, DesiredState } from '../../src/platform/runner/codec.ts'
 import type { HostState, Instance, ServiceState } from '../../src/platform/runner/deploy/index.ts'
 
 const now = 1_800_000_000_000
@@ -104,7 +104,7 @@ describe('problems of the cluster', () => {
   test('when nobody answers that is one problem, and what the members said last is kept with its time', () => {
     const cluster = clusterAfter(round([{}, {}, {}]), { at: now + 2000, table: undefined, statuses: new Map() })
     expect(clusterProblems(cluster).map(({ what }) => what)).toEqual(['No member answers this page'])
-    expect(cluster.members.map(({ said }) => said?.at)).toEqual([now, now, now])
+    expect(cluster.members.map(({ lastReport: said }) => said?.at)).toEqual([now, now, now])
   })
 
   test.each<[Partial<NodeStatus>, string]>([
@@ -157,7 +157,7 @@ const ended = { code: 1, signal: null, at: now - 3000 }
 function mailer(
   instances: readonly Partial<Instance>[],
   progress: Partial<Progress> = {},
-  wanted: Partial<Wanted> = {},
+  wanted: Partial<DesiredState> = {},
 ): ServiceState {
   const ready = {
     host: 'm1',
@@ -178,7 +178,7 @@ function mailer(
   }
 }
 
-const findingsOf = (run: readonly ServiceState[], facts: Partial<ServiceFacts> = {}): readonly Finding[] =>
+const findingsOf = (run: readonly ServiceState[], facts: Partial<ServicesStatus> = {}): readonly Finding[] =>
   serviceProblems({ services: servicesOf(run, new Map()), hosts: [host], standsStill: false, now, ...facts })
 
 describe('problems of services', () => {
@@ -237,9 +237,9 @@ describe('since when', () => {
   })
 
   test('a problem keeps the time at which it was first seen, and one of the first look may be older', () => {
-    const first = dated([finding('a', 'warn')], undefined, now)
+    const first = withFirstSeen([finding('a', 'warn')], undefined, now)
     const both = [finding('a', 'warn'), finding('b', 'bad')]
-    const last = dated(both, dated(both, first, now + 60_000), now + 180_000)
+    const last = withFirstSeen(both, withFirstSeen(both, first, now + 60_000), now + 180_000)
     expect(last.map((one) => headline(one, now + 180_000))).toEqual([
       `b is away since ${clockText(now + 60_000)} (2 min).`,
       `a is away since ${clockText(now)} or earlier.`,

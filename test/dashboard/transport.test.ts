@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import type { Link, Transport } from '../../net/index.ts'
-import { askingFirst } from '../../src/platform/dashboard/session/transport.ts'
+import { probeBeforeRedial } from '../../src/platform/dashboard/session/transport.ts'
 
 test('while the gateway is away only one WebSocket fails, and while it is there nobody asks', async () => {
   const link = {} as Link
@@ -12,7 +12,7 @@ test('while the gateway is away only one WebSocket fails, and while it is there 
     if (gateway !== 'there') throw new NitroError('Unavailable', 'refused')
     return link
   }
-  const transport = askingFirst({ dial } as unknown as Transport, async () => {
+  const transport = probeBeforeRedial({ dial } as unknown as Transport, async () => {
     done.push('request')
     if (gateway === 'away') throw new TypeError('Failed to fetch')
     return gateway === 'there'

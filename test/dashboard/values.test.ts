@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
-import { around, diffLines, textSpliceOf } from '../../src/platform/dashboard/data/diff.ts'
+import { withContext, diffLines, textSpliceOf } from '../../src/platform/dashboard/data/diff.ts'
 import { assign, fieldsOf, isEditable } from '../../src/platform/dashboard/data/fields.ts'
 import type { DocField } from '../../src/platform/dashboard/data/fields.ts'
 import { bytesIn, draftOf, dump, indented } from '../../src/platform/dashboard/data/values.ts'
@@ -48,7 +48,7 @@ describe('differences', () => {
   })
 
   test('only changes and the lines near them are shown', () => {
-    const lines = around(diffLines('1\n2\n3\n4\n5\n6\n7', '0\n1\n2\n3\n4\n5\n7'), 1)
+    const lines = withContext(diffLines('1\n2\n3\n4\n5\n6\n7', '0\n1\n2\n3\n4\n5\n7'), 1)
     expect(lines.map(({ kind, text }) => `${kind} ${text}`)).toEqual([
       'added 0',
       'same 1',

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { compareFold, foldDocument } from '../../src/documents/fold.ts'
-import type { HowToFold } from '../../src/documents/fold.ts'
+import type { FoldMode } from '../../src/documents/fold.ts'
 import { docMoves, playDocs } from '../crdt/laws/doc-history.ts'
 import { cellKinds } from '../crdt/laws/doc-kinds.ts'
 import { undoneKinds } from '../crdt/laws/sequence-kinds.ts'
@@ -14,7 +14,7 @@ const none = new Uint8Array()
 const kinds = [...cellKinds, ...undoneKinds].filter(({ root }) => root !== 'boundedCounter')
 
 /** Folds, and throws if that changes anything. */
-function folded(base: Uint8Array, updates: readonly Uint8Array[], how: HowToFold): Uint8Array {
+function folded(base: Uint8Array, updates: readonly Uint8Array[], how: FoldMode): Uint8Array {
   const { document } = foldDocument(base, updates, how)
   expect(compareFold(base, updates, document)).toBeUndefined()
   return document

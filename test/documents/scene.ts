@@ -10,8 +10,8 @@ import type {
 import { silentLogger } from '../../base/index.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
-import { Upkeep } from '../../src/documents/device/upkeep.ts'
-import type { UpkeepHost } from '../../src/documents/device/upkeep.ts'
+import { DeviceMaintenance } from '../../src/documents/device/upkeep.ts'
+import type { MaintenanceHost } from '../../src/documents/device/upkeep.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 
@@ -75,8 +75,8 @@ export class Scene {
     const ports = { clock: time, scheduler: time, random: seededRandom(this.seed++), network }
     const line = new Line(log)
     this.lines.add(line)
-    const upkeep = storage && ((host: UpkeepHost) => new Upkeep(host, storage, silentLogger))
-    const documents = new Documents({ engine: line, ports, upkeep })
+    const upkeep = storage && ((host: MaintenanceHost) => new DeviceMaintenance(host, storage, silentLogger))
+    const documents = new Documents({ engine: line, ports, maintenance: upkeep })
     line.isUp = () => documents.retryNow()
     const crash = async (): Promise<void> => {
       line.isCut = true

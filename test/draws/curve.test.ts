@@ -3,11 +3,11 @@ import { bls12_381 as bls } from '@noble/curves/bls12-381.js'
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js'
 import { describe, expect, test } from 'vitest'
 import { concatBytes, hex, present, utf8 } from '../../base/index.ts'
-import type { JudgeTask } from '../../base/index.ts'
+import type { VerifyDealingTask } from '../../base/index.ts'
 import { Fr, G1, G2, hashToG1, readCoordinates, writeCoordinates, writeSignature } from '../../src/draws/curve.ts'
 import { drawSuite } from '../../src/draws/encoding.ts'
 import { inThreadSharing } from '../../src/draws/in-thread.ts'
-import { Recent } from '../../src/draws/recent.ts'
+import { LruCache } from '../../src/draws/recent.ts'
 import { gather, keyOf, nth, once, seedOf, shareKey, signaturesOf, withParts } from '../compliance/sharing.ts'
 import { compressed, identity, isOutsideG2, outsideG1, outsideG2 } from './points.ts'
 
@@ -94,7 +94,7 @@ describe('false dealings', () => {
   const two = G2.BASE.double().toBytes()
 
   /** A dealing of the secret 1, whose proof is the hash itself. */
-  function ofOne(second: Uint8Array, change: Partial<JudgeTask> = {}, prove = compressed): Promise<boolean> {
+  function ofOne(second: Uint8Array, change: Partial<VerifyDealingTask> = {}, prove = compressed): Promise<boolean> {
     const commitments = concatBytes([G2.BASE.toBytes(), second])
     const proof = prove(hashToG1(concatBytes([utf8('4 here'), commitments]), tag))
     return sharing.judge({ commitments, proof, threshold: 2, context, before: undefined, shares: [], ...change })
@@ -134,7 +134,7 @@ describe('false dealings', () => {
 
 test('of recent results, the one that was used longest ago is computed again', () => {
   const computed: unknown[] = []
-  const recent = new Recent(2, ([byte]) => computed.push(byte))
+  const recent = new LruCache(2, ([byte]) => computed.push(byte))
   for (const byte of [1, 2, 1, 3, 1, 2]) recent.of(Uint8Array.of(byte))
   expect(computed).toEqual([1, 2, 3, 2])
 })

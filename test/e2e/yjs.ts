@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { connect } from '../../src/client/index.ts'
-import { open } from '../../src/platform/gateway/yjs/opening.ts'
+import { loadDocument } from '../../src/platform/gateway/yjs/opening.ts'
 import { ownerOf } from '../../src/node/index.ts'
 import { Cluster, ServerProcess, expect, freePorts, main, nitrostate, root, until } from './harness/index.ts'
 import { Tab, servePage, startBrowser } from './yjs/tab.ts'
@@ -33,7 +33,7 @@ await main('yjs', async ({ report, directory }) => {
   await auth.enable()
   const log = await store.updates('notes/7')
   const logged = async (): Promise<string[]> => {
-    const { doc } = open(await log.read({ timeoutMs: 30_000 }))
+    const { doc } = loadDocument(await log.read({ timeoutMs: 30_000 }))
     return ['code', 'rich'].map((name) => doc.getText(name).toJSON())
   }
   const startGateway = async (at: number): Promise<ServerProcess> => {

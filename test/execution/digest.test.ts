@@ -13,8 +13,8 @@ import { acquire, cancel, grantLease, keepAlive, resource, revoke } from './sync
 
 const salt = new Uint8Array(32).fill(7)
 
-function digestOf(disk: Disk, room?: { readonly shelfRows: number; readonly shelvesMax: number }): string {
-  const digest = new StateDigest(nodeCrypto, salt, disk.get(latin1(metadataKey)) as Uint8Array, room)
+function digestOf(disk: Disk, bucketSizes?: { readonly bucketRows: number; readonly bucketsMax: number }): string {
+  const digest = new StateDigest(nodeCrypto, salt, disk.get(latin1(metadataKey)) as Uint8Array, bucketSizes)
   for (;;) {
     for (const [key, value] of disk) for (const _ of digest.add(fromLatin1(key), value));
     const steps = digest.finish()
@@ -164,7 +164,7 @@ test('members that wrote at other times and started anew have equal digests, tho
         }
         const disks = members.map(({ box }) => box.disk)
         const first = digestOf(disks[0] as Disk)
-        for (const disk of disks) expect(digestOf(disk, { shelfRows: capacity ?? 64, shelvesMax: 16 })).toBe(first)
+        for (const disk of disks) expect(digestOf(disk, { bucketRows: capacity ?? 64, bucketsMax: 16 })).toBe(first)
         marks++
         if (new Set(disks.map(bytesOn)).size > 1) differing++
       }

@@ -4,7 +4,7 @@ import { expect } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { EntryBuilder, encodeDocumentKey, encodeLeaseGrantArgs, encodeLeaseRevokeArgs } from '../../execution/index.ts'
-import { KeptRevisions } from '../../execution/keys/kept-revisions.ts'
+import { RevisionWindow } from '../../execution/keys/kept-revisions.ts'
 import { DocumentBox, Writer, eventsOf, fold, merge } from './documents-box.ts'
 import { call, codeOf, put } from './harness.ts'
 
@@ -14,9 +14,9 @@ const names = ['a', 'b', 'a\0', 'ab']
 /** Keeps little history, so that short runs reach its end. */
 export class Node extends DocumentBox {
   shorten(): void {
-    const documents = Reflect.get(this.machine, 'documents') as { kept: KeptRevisions }
+    const documents = Reflect.get(this.machine, 'documents') as { kept: RevisionWindow }
     const { marks } = documents.kept
-    documents.kept = new KeptRevisions(keepRevisions)
+    documents.kept = new RevisionWindow(keepRevisions)
     documents.kept.marks = marks
   }
 

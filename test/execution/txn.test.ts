@@ -5,7 +5,7 @@ import { ByteReader, isNitroError, latin1, utf8 } from '../../base/index.ts'
 import { defaultLimits, encodeRemoveArgs, encodeTxnArgs, encodeWriteArgs } from '../../execution/index.ts'
 import type { Condition, Operation, Txn } from '../../execution/index.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs } from '../../execution/format/txn-codec.ts'
-import { checkTxn, pathOf, related } from '../../execution/format/txn.ts'
+import { checkTxn, pathOf, relationHolds } from '../../execution/format/txn.ts'
 
 const bytes = fc.uint8Array({ maxLength: 6 })
 const range = fc.oneof(
@@ -252,7 +252,7 @@ describe('the way of a transaction', () => {
 
   it('compares by each relation', () => {
     const held = ([1, 2, 3] as const).map((left) =>
-      (['=', '!=', '<', '>'] as const).filter((relation) => related(left, relation, 2)).join(''),
+      (['=', '!=', '<', '>'] as const).filter((relation) => relationHolds(left, relation, 2)).join(''),
     )
     expect(held).toEqual(['!=<', '=', '!=>'])
   })

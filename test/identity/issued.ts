@@ -1,7 +1,7 @@
 /** Authorities and certificates for tests, in PEM. */
 import { generateKeyPairSync } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
-import type { Certified } from '../../base/index.ts'
+import type { CertificateWithKey } from '../../base/index.ts'
 import { nodeCertificates } from '../../src/identity/index.ts'
 
 /** Between these wall times everything here counts, unless a test says otherwise. */
@@ -23,9 +23,9 @@ export interface IssueWish {
 
 /** An authority that is no cluster's. */
 export class TestAuthority {
-  private readonly certified: Certified
+  private readonly certified: CertificateWithKey
 
-  private constructor(certified: Certified) {
+  private constructor(certified: CertificateWithKey) {
     this.certified = certified
   }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { silentMetrics, text, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { decode, encode, roomMessage } from '../../net/gossip/codec.ts'
-import { Owed, Relay } from '../../net/gossip/rooms.ts'
+import { PresenceQueue, Relay } from '../../net/gossip/rooms.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { documentMessage } from '../../src/documents/rooms/messages.ts'
 import { Shed } from './shed.ts'
@@ -12,7 +12,7 @@ test('a change whose writer has gone is taken although it comes before what it b
   const shed = new Shed()
   const ports = shed.portsOf('a')
   const relay = new Relay({ ...ports, metrics: silentMetrics, spread: () => undefined })
-  const documents = new Documents({ engine: shed.log, ports, lines: [relay.line('member')] })
+  const documents = new Documents({ engine: shed.log, ports, lines: [relay.localConnection('member')] })
   await documents.presence('n')
   const note = await shed.time.until(documents.doc('n'))
   const writer = new Doc({ replica: 1 })
@@ -23,7 +23,7 @@ test('a change whose writer has gone is taken although it comes before what it b
   for (const update of [...later, first] as Uint8Array[]) {
     await shed.time.pass(300)
     const bytes = encode(documentMessage, { type: 'update', created: 0, revision: 0, floorAt: 0, bytes: update })
-    relay.hear('b', encode(roomMessage, { type: 'tell', room: 'n', seat: 'w', to: '', isChange: true, bytes }))
+    relay.receive('b', encode(roomMessage, { type: 'tell', room: 'n', seat: 'w', to: '', isChange: true, bytes }))
   }
   await shed.time.pass(500)
   expect(note.text('body').toString()).toBe('123')
@@ -32,9 +32,9 @@ test('a change whose writer has gone is taken although it comes before what it b
 const show = (seat: string, state: string) => ({ type: 'show', room: 'r', seat, user: '', state: utf8(state) }) as const
 
 /** What a link gets that has room for two frames. */
-function paid(owed: Owed): string {
+function paid(owed: PresenceQueue): string {
   const words: string[] = []
-  owed.pay((frame) => {
+  owed.drain((frame) => {
     if (words.length === 2) return false
     const message = decode(roomMessage, frame)
     words.push(message?.type === 'show' ? `${message.seat}=${text(message.state)}` : 'reset')
@@ -44,7 +44,7 @@ function paid(owed: Owed): string {
 }
 
 test('a member gets in parts what is more than its link takes, and of each seat the latest', () => {
-  const owed = new Owed(() => ['a', 'b', 'c'].map((seat) => show(seat, '1')), 2)
+  const owed = new PresenceQueue(() => ['a', 'b', 'c'].map((seat) => show(seat, '1')), 2)
   expect(paid(owed)).toBe('a=1 b=1')
   owed.add(show('c', '2'))
   owed.add(show('a', ''))
@@ -52,7 +52,7 @@ test('a member gets in parts what is more than its link takes, and of each seat 
 })
 
 test('a member that has missed the end of many seats begins anew', () => {
-  const owed = new Owed(() => [show('a', '1')], 2)
+  const owed = new PresenceQueue(() => [show('a', '1')], 2)
   paid(owed)
   for (const seat of 'wxyz') owed.add(show(seat, ''))
   expect([paid(owed), paid(owed)]).toEqual(['reset a=1', ''])

@@ -21,7 +21,7 @@ function relayed(capacityBytes = 1 << 20) {
   const guest = (seat: string, user = '') => {
     const heard: string[] = []
     const link = { hasRoom: true }
-    const end = relay.attend({
+    const end = relay.addClient({
       user: () => user,
       may: () => true,
       hasRoom: () => link.hasRoom,

@@ -11,7 +11,7 @@ import type {
   WatchRequest,
 } from '../../src/api/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
-import { Upkeep } from '../../src/documents/device/upkeep.ts'
+import { DeviceMaintenance } from '../../src/documents/device/upkeep.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { openMesh } from '../../src/platform/mesh/index.ts'
 import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
@@ -116,7 +116,7 @@ export class Shed {
       engine: way,
       ports: { ...this.portsOf(host), network: { isUp: () => way.isUp, known: () => Promise.resolve() } },
       lines: [(await this.mesh(host)).line],
-      upkeep: (parts) => new Upkeep(parts, storage, silentLogger),
+      maintenance: (parts) => new DeviceMaintenance(parts, storage, silentLogger),
     })
     const note = await this.time.until(documents.doc('n', options))
     const refused: RefusedChange[] = []

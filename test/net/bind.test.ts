@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
-import { mustBeSafe, placeOf } from '../../net/sockets/bind.ts'
+import { mustBeSafe, socketAddressOf } from '../../net/sockets/bind.ts'
 import { dialing, listening } from './secured.ts'
 
 describe('the places where a server may listen', () => {
   const check =
     (address: string, options: Parameters<typeof mustBeSafe>[2] = {}) =>
     () =>
-      mustBeSafe(placeOf(address), address, options)
+      mustBeSafe(socketAddressOf(address), address, options)
 
   test('without encryption they are loopback and Unix sockets, unless plain text is allowed', () => {
     for (const address of ['127.0.0.1:0', 'localhost:1', '[::1]:1', 'unix:a.sock']) expect(check(address)).not.toThrow()

@@ -1,6 +1,6 @@
 /** Who shakes hands when, by a clock that moves only with the handshakes themselves. */
 import { expect, test } from 'vitest'
-import { HandshakeTurns } from '../../net/sockets/handshake-turns.ts'
+import { HandshakeLimiter } from '../../net/sockets/handshake-turns.ts'
 import { VirtualTime } from './schedulers.ts'
 
 /** Time in which a handshake takes `costMs`: it passes after `begin` has returned, as in Node. */
@@ -19,10 +19,10 @@ class Busy extends VirtualTime {
   }
 }
 
-function start(): { time: Busy; begun: [name: string, atMs: number][]; turns: HandshakeTurns; come: Come } {
+function start(): { time: Busy; begun: [name: string, atMs: number][]; turns: HandshakeLimiter; come: Come } {
   const time = new Busy()
   const begun: [string, number][] = []
-  const turns = new HandshakeTurns({ clock: time, scheduler: time, windowMs: 50, shareMs: 25 })
+  const turns = new HandshakeLimiter({ clock: time, scheduler: time, windowMs: 50, shareMs: 25 })
   const come: Come = (name, isMember = false, isThere = true) =>
     turns.take(() => {
       if (isThere) {

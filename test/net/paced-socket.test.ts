@@ -9,12 +9,12 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { systemScheduler } from '../../base/index.ts'
 import { parseAddress, wsTransport } from '../../net/node.ts'
-import { Pace, PacedSocket, needsPace } from '../../net/sockets/paced-socket.ts'
+import { ParseBudget, PacedSocket, needsPace } from '../../net/sockets/paced-socket.ts'
 
 describe('a paced connection', () => {
   let door: ReturnType<typeof createSocketServer>
   let server: Server
-  let pace: Pace
+  let pace: ParseBudget
   const open: Socket[] = []
   const turns = { asked: 0 }
 
@@ -46,8 +46,8 @@ describe('a paced connection', () => {
     return { socket, until }
   }
 
-  const paceOf = (linesMax: number): Pace =>
-    new Pace(
+  const paceOf = (linesMax: number): ParseBudget =>
+    new ParseBudget(
       {
         after: (delayMs, run) => systemScheduler.after(delayMs, run),
         endOfTurn: (run) => {

@@ -1,6 +1,6 @@
 /** Certificates, and transports that encrypt with them. */
 import { systemScheduler } from '../../base/index.ts'
-import type { Certified } from '../../base/index.ts'
+import type { CertificateWithKey } from '../../base/index.ts'
 import { wsTransport } from '../../net/node.ts'
 import type { Credentials, Encryption, ListenerCredentials, PlainText, Transport } from '../../net/index.ts'
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
@@ -17,7 +17,7 @@ export interface Shown {
   readonly user: Credentials
 }
 
-async function issue(authority: Certified, holder: string, serial: number): Promise<Credentials> {
+async function issue(authority: CertificateWithKey, holder: string, serial: number): Promise<Credentials> {
   const { key, publicKey } = certificates.newKey()
   const own = await certificates.issue(authority, {
     holder,

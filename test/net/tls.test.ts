@@ -9,8 +9,8 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
 import { parseAddress, securityOf, wsTransport } from '../../net/node.ts'
 import type { Link, Listener, PlainText, Transport } from '../../net/index.ts'
-import { TlsDialer, isOfBrowser } from '../../net/sockets/tls.ts'
-import type { Secured } from '../../net/sockets/tls.ts'
+import { TlsDialer, isBrowserHello } from '../../net/sockets/tls.ts'
+import type { SecureConnection } from '../../net/sockets/tls.ts'
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
 import { dialing, listening, secured, shown } from './secured.ts'
@@ -106,10 +106,10 @@ describe('a port that also takes plain text', () => {
     const sent: Buffer[] = []
     await shake(await between(listener.address, (bytes, to) => void (sent.push(Buffer.from(bytes)), to.write(bytes))))
     const hello = Buffer.concat(sent)
-    expect([isOfBrowser(hello), isOfBrowser(hello.subarray(0, 20))]).toEqual([false, false])
+    expect([isBrowserHello(hello), isBrowserHello(hello.subarray(0, 20))]).toEqual([false, false])
     // Node's first cipher is TLS_AES_256_GCM_SHA384, followed by another one of TLS 1.3.
     hello.set([0x7a, 0x7a], hello.indexOf(Uint8Array.of(0x13, 0x02, 0x13)))
-    expect(isOfBrowser(hello)).toBe(true)
+    expect(isBrowserHello(hello)).toBe(true)
   })
 
   test('understands a hello as large as with keys against quantum computers, byte by byte', async () => {
@@ -247,7 +247,7 @@ test('a session that began where no certificate is asked for shows none where on
       encryption: { ...encryption, isPublic },
       http: ({ socket }, response) => response.end(`shown ${securityOf(socket)?.certificates.length}`),
     })
-    const { socket } = (await dialer.dial(listener.address, { timeoutMs }, systemScheduler)) as Secured
+    const { socket } = (await dialer.dial(listener.address, { timeoutMs }, systemScheduler)) as SecureConnection
     ends.push(() => socket.destroy())
     seen.push((await answerTo(socket, http1)).slice(-7), socket.isSessionReused())
   }

@@ -4,8 +4,8 @@ import type { Metrics } from '../../base/index.ts'
 import type { SimplexOptions } from '../../consensus/simplex/options.ts'
 import { Voter } from '../../consensus/simplex/voter.ts'
 import type { Node } from '../../src/node/index.ts'
-import { Post } from '../../src/replica/simplex/post.ts'
-import type { PostOptions } from '../../src/replica/simplex/post.ts'
+import { BftOutbox } from '../../src/replica/simplex/post.ts'
+import type { BftOutboxOptions } from '../../src/replica/simplex/post.ts'
 import { frameKinds } from '../../src/wire/index.ts'
 import { World } from './world.ts'
 
@@ -100,10 +100,10 @@ describe('a member that sends what nobody can read', () => {
     const seesLiar = async (): Promise<boolean> => {
       return (await a.admin.members()).some(({ connected, id }) => id === liar && connected)
     }
-    const flush = Post.prototype.flush
-    const lie = vi.spyOn(Post.prototype, 'flush').mockImplementation(function lie(this: Post) {
+    const flush = BftOutbox.prototype.flush
+    const lie = vi.spyOn(BftOutbox.prototype, 'flush').mockImplementation(function lie(this: BftOutbox) {
       flush.call(this)
-      const { others, peers } = (this as unknown as { options: PostOptions }).options
+      const { others, peers } = (this as unknown as { options: BftOutboxOptions }).options
       if (others().includes(liar)) return
       for (const to of others()) peers.send(to, 'control', frameKinds.bft, Uint8Array.of(0, 99))
     })

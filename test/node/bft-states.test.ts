@@ -5,7 +5,7 @@ import type { KvRecord, KvSnapshot } from '../../base/index.ts'
 import { EntryBuilder } from '../../execution/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { FinalLog } from '../../src/replica/simplex/final-log.ts'
-import { KeptState } from '../../src/replica/simplex/kept-state.ts'
+import { Checkpoints } from '../../src/replica/simplex/kept-state.ts'
 import { SnapshotSender, nodeCrypto } from '../../src/storage/index.ts'
 import { Box, put } from '../execution/harness.ts'
 import type { Disk } from '../execution/harness.ts'
@@ -103,7 +103,7 @@ test('a member that has lost its directory gets the right state, too, after the 
 })
 
 test('the state is that at a mark in the log, while others write on', async () => {
-  const marks = vi.spyOn(KeptState.prototype, 'expect')
+  const marks = vi.spyOn(Checkpoints.prototype, 'expect')
   const [a] = nodes as [Node]
   let isBack = false
   const writing = (async () => {

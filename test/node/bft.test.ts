@@ -5,7 +5,7 @@ import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { OwnBatches } from '../../src/replica/simplex/own-batches.ts'
-import { Questions } from '../../src/replica/simplex/questions.ts'
+import { BlockSync } from '../../src/replica/simplex/questions.ts'
 import { SimplexOrdering } from '../../src/replica/simplex/simplex-ordering.ts'
 import { storeSuite } from '../compliance/store.ts'
 import { World } from './world.ts'
@@ -149,14 +149,14 @@ test('a member that catches up in parts does not send again what a later part ha
   const deaf = vi.spyOn(SimplexOrdering.prototype, 'message').mockImplementation(function (this: never, ...given) {
     return this['options']['parts']['raftId'] === d.status().id || message.apply(this, given)
   })
-  const again = vi.spyOn(OwnBatches.prototype, 'again')
+  const again = vi.spyOn(OwnBatches.prototype, 'resubmit')
   for (let at = 0; at < 10; at++) await a.store.put(`k${at}`, new Uint8Array(512 << 10))
   const putting = d.store.put('once', 'only', { timeoutMs: 60_000 })
   for (let at = 0; at < 40; at++) await a.store.put('k', `${at}`)
   await world.pass(100)
   deaf.mockRestore()
-  const { wanted } = Questions.prototype
-  const onlyOnce = vi.spyOn(Questions.prototype, 'wanted').mockReturnValue().mockImplementationOnce(wanted)
+  const { serveBlocks: wanted } = BlockSync.prototype
+  const onlyOnce = vi.spyOn(BlockSync.prototype, 'serveBlocks').mockReturnValue().mockImplementationOnce(wanted)
   await a.store.put('k', 'last')
   await world.pass(100)
   onlyOnce.mockRestore()

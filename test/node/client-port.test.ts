@@ -7,7 +7,7 @@ import type { AdminService } from '../../src/node/admin/admin-service.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import type { NodeRooms } from '../../src/node/rooms.ts'
 import type { NodeTrust } from '../../src/node/trust/index.ts'
-import type { Acts } from '../../src/node/admin/acts.ts'
+import type { AuditRecorder } from '../../src/node/admin/acts.ts'
 import { ClientPort } from '../../src/node/client-port.ts'
 import type { Replica } from '../../src/replica/index.ts'
 import type { CommandOwner } from '../../src/wire/index.ts'
@@ -73,7 +73,7 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
     auth: { enabled: false } as unknown as LocalAuth,
     trust: {} as unknown as NodeTrust,
     rooms: {} as unknown as NodeRooms,
-    acts: {} as unknown as Acts,
+    auditRecorder: {} as unknown as AuditRecorder,
     certified: undefined,
     scheduler: time,
     logger: { ...silentLogger, error: (fields) => void logged.push(fields) },
@@ -228,7 +228,7 @@ test('after the end nothing is sent, whoever still answers', async () => {
   submitted[0]?.owner.completed(1, new Uint8Array(1))
   time.allTurns()
   await settled()
-  port.tellLeader(true)
+  port.sendLeaderHint(true)
   expect(sent.length).toBe(1)
 })
 

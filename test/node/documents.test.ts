@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
-import { carryOut } from '../../src/documents/fold-task.ts'
+import { runFoldTask } from '../../src/documents/fold-task.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
 import { inlineFolding } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -59,7 +59,7 @@ test('a device connects at once without a cluster, and brings what it has when t
 
 test('a document that grows too large refuses the rest and takes deletions, also while permissions are in force', async () => {
   const world = new World()
-  world.folding = inlineFolding(world.time, () => carryOut)
+  world.folding = inlineFolding(world.time, () => runFoldTask)
   const [node] = (await world.form('a')) as [Node]
   await node.auth.userAdd('root', { password: 'secret' })
   await node.auth.userGrantRole('root', 'root')

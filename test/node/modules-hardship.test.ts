@@ -3,7 +3,7 @@ import { encodeValue, isNitroError, silentMetrics } from '../../base/index.ts'
 import type { Metrics, Value, Wasm } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import * as code from '../../src/replica/modules/index.ts'
-import { Tally } from '../../src/replica/modules/tally.ts'
+import { ProgramMetrics } from '../../src/replica/modules/tally.ts'
 import { counterModule, engine } from '../support/wasm.ts'
 import { World } from './world.ts'
 
@@ -122,11 +122,11 @@ test('a member that could not load its code for modules when it was asked tries 
 })
 
 test('the metrics tell 256 names apart, however many programs come and go', () => {
-  const [tally, names] = [new Tally(), new Set<string | undefined>()]
+  const [tally, names] = [new ProgramMetrics(), new Set<string | undefined>()]
   const add: Metrics['add'] = (_name, _amount, labels) => void names.add(labels?.['program'])
   for (let number = 0; number < 1000; number++) {
     tally.ran(`p${number}`, 1, 1, undefined)
-    tally.tell({ ...silentMetrics, add })
+    tally.report({ ...silentMetrics, add })
   }
   expect([names.size, [...names].slice(-2)]).toEqual([257, ['p255', '(others)']])
 })

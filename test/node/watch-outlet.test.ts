@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { RemoteOutlet, specOf } from '../../src/node/watch-outlet.ts'
 import { WatchHub } from '../../src/replica/index.ts'
-import { frameKinds, readWatchTells, WatchAskWriter } from '../../src/wire/index.ts'
+import { frameKinds, readWatchUpdates, WatchRequestWriter } from '../../src/wire/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 import { FakeSource } from '../support/event-source.ts'
 
@@ -29,7 +29,7 @@ class Scene {
     send: (kind, payload) => {
       if (kind !== frameKinds.watchEvents) throw new Error(`a message of kind ${kind}`)
       const told: unknown[] = []
-      readWatchTells(payload, {
+      readWatchUpdates(payload, {
         opened: (id, revision) => told.push(['opened', id, revision]),
         events: (ids, more, through, events) => told.push(['events', ids, more, through, events.length]),
         progress: (id, revision) => told.push(['progress', id, revision]),
@@ -41,8 +41,8 @@ class Scene {
     unsentBytes: () => this.unsentBytes,
   })
 
-  ask(write: (writer: WatchAskWriter) => void): void {
-    const writer = new WatchAskWriter()
+  ask(write: (writer: WatchRequestWriter) => void): void {
+    const writer = new WatchRequestWriter()
     write(writer)
     this.outlet.message(writer.take())
   }

@@ -10,7 +10,7 @@ import type { Node, NodeOptions } from '../../src/node/index.ts'
 import type { CodeLoaders, Folding } from '../../src/replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
-import { loadedCode } from '../../src/testing/loaded-code.ts'
+import { preloadedCode } from '../../src/testing/loaded-code.ts'
 import { simulatedSecrets } from '../../src/testing/secrets.ts'
 import { consensus } from '../support/protocol.ts'
 
@@ -42,7 +42,7 @@ export class World {
   /** What runs modules for a node. */
   wasm: (name: string) => Wasm = () => compilingAtOnce
   /** What nodes have in place of `import()`. */
-  code: CodeLoaders = loadedCode
+  code: CodeLoaders = preloadedCode
   private readonly random = seededRandom(5)
   private running = true
   private end: () => void = () => undefined

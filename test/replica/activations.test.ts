@@ -8,7 +8,7 @@ import type { ActivationsOptions } from '../../src/replica/simplex/activations.t
 /** The verdict on an activation of a flag, by a lone member that offers flags 2 and 5, of which 2 is on. */
 function verdictOn(flag: number, more = {}, check: ActivationsOptions['check'] = checkCommand) {
   const activation = { active: { programs: [], flags: [2] }, offer: { programs: [], flags: [2, 5] } }
-  const options = { check, standing: { machine: { activation } }, configuration: () => ({ members: [] }) }
+  const options = { check, memberStatus: { machine: { activation } }, configuration: () => ({ members: [] }) }
   const writer = new ByteWriter()
   encodeCommand(writer, {
     program: 'system',
@@ -16,7 +16,7 @@ function verdictOn(flag: number, more = {}, check: ActivationsOptions['check'] =
     args: encodeOffer({ programs: [], flags: [flag] }),
     ...more,
   })
-  return new Activations(options as unknown as ActivationsOptions).judge(writer.take())
+  return new Activations(options as unknown as ActivationsOptions).validate(writer.take())
 }
 
 test('an activation waits unless all its flags are offered', () => {

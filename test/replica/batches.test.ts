@@ -32,41 +32,41 @@ const blockOf = (view: number, ...batches: string[]) => {
 
 test('a peer may have only so many batches that are not final', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing, undefined, { batches: 2, bytes: Infinity })
-  expect([1, 2, 3].map((salt) => batches.hear(batchOf(salt).bytes, 7))).toEqual([true, true, false])
-  expect(batches.hear(batchOf(4).bytes, 8)).toBe(true)
+  expect([1, 2, 3].map((salt) => batches.receive(batchOf(salt).bytes, 7))).toEqual([true, true, false])
+  expect(batches.receive(batchOf(4).bytes, 8)).toBe(true)
   batches.ordered(blockOf(5, batchOf(1).id))
-  expect(batches.hear(batchOf(3).bytes, 7)).toBe(true)
+  expect(batches.receive(batchOf(3).bytes, 7)).toBe(true)
 })
 
 test('a peer may have only so many bytes that are not final', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing, undefined, { batches: Infinity, bytes: 2 * sizeBytes })
-  expect([1, 2, 3].map((salt) => batches.hear(batchOf(salt).bytes, 7))).toEqual([true, true, false])
+  expect([1, 2, 3].map((salt) => batches.receive(batchOf(salt).bytes, 7))).toEqual([true, true, false])
 })
 
 test('what a proposal names is taken from a peer that has its share here, but not without end', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing, undefined, { batches: 2, bytes: Infinity })
-  for (const salt of [1, 2]) batches.hear(batchOf(salt).bytes, 7)
+  for (const salt of [1, 2]) batches.receive(batchOf(salt).bytes, 7)
   const named = [3, 4, 5].map((salt) => batchOf(salt))
   expect(batches.judge(blockOf(5, ...named.map(({ id }) => id)), new Set())).toBe('wait')
-  expect(named.map(({ bytes }) => batches.hear(bytes, 7))).toEqual([true, true, false])
+  expect(named.map(({ bytes }) => batches.receive(bytes, 7))).toEqual([true, true, false])
   // It is still missing, so another member can bring it.
-  expect(batches.hear(batchOf(5).bytes, 8)).toBe(true)
+  expect(batches.receive(batchOf(5).bytes, 8)).toBe(true)
   expect(batches.judge(blockOf(5, ...named.map(({ id }) => id)), new Set())).toBe('yes')
 })
 
 test('a final batch is always taken', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing, undefined, { batches: 0, bytes: 0 })
   batches.ordered(blockOf(5, batchOf(1).id))
-  expect(batches.hear(batchOf(2).bytes, 7)).toBe(false)
-  expect(batches.hear(batchOf(1).bytes, 7)).toBe(true)
+  expect(batches.receive(batchOf(2).bytes, 7)).toBe(false)
+  expect(batches.receive(batchOf(1).bytes, 7)).toBe(true)
 })
 
 test('as a rule a peer may have 64 batches, or 16 MiB', () => {
   const ofMany = new Batches(nodeCrypto, admitAll, timing)
-  expect(range(65).filter((salt) => ofMany.hear(batchOf(salt).bytes, 7))).toHaveLength(64)
+  expect(range(65).filter((salt) => ofMany.receive(batchOf(salt).bytes, 7))).toHaveLength(64)
   const ofLarge = new Batches(nodeCrypto, admitAll, timing)
-  expect(range(4).map((salt) => ofLarge.hear(largeOf(salt).bytes, 7))).toEqual([true, true, true, true])
-  expect(ofLarge.hear(batchOf(4).bytes, 7)).toBe(false)
+  expect(range(4).map((salt) => ofLarge.receive(largeOf(salt).bytes, 7))).toEqual([true, true, true, true])
+  expect(ofLarge.receive(batchOf(4).bytes, 7)).toBe(false)
 })
 
 test('a block has at most 64 batches', () => {
@@ -100,7 +100,7 @@ test('as a rule these are 4 MiB', () => {
 test('no block has a batch that could come again when nobody knows it any more', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing)
   const [timely, endless] = [batchOf(1, 5 + viewsAllowed), batchOf(2, 6 + viewsAllowed)]
-  for (const { bytes } of [timely, endless]) batches.hear(bytes, 7)
+  for (const { bytes } of [timely, endless]) batches.receive(bytes, 7)
   expect(batches.next(5, new Set())).toEqual([timely.id])
   expect(batches.judge(blockOf(5, timely.id), new Set())).toBe('yes')
   expect(batches.judge(blockOf(5, endless.id), new Set())).toBe('never')
@@ -111,7 +111,7 @@ test('no block has a batch that could come again when nobody knows it any more',
 
 test('a batch for views far ahead does not keep the members busy', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing)
-  batches.hear(batchOf(1, 1_000_000).bytes, 7)
+  batches.receive(batchOf(1, 1_000_000).bytes, 7)
   expect(batches.isWaiting).toBe(true)
   expect(batches.expire(5)).toEqual([])
   expect(batches.isWaiting).toBe(false)
@@ -120,12 +120,12 @@ test('a batch for views far ahead does not keep the members busy', () => {
 test('a block waits for the batches of those before it, which perhaps nobody has any more', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing)
   const [before, own] = [batchOf(1), batchOf(2)]
-  batches.hear(own.bytes, 7)
+  batches.receive(own.bytes, 7)
   for (const block of [blockOf(5), blockOf(5, own.id)]) {
     expect(batches.judge(block, new Set([before.id]))).toBe('wait')
     expect(batches.missing.has(before.id)).toBe(true)
   }
-  batches.hear(before.bytes, 8)
+  batches.receive(before.bytes, 8)
   expect(batches.judge(blockOf(5, own.id), new Set([before.id]))).toBe('yes')
 })
 
@@ -144,14 +144,14 @@ test.each([
 ])('a batch must keep the limits of an entry: %i commands of %i bytes get %s', (commands, bytesEach, expected) => {
   const batches = new Batches(nodeCrypto, admitAll, timing)
   const { bytes, id } = batchWith(commands, bytesEach)
-  batches.hear(bytes, 7)
+  batches.receive(bytes, 7)
   expect(batches.judge(blockOf(5, id), new Set())).toBe(expected)
 })
 
 test('a leader takes the batches of senders in turn', () => {
   const batches = new Batches(nodeCrypto, admitAll, timing)
-  for (const salt of range(64)) batches.hear(batchOf(salt).bytes, 7)
-  for (const salt of [100, 101]) batches.hear(batchOf(salt).bytes, 8)
+  for (const salt of range(64)) batches.receive(batchOf(salt).bytes, 7)
+  for (const salt of [100, 101]) batches.receive(batchOf(salt).bytes, 8)
   expect(batches.next(5, new Set()).slice(0, 5)).toEqual([0, 100, 1, 101, 2].map((salt) => batchOf(salt).id))
 })
 
@@ -160,10 +160,10 @@ test('a voter that lags drops a batch, and fetches it again', () => {
   const batches = new Batches(nodeCrypto, () => verdict, timing)
   const { bytes, id } = batchWith(1)
   expect(batches.judge(blockOf(5, id), new Set())).toBe('wait')
-  expect(batches.hear(bytes, 7)).toBe(false)
+  expect(batches.receive(bytes, 7)).toBe(false)
   expect(batches.missing.has(id)).toBe(true)
   verdict = 'yes'
-  batches.hear(bytes, 7)
+  batches.receive(bytes, 7)
   expect(batches.judge(blockOf(5, id), new Set())).toBe('yes')
 })
 
@@ -171,20 +171,20 @@ test('a voter builds on a certified block whose batch it would not have approved
   const batches = new Batches(nodeCrypto, () => 'wait', timing)
   const { bytes, id } = batchWith(1)
   expect(batches.judge(blockOf(6), new Set([id]))).toBe('wait')
-  batches.hear(bytes, 7)
+  batches.receive(bytes, 7)
   expect(batches.judge(blockOf(6), new Set([id]))).toBe('yes')
 })
 
 test('a command that no honest member sends ends the link', () => {
   const batches = new Batches(nodeCrypto, () => 'never', timing)
-  expect(() => batches.hear(batchWith(1).bytes, 7)).toThrow('may not be in the log')
+  expect(() => batches.receive(batchWith(1).bytes, 7)).toThrow('may not be in the log')
 })
 
 test('a batch that voters may refuse stays out of most blocks with other batches, and is checked again', () => {
   let verdict: Verdict = 'conditional'
   const batches = new Batches(nodeCrypto, () => verdict, timing)
   const sizes = () => [4, 5, 6].map((view) => batches.next(view, new Set()).length)
-  batches.hear(batchWith(1).bytes, 7)
+  batches.receive(batchWith(1).bytes, 7)
   expect(sizes()).toEqual([1, 1, 1])
   batches.add(batchOf(1))
   expect(sizes()).toEqual([1, 1, 2])

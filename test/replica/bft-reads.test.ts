@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { equalBytes } from '../../base/index.ts'
 import type { Simplex } from '../../consensus/simplex/index.ts'
 import type { Epochs } from '../../src/replica/simplex/epochs.ts'
-import { Reads } from '../../src/replica/simplex/reads.ts'
+import { QuorumReads } from '../../src/replica/simplex/reads.ts'
 import { seededRandom } from '../net/schedulers.ts'
 
 const read = Uint8Array.of(7)
@@ -23,12 +23,12 @@ function cluster(promised: readonly number[]) {
   const random = seededRandom(1)
   const members = promised.map((promisedView, at) => {
     const core = { epoch: 0, end: undefined, ballots: { promisedView }, chain: { delivered: { view: 5 } } }
-    const reads = new Reads({
+    const reads = new QuorumReads({
       selfId: at + 1,
       random,
       epochs: () => epochs,
       sign: (text) => signature(at + 1, text),
-      tell: (to, frame) => void frames.push({ from: at + 1, to, frame }),
+      send: (to, frame) => void frames.push({ from: at + 1, to, frame }),
       reached: () => 50,
       readState: (context, index) => void done.push([...context, index]),
       inLog: (context) => void done.push([...context, 'in the log']),
@@ -42,7 +42,7 @@ function cluster(promised: readonly number[]) {
       const { frame, from, to } = next
       for (const id of to === 0 ? voters.filter((one) => one !== from) : [to]) {
         if (gone.includes(id) || gone.includes(from)) continue
-        members[id - 1]?.reads.hear(from, frame, 0)
+        members[id - 1]?.reads.receive(from, frame, 0)
         members[id - 1]?.reads.turn(coreOf(id), 0)
       }
     }
@@ -80,9 +80,9 @@ test('whoever names a view that never comes delays one read, and is left out of 
   const [reader] = members
   ask()
   pass([3])
-  reader?.reads.late(coreOf(1), 99, 100)
+  reader?.reads.fallBackIfSlow(coreOf(1), 99, 100)
   expect(done).toEqual([])
-  reader?.reads.late(coreOf(1), 100, 100)
+  reader?.reads.fallBackIfSlow(coreOf(1), 100, 100)
   expect(done).toEqual([[7, 'in the log']])
   ask()
   pass()
@@ -93,15 +93,15 @@ test('nobody answers for another member, or twice, or a question of before', () 
   const { ask, done, frames, members, pass } = cluster([5, 5, 5, 5])
   ask()
   const [question] = frames.splice(0)
-  members[1]?.reads.hear(1, question?.frame as Uint8Array, 0)
+  members[1]?.reads.receive(1, question?.frame as Uint8Array, 0)
   members[1]?.reads.turn(members[1].core as unknown as Simplex, 0)
   const answer = frames.splice(0)[0]?.frame as Uint8Array
-  for (const from of [2, 2, 3, 4]) members[0]?.reads.hear(from, answer, 0)
+  for (const from of [2, 2, 3, 4]) members[0]?.reads.receive(from, answer, 0)
   pass()
   expect(done).toEqual([])
   ask()
   frames.length = 0
-  for (const from of [2, 3, 4]) members[0]?.reads.hear(from, answer, 0)
+  for (const from of [2, 3, 4]) members[0]?.reads.receive(from, answer, 0)
   pass()
   expect(done).toEqual([])
 })

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest'
 import type { Note, Simplex } from '../../consensus/simplex/index.ts'
-import { Course } from '../../src/replica/simplex/course.ts'
-import type { CourseOptions } from '../../src/replica/simplex/course.ts'
+import { EpochInstance } from '../../src/replica/simplex/course.ts'
+import type { EpochInstanceOptions } from '../../src/replica/simplex/course.ts'
 
 test('a member that starts again with a state from before it was let in asks for what is between', () => {
   const jump: { landedAt?: number } = {}
-  const course = new Course({ committer: { index: 54 }, jump, sizes: {} } as unknown as CourseOptions)
+  const course = new EpochInstance({ committer: { index: 54 }, jump, sizes: {} } as unknown as EpochInstanceOptions)
   const base = { epoch: 2, view: 150, hash: 'h', nextIndex: 295, logTime: 0, wallTime: 0, certificate: undefined }
   course.resume(base, [])
   expect(jump.landedAt).toBe(54)
@@ -14,7 +14,7 @@ test('a member that starts again with a state from before it was let in asks for
 
 test('such a member still knows where it has voted', () => {
   const base = { epoch: 2, view: 150, hash: 'h', nextIndex: 295, logTime: 0, wallTime: 0, certificate: undefined }
-  const course = new Course({
+  const course = new EpochInstance({
     committer: { index: 54, clear: () => undefined },
     jump: { baseOf: () => base },
     hasVotes: () => false,
@@ -22,17 +22,17 @@ test('such a member still knows where it has voted', () => {
     sizes: {},
     electorate: { epochs: { clusterId: new Uint8Array(32) } },
     nowMs: () => 0,
-  } as unknown as CourseOptions)
+  } as unknown as EpochInstanceOptions)
   const reserve: Note = { type: 'reserve', view: 154 }
   course.resume(base, [reserve])
   const begin = vi.spyOn(course, 'begin').mockReturnValue({} as Simplex)
-  course.goOnBehind(2, { type: 'chain', blocks: [], certificate: undefined })
+  course.resumeAfterTransfer(2, { type: 'chain', blocks: [], certificate: undefined })
   expect(begin).toHaveBeenCalledWith(base, [reserve])
 })
 
 test('who goes on behind a state asks for what did not fit into the first answer', () => {
   const base = { epoch: 0, view: 20, hash: 'h', nextIndex: 55, logTime: 0, wallTime: 0, certificate: undefined }
-  const course = new Course({
+  const course = new EpochInstance({
     committer: { clear: () => undefined },
     jump: { baseOf: () => base },
     hasVotes: () => false,
@@ -40,10 +40,10 @@ test('who goes on behind a state asks for what did not fit into the first answer
     batches: { missed: () => undefined },
     sizes: {},
     electorate: { epochs: { clusterId: new Uint8Array(32) } },
-  } as unknown as CourseOptions)
+  } as unknown as EpochInstanceOptions)
   const told: unknown[] = []
   const core = { step: () => told.push('step'), greet: (to: number) => told.push(to) } as unknown as Simplex
   vi.spyOn(course, 'begin').mockImplementation(() => (course.core = core))
-  course.goOnBehind(2, { type: 'chain', blocks: [], certificate: undefined })
+  course.resumeAfterTransfer(2, { type: 'chain', blocks: [], certificate: undefined })
   expect(told).toEqual(['step', 0])
 })

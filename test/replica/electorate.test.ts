@@ -9,8 +9,8 @@ import {
   sortFounders,
 } from '../../src/replica/members/configuration.ts'
 import { signChange } from '../../src/replica/members/signed-change.ts'
-import { Electorate } from '../../src/replica/simplex/electorate.ts'
-import type { ElectorateOptions } from '../../src/replica/simplex/electorate.ts'
+import { VoterSet } from '../../src/replica/simplex/electorate.ts'
+import type { VoterSetOptions } from '../../src/replica/simplex/electorate.ts'
 import { Epochs } from '../../src/replica/simplex/epochs.ts'
 import { MemoryFiles, nodeCrypto, nodeKeys } from '../../src/storage/index.ts'
 
@@ -48,7 +48,7 @@ test('a member that finds the end of an epoch while a peer proves it writes both
     nodeKeys.verify(keys, text, signature)
   const ports = { files, crypto: nodeCrypto }
   const failed = vi.fn<(error: unknown) => void>()
-  const electorate = new Electorate(foundingConfiguration(clusterId, founders), {
+  const electorate = new VoterSet(foundingConfiguration(clusterId, founders), {
     selfId: 1,
     dataDir: 'data',
     founders,
@@ -56,7 +56,7 @@ test('a member that finds the end of an epoch while a peer proves it writes both
     ports,
     peers: { heard: () => undefined },
     events: { configured: () => undefined, failed },
-  } as unknown as ElectorateOptions)
+  } as unknown as VoterSetOptions)
   await electorate.open()
   const end = endOfFirst()
   const known = await Epochs.open(files, 'data', founders, { crypto: nodeCrypto, verify })

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import type { Effects, FinalBlock, Note } from '../../consensus/simplex/index.ts'
-import { CutOff } from '../../src/replica/members/cut-off.ts'
-import { Measures } from '../../src/replica/simplex/measures.ts'
+import { PeerBans } from '../../src/replica/members/cut-off.ts'
+import { BftMetrics } from '../../src/replica/simplex/measures.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 function counting() {
@@ -17,7 +17,7 @@ function counting() {
 test('a wrong signature cuts a peer off for a minute', async () => {
   const { metrics, values } = counting()
   const clock = new VirtualTime()
-  const cutOff = new CutOff({ clock, logger: silentLogger, metrics })
+  const cutOff = new PeerBans({ clock, logger: silentLogger, metrics })
   cutOff.add('n4')
   await clock.pass(59_999)
   // It has not been let in meanwhile, so this is about something older.
@@ -35,7 +35,7 @@ test('a wrong signature cuts a peer off for a minute', async () => {
 
 test('the metrics count views, those given up, and what became final', () => {
   const { metrics, values } = counting()
-  const measures = new Measures(metrics)
+  const measures = new BftMetrics(metrics)
   const blockOf = (batches: readonly string[]): FinalBlock => ({ block: { batches } }) as unknown as FinalBlock
   const certificateOf = (kind: string): Note => ({ type: 'certificate', certificate: { kind } }) as unknown as Note
   const add = (view: number, notes: readonly Note[], final: readonly FinalBlock[]): void =>

@@ -123,13 +123,13 @@ test('a pause ends after the batch under way, and nothing is written until it is
   let paused = false
   void flusher.pause().then(() => (paused = true))
   await settled()
-  expect([paused, flusher.whole]).toEqual([false, false])
+  expect([paused, flusher.isIntact]).toEqual([false, false])
   await written()
   put()
   time.pass(1_000)
   expect([paused, writes.length]).toEqual([true, 1])
   flusher.replace(machine)
-  expect([flusher.durable.index, flusher.whole]).toEqual([3, true])
+  expect([flusher.durable.index, flusher.isIntact]).toEqual([3, true])
 })
 
 test('flushing all writes what is there, also behind a batch under way', async () => {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { Gathering } from '../../src/replica/simplex/gathering.ts'
+import { ProposalDelay } from '../../src/replica/simplex/gathering.ts'
 
 /** The name of a batch is how many commands of 256 bytes it has. A block of view 1 was seen at time 0. */
 function after(commands: number) {
   const time = { nowMs: 0 }
   const get = (id: string) => ({ commands: Number(id), bytes: { length: 256 * Number(id) } }) as never
-  const gathering = new Gathering({ get }, () => time.nowMs)
+  const gathering = new ProposalDelay({ get }, () => time.nowMs)
   gathering.seen(1, [`${commands}`])
   const proposes = (nowMs: number, id = '1', view = 2): boolean => {
     time.nowMs = nowMs
@@ -23,14 +23,14 @@ test.each([
   [100, 125],
 ])('after votes that took %i ms the next block comes at %i ms', (tookMs, atMs) => {
   const { gathering, proposes, time } = after(64)
-  expect([proposes(tookMs), proposes(atMs - 1), gathering.untilMs, gathering.isOver()]).toEqual([
+  expect([proposes(tookMs), proposes(atMs - 1), gathering.untilMs, gathering.hasElapsed()]).toEqual([
     false,
     false,
     atMs,
     false,
   ])
   time.nowMs = atMs
-  expect([gathering.isOver(), gathering.isOver(), proposes(atMs)]).toEqual([true, false, true])
+  expect([gathering.hasElapsed(), gathering.hasElapsed(), proposes(atMs)]).toEqual([true, false, true])
 })
 
 test('a MiB does not wait, nor is a wait of less than a ms worth it', () => {

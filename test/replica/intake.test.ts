@@ -25,7 +25,14 @@ function setUp(leaderId: number) {
   const writer = { writing: false }
   const proposals = new Proposals(1_000)
   const log: { index: number; data: Uint8Array }[] = []
-  const standing = { halted: false, leaderId, isLeader: leaderId === 1, selfName: 'n1', selfId: 1, machine: undefined }
+  const memberStatus = {
+    halted: false,
+    leaderId,
+    isLeader: leaderId === 1,
+    selfName: 'n1',
+    selfId: 1,
+    machine: undefined,
+  }
   const core = {
     term: 3,
     propose(data: Uint8Array) {
@@ -36,7 +43,7 @@ function setUp(leaderId: number) {
   const reads = { waiting: false, start: () => undefined, add: () => undefined, failAll: () => undefined }
   const ports = { scheduler: time, clock: time, metrics: silentMetrics } as unknown as ReplicaPorts
   const entrance = new Intake({
-    standing,
+    memberStatus,
     proposals,
     ports,
     reads: reads as unknown as ReadBarrier,
@@ -57,7 +64,7 @@ function setUp(leaderId: number) {
     },
   }
   const proposer = new Proposer({
-    standing,
+    memberStatus,
     proposals,
     ports,
     writer: writer as LogWriter,
@@ -74,7 +81,7 @@ function setUp(leaderId: number) {
     query: entrance.query.bind(entrance),
     pending: () => proposals.pending + proposer.forwarding,
   })
-  return { time, sent, link, writer, proposals, standing, core, intake, log }
+  return { time, sent, link, writer, proposals, memberStatus, core, intake, log }
 }
 
 function tagsOf(payload: Uint8Array): number[] {
@@ -159,9 +166,9 @@ test('bytes that no machine could read never reach the log', () => {
 })
 
 test('a node that stops answers what is submitted afterwards', () => {
-  const { intake, standing } = setUp(1)
+  const { intake, memberStatus } = setUp(1)
   const owner = new RecordingOwner()
-  standing.halted = true
+  memberStatus.halted = true
   intake.submit(putCommand('k'), owner, 1)
   intake.query('kv', 'get', new Uint8Array(0), 'linearizable', 1_000, owner, 2, 'owner')
   expect(owner.heard).toEqual(['1 Closed no', '2 Closed no'])
@@ -358,9 +365,9 @@ test('while the state is away, no command of a user program is taken: nobody can
 })
 
 test('a program that is not in force yet is refused to clients, but not to members that may know more', () => {
-  const { intake, standing } = setUp(1)
+  const { intake, memberStatus } = setUp(1)
   const activation = { offersMore: true, awaits: (name: string) => name === 'counter', flagOn: () => false }
-  Object.assign(standing, { machine: { activation, modules: { count: 0, has: () => false } } })
+  Object.assign(memberStatus, { machine: { activation, modules: { count: 0, has: () => false } } })
   const commandOf = (program: string, method: string): Uint8Array => {
     const writer = new ByteWriter(64)
     encodeCommand(writer, { program, method, args: new Uint8Array() })

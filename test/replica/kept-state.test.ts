@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { NitroError, fromLatin1, silentLogger } from '../../base/index.ts'
 import type { KvRecord, KvSnapshot } from '../../base/index.ts'
 import type { StateView } from '../../src/replica/data/state-checks.ts'
-import { KeptState } from '../../src/replica/simplex/kept-state.ts'
+import { Checkpoints } from '../../src/replica/simplex/kept-state.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { Box, put } from '../execution/harness.ts'
 import { VirtualTime } from '../net/schedulers.ts'
@@ -21,7 +21,7 @@ let closed: number
 let told: unknown[]
 let failure: NitroError | undefined
 let index: number
-let kept: KeptState
+let kept: Checkpoints
 
 const box = new Box({ capacity: undefined })
 box.run(put('k', 'v'))
@@ -44,7 +44,7 @@ function view(): KvSnapshot {
 beforeEach(() => {
   time = new VirtualTime()
   ;[reads, closed, told, failure, index] = [0, 0, [], undefined, 7]
-  kept = new KeptState({
+  kept = new Checkpoints({
     ports: { clock: time, scheduler: time, crypto: nodeCrypto, logger: silentLogger },
     everyMs,
     viewHere: () =>
@@ -61,7 +61,7 @@ beforeEach(() => {
 })
 
 test('all who ask are told of one state, which is kept until nobody asks any more', async () => {
-  for (const from of [2, 3]) kept.asked(from, question)
+  for (const from of [2, 3]) kept.handleRequest(from, question)
   await time.pass(readMs + 100)
   expect(told).toEqual([2, 3])
   const { view: lent } = kept.viewAt(7)
@@ -76,7 +76,7 @@ test('all who ask are told of one state, which is kept until nobody asks any mor
 test('whoever asks for one state after the other gets one in four times as long as that takes', async () => {
   for (let ms = 0; ms < 100_000; ms += 500) {
     index++
-    kept.asked(2, { isUnclear: true, minIndex: index })
+    kept.handleRequest(2, { isUnclear: true, minIndex: index })
     await time.pass(500)
   }
   expect(reads).toBe(5)
@@ -84,11 +84,11 @@ test('whoever asks for one state after the other gets one in four times as long 
 
 test('damage is told, unless another state has taken the place meanwhile', async () => {
   failure = new NitroError('StateDamaged', 'a wrong byte')
-  kept.asked(2, question)
+  kept.handleRequest(2, question)
   await time.pass(readMs + 100)
   expect(told).toEqual([failure])
   await time.pass(4 * readMs)
-  kept.asked(2, question)
+  kept.handleRequest(2, question)
   await time.pass(1)
   kept.release()
   await time.pass(readMs)

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { checked } from '../../execution/wasm/index.ts'
-import { whole } from '../../execution/wasm/rewrite.ts'
+import { runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { KnownTypes } from '../../src/replica/modules/known-types.ts'
 import { wat } from '../support/wasm.ts'
 
 test('a node takes new types of functions up to its limit, and known ones after it', () => {
   const types = new KnownTypes(3)
   const add = (type: string) => (): void =>
-    types.add(whole(checked(wat(`(module (type (func ${type})) (func (export "f")))`))))
+    types.add(runToCompletion(checked(wat(`(module (type (func ${type})) (func (export "f")))`))))
   add('(param i32)')()
   add('(result i32)')()
   expect(add('(param i64)')).toThrow(expect.objectContaining({ code: 'LimitExceeded' }))

@@ -4,7 +4,7 @@ import type { Configuration, Member } from '../../src/replica/members/configurat
 import { decodeMemberChange, memberByName, unclaimed } from '../../src/replica/members/configuration.ts'
 import type { MemberProgress, MembershipView } from '../../src/replica/members/membership.ts'
 import {
-  judgeMember,
+  checkMember,
   nextKeys,
   nextPromotion,
   planAdd,
@@ -140,7 +140,7 @@ describe('joining', () => {
           one.name === 'n2' && successor !== undefined ? { ...one, incarnation: successor } : one,
         ),
       }
-      return judgeMember(table, name, incarnation(9), undefined)?.message
+      return checkMember(table, name, incarnation(9), undefined)?.message
     }
     expect(told('n2')).toBe('n2 was replaced, and its successor is a member')
     expect(told('n2', unclaimed)).toBe('n2 was replaced, and its successor has not joined yet')
@@ -261,7 +261,7 @@ describe('keys of members', () => {
   })
 
   test('tell a peer from another process with its name and incarnation', () => {
-    const judged = (shown?: Uint8Array) => judgeMember(withKeys(3, 3), 'n2', incarnation(2), shown)?.code
+    const judged = (shown?: Uint8Array) => checkMember(withKeys(3, 3), 'n2', incarnation(2), shown)?.code
     expect([judged(), judged(keys(2)), judged(keys(9))]).toEqual([undefined, undefined, 'IdentityLost'])
   })
 })

@@ -3,7 +3,7 @@ import { latin1 } from '../../base/index.ts'
 import type { Block } from '../../consensus/simplex/index.ts'
 import { EntryBuilder } from '../../execution/index.ts'
 import { Batches, makeBatch, viewsAllowed } from '../../src/replica/simplex/batches.ts'
-import { Past } from '../../src/replica/simplex/past.ts'
+import { Backfill } from '../../src/replica/simplex/past.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 
 const clusterId = new Uint8Array(32).fill(7)
@@ -28,11 +28,11 @@ function chainFrom(first: number, parentHash = 'earlier'): Block[] {
 function member() {
   const asked: number[] = []
   const batches = newBatches()
-  batches.missed(50)
+  batches.setUnknownUpTo(50)
   batches.add(ordered)
   batches.add(fresh)
   const electorate = { others: [2, 3, 4], epochs: { hashOf, clusterId } }
-  const past = new Past({ batches, electorate, post: { past: (to: number) => asked.push(to) } } as never)
+  const past = new Backfill({ batches, electorate, post: { past: (to: number) => asked.push(to) } } as never)
   const tick = (isBusy = true) => past.tick({ view: 51, isBusy, chain: { delivered: { hash: '50' } } } as never)
   const judged = () => [ordered, fresh].map(({ id }) => batches.judge(blockOf(51, '50', id), new Set()))
   return { asked, batches, judged, past, tick }
@@ -43,10 +43,10 @@ test('asks all others in turn while there is work, until one has told enough', (
   tick(false)
   expect(asked).toEqual([])
   tick()
-  expect(past.hear(chainFrom(40))).toBe(true)
+  expect(past.receive(chainFrom(40))).toBe(true)
   expect(judged()).toEqual(['wait', 'wait'])
   tick()
-  expect(past.hear(chainFrom(51 - viewsAllowed))).toBe(true)
+  expect(past.receive(chainFrom(51 - viewsAllowed))).toBe(true)
   expect(judged()).toEqual(['never', 'yes'])
   tick()
   expect(asked).toEqual([2, 3])
@@ -55,7 +55,7 @@ test('asks all others in turn while there is work, until one has told enough', (
 test('fewer blocks are enough if they begin at the founding', () => {
   const { judged, past, tick } = member()
   tick()
-  past.hear(chainFrom(40, latin1(clusterId)))
+  past.receive(chainFrom(40, latin1(clusterId)))
   expect(judged()).toEqual(['never', 'yes'])
 })
 
@@ -63,21 +63,21 @@ test('blocks that do not lead to the final one are not believed', () => {
   const { judged, past, tick } = member()
   tick()
   const withoutBatch = chainFrom(10).map((block) => ({ ...block, batches: [] }))
-  expect(past.hear(withoutBatch)).toBe(false)
-  expect(past.hear(chainFrom(10).slice(0, -1))).toBe(false)
+  expect(past.receive(withoutBatch)).toBe(false)
+  expect(past.receive(chainFrom(10).slice(0, -1))).toBe(false)
   expect(judged()).toEqual(['wait', 'wait'])
 })
 
 test('an answer that comes after the next state is of no use', () => {
   const { batches, past, tick } = member()
   tick()
-  batches.missed(60)
-  past.hear(chainFrom(10))
-  expect(batches.blindUntil).toBe(60 + viewsAllowed)
+  batches.setUnknownUpTo(60)
+  past.receive(chainFrom(10))
+  expect(batches.historyMissingUntil).toBe(60 + viewsAllowed)
 })
 
 test('what was not known is not known after a restart either', () => {
   const again = newBatches()
-  again.remember(member().batches.recent)
-  expect(again.blindUntil).toBe(50 + viewsAllowed)
+  again.restoreRecent(member().batches.recent)
+  expect(again.historyMissingUntil).toBe(50 + viewsAllowed)
 })

@@ -128,9 +128,9 @@ describe('the outcome of a proposed entry', () => {
 
   test('a snapshot of a later term that ends before its index decides as well', () => {
     const { proposals, owner } = proposed()
-    proposals.jumpedTo(6, 3)
+    proposals.snapshotInstalled(6, 3)
     expect(owner.heard).toEqual([])
-    proposals.jumpedTo(6, 4)
+    proposals.snapshotInstalled(6, 4)
     expect(owner.heard).toEqual(['1 ProposalDropped no', '2 ProposalDropped no'])
     expect(proposals.pending).toBe(0)
   })
@@ -153,9 +153,9 @@ describe('the outcome of a proposed entry', () => {
 
   test('a snapshot that covers it leaves it unknown; one that ends before it does not', () => {
     const { proposals, owner } = proposed()
-    proposals.jumpedTo(6, 3)
+    proposals.snapshotInstalled(6, 3)
     expect(owner.heard).toEqual([])
-    proposals.jumpedTo(7, 3)
+    proposals.snapshotInstalled(7, 3)
     expect(owner.heard).toEqual(['1 Unavailable maybe', '2 Unavailable maybe'])
     expect(proposals.pending).toBe(0)
   })
@@ -216,7 +216,7 @@ test('whatever happens in whatever order, each command has exactly one outcome',
         if (kind === 'refuse') proposals.refuse(fill(proposals), new NitroError('ProposalDropped', 'full'))
         if (kind === 'drain') proposals.drain((_command, one, tag) => one.completed(tag, new Uint8Array()))
         if (kind === 'leaderless') proposals.failLeaderless()
-        if (kind === 'jump') proposals.jumpedTo((applied = Math.min(applied + owner, last)), 1 + (owner % 2))
+        if (kind === 'jump') proposals.snapshotInstalled((applied = Math.min(applied + owner, last)), 1 + (owner % 2))
         if (applied >= last) continue
         if (kind === 'apply') run(proposals.applying(++applied, 1))
         if (kind === 'overwrite') expect(proposals.applying(++applied, 2)).toBeUndefined()

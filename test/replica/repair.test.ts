@@ -9,7 +9,7 @@ import { ChangeSignal } from '../../src/replica/ports/change-signal.ts'
 import type { Configuration } from '../../src/replica/members/configuration.ts'
 import { encodeMemberChange, memberByName } from '../../src/replica/members/configuration.ts'
 import type { Flusher } from '../../src/replica/data/flusher.ts'
-import { Members } from '../../src/replica/raft/member-changes.ts'
+import { MemberChanges } from '../../src/replica/raft/member-changes.ts'
 import type { Peers } from '../../src/replica/members/peers.ts'
 import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
 import type { BarrierWaiter } from '../../src/replica/commands/reads.ts'
@@ -147,7 +147,7 @@ function membersOf(configuration: Configuration) {
   }
   const signal = new ChangeSignal()
   const timers: (() => void)[] = []
-  const standing = { leaderId: 1, isLeader: true, halted: false, selfName: 'n1', selfId: 1, machine: undefined }
+  const memberStatus = { leaderId: 1, isLeader: true, halted: false, selfName: 'n1', selfId: 1, machine: undefined }
   const peers = { connected: () => true, nameOf: (id: number) => `n${id}` }
   const scheduler = {
     after(_delayMs: number, run: () => void) {
@@ -156,8 +156,8 @@ function membersOf(configuration: Configuration) {
     },
   }
   const ports = { clock: { monotonicMs: () => 0 }, scheduler } as unknown as ReplicaPorts
-  const members = new Members({
-    standing,
+  const members = new MemberChanges({
+    memberStatus,
     core: core as unknown as RawNode,
     peers: peers as unknown as Peers,
     ports,
@@ -170,7 +170,7 @@ function membersOf(configuration: Configuration) {
     keys: () => undefined,
     signal,
   })
-  return { told, core, standing, signal, members, barriers, timers }
+  return { told, core, memberStatus, signal, members, barriers, timers }
 }
 
 function change(index: number, changes: ConfChangeV2['changes'], ...upsert: ReturnType<typeof member>[]): Entry {
@@ -192,7 +192,7 @@ describe('after a repair', () => {
 
   test('the core is told of each change that the new state contains when its entry comes by', () => {
     const { told, core, members } = membersOf(founded(3))
-    members.jumpedTo(150, true)
+    members.stateReplaced(150, true)
     members.configuration = repaired(members.configuration)
     members.passed(removeThree(130))
     members.passed(addFour(140))
@@ -205,7 +205,7 @@ describe('after a repair', () => {
 
   test('a change that was void where it was applied is void here', () => {
     const { told, members } = membersOf(founded(3))
-    members.jumpedTo(150, true)
+    members.stateReplaced(150, true)
     members.configuration = repaired(members.configuration)
     members.passed(change(125, [{ type: 'addNode', nodeId: 9 }], member(9, { name: 'n2' })))
     expect(told).toEqual([])
@@ -213,7 +213,7 @@ describe('after a repair', () => {
 
   test('further changes are judged by the new table', () => {
     const { told, members } = membersOf(founded(3))
-    members.jumpedTo(150, true)
+    members.stateReplaced(150, true)
     members.configuration = repaired(members.configuration)
     members.passed(removeThree(130))
     members.passed(addFour(140))
@@ -224,14 +224,14 @@ describe('after a repair', () => {
 
   test('a snapshot of the leader tells the core by itself', () => {
     const { told, members } = membersOf(founded(3))
-    members.jumpedTo(150, false)
+    members.stateReplaced(150, false)
     members.passed(removeThree(130))
     expect(told).toEqual([])
   })
 })
 
 describe('a change that waits', () => {
-  const add = (members: Members): Promise<string> =>
+  const add = (members: MemberChanges): Promise<string> =>
     members
       .change(() => ({
         version: 2,
@@ -270,8 +270,8 @@ describe('a change that waits', () => {
   test('is unknown when a snapshot covers its entry, and then bars no later change', async () => {
     const all = membersOf(founded(3))
     const lost = await proposed(all)
-    all.members.jumpedTo(129, false)
-    all.members.jumpedTo(130, false)
+    all.members.stateReplaced(129, false)
+    all.members.stateReplaced(130, false)
     expect(await lost.outcome).toBe('Unavailable maybe')
     const next = await proposed(all)
     all.members.applied(130, 2)
@@ -279,9 +279,9 @@ describe('a change that waits', () => {
   })
 
   test('is refused by a node that does not lead, or does not lead any more after the barrier', async () => {
-    const { standing, members, barriers } = membersOf(founded(3))
+    const { memberStatus, members, barriers } = membersOf(founded(3))
     const late = add(members)
-    standing.isLeader = false
+    memberStatus.isLeader = false
     barriers.pop()?.run()
     expect(await late).toBe('NotLeader no')
     expect(await add(members)).toBe('NotLeader no')
@@ -309,9 +309,9 @@ describe('handing leadership over', () => {
   })
 
   test('is done when the other one leads', async () => {
-    const { standing, signal, members } = membersOf(founded(3))
+    const { memberStatus, signal, members } = membersOf(founded(3))
     const answer = members.transfer('n2')
-    standing.leaderId = 2
+    memberStatus.leaderId = 2
     signal.fire()
     expect(await answer).toBe('n2')
   })

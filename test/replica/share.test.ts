@@ -1,7 +1,7 @@
 /** The share of time of deployed programs, at a member whose thread and log are made of virtual time. */
 import { expect, test } from 'vitest'
 import type { ModulesOptions } from '../../src/replica/modules/options.ts'
-import { Share } from '../../src/replica/modules/share.ts'
+import { Throttle } from '../../src/replica/modules/share.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 /** What a call takes. */
@@ -18,12 +18,12 @@ const counter: Work = { ms: 0.004, fuel: 5_000, bytes: 100 }
 const commitMs = 2
 
 class Member extends VirtualTime {
-  readonly standing = {
+  readonly memberStatus = {
     isLeader: true,
     halted: false,
     machine: { modules: { has: () => true, lateFor: () => this.isLate } },
   }
-  readonly share: Share
+  readonly share: Throttle
   /** The time that calls and queries have taken, by `NAME calls` and `NAME queries`. */
   readonly busyMs = new Map<string, number>()
   readonly refused: string[] = []
@@ -34,13 +34,13 @@ class Member extends VirtualTime {
 
   constructor() {
     super()
-    const options = { standing: this.standing, ports: { clock: this, scheduler: this } }
-    this.share = new Share(options as unknown as ModulesOptions, {
+    const options = { memberStatus: this.memberStatus, ports: { clock: this, scheduler: this } }
+    this.share = new Throttle(options as unknown as ModulesOptions, {
       refused: (name) => this.refused.push(name),
       waits: (name) => this.waited.add(name),
     })
     const tick = (): void => {
-      if (this.hasCompany) this.share.inCompany()
+      if (this.hasCompany) this.share.contended()
       this.share.tick()
       this.after(50, tick)
     }
@@ -61,7 +61,7 @@ class Member extends VirtualTime {
     const key = `${name} ${isQuery ? 'queries' : 'calls'}`
     this.nowMs += ms
     this.busyMs.set(key, (this.busyMs.get(key) ?? 0) + ms)
-    this.share.spent(name, ms, fuel, bytes, failure, isQuery)
+    this.share.charge(name, ms, fuel, bytes, failure, isQuery)
   }
 
   apply(name: string, work: Work): void {
@@ -79,7 +79,7 @@ class Member extends VirtualTime {
     }
     if (isQuery) return this.share.query(name, { run: finish, fail })
     const run = (): void => void this.after(commitMs, finish)
-    if (this.share.passes(name)) return run()
+    if (this.share.tryAdmit(name)) return run()
     this.share.queue(name, 'calls', { run, fail })
   }
 
@@ -180,11 +180,11 @@ test('a burst of costly calls behind cheap ones is paid for afterwards', () => {
 
 test('a member that has caught up on a minute of calls answers queries soon', () => {
   const member = new Member()
-  member.standing.isLeader = false
+  member.memberStatus.isLeader = false
   member.hasCompany = true
   for (let count = 0; count < 3000; count++) {
     member.apply('a', spin)
-    member.share.inCompany()
+    member.share.contended()
     member.share.tick()
   }
   const codes: string[] = []
@@ -213,7 +213,7 @@ test('who has waited for a second gets Overloaded, as does who finds 10,000 wait
   member.runFor(150)
   expect([new Set(codes), codes.length, member.refused.length]).toEqual([new Set(['Overloaded']), 10_001, 10_001])
   ask()
-  member.standing.halted = true
+  member.memberStatus.halted = true
   member.share.stop()
   ask()
   expect(codes.slice(10_001)).toEqual(['Closed', 'Closed'])
@@ -221,12 +221,12 @@ test('who has waited for a second gets Overloaded, as does who finds 10,000 wait
 
 test('a call that never comes out of the log is forgotten, at once by a member that no longer leads', () => {
   const member = new Member()
-  expect([member.share.passes('a'), member.share.passes('a')]).toEqual([true, false])
+  expect([member.share.tryAdmit('a'), member.share.tryAdmit('a')]).toEqual([true, false])
   member.runFor(900)
-  expect(member.share.passes('a')).toBe(false)
+  expect(member.share.tryAdmit('a')).toBe(false)
   member.runFor(200)
-  expect(member.share.passes('a')).toBe(true)
-  member.standing.isLeader = false
+  expect(member.share.tryAdmit('a')).toBe(true)
+  member.memberStatus.isLeader = false
   member.runFor(100)
-  expect(member.share.passes('a')).toBe(true)
+  expect(member.share.tryAdmit('a')).toBe(true)
 })

@@ -13,7 +13,7 @@ import {
   encodeHashNote,
   hashInterval,
 } from '../../src/replica/snapshots/hash-check.ts'
-import { Lateness } from '../../src/replica/ports/lateness.ts'
+import { EventLoopLag } from '../../src/replica/ports/lateness.ts'
 import { LogClock } from '../../src/replica/raft/log-clock.ts'
 import { Outbox, readMessages } from '../../src/replica/raft/outbox.ts'
 import { decodeChunk, decodeControl, encodeChunk, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
@@ -57,9 +57,9 @@ describe('the log clock', () => {
     const time = new HandTime()
     const [follower, leader, late] = [1, 2, 3].map(() => new LogClock(time, 100)) as [LogClock, LogClock, LogClock]
     for (const clock of [follower, leader]) clock.heard(7_000, true)
-    follower.jumped(6_000, false)
-    leader.jumped(6_000, true)
-    late.jumped(6_000, true)
+    follower.stateReplaced(6_000, false)
+    leader.stateReplaced(6_000, true)
+    late.stateReplaced(6_000, true)
     expect([follower.now(), leader.now(), late.now()]).toEqual([6_000, 7_000, 6_000])
   })
 
@@ -150,11 +150,11 @@ describe('comparing hashes', () => {
     const stopped: string[] = []
     const nodes = new Map<number, HashExchange>()
     for (const selfId of [1, 2, 3]) {
-      const send = (to: number, note: Uint8Array): void => nodes.get(to)?.hear(selfId, note)
+      const send = (to: number, note: Uint8Array): void => nodes.get(to)?.receive(selfId, note)
       const diverged = (index: number): void => void stopped.push(`${selfId} at ${index}`)
       nodes.set(selfId, new HashExchange({ selfId, members: () => founded(3), send, diverged }))
     }
-    for (const [id, node] of nodes) node.tell(2048, id === 2 ? bad : good)
+    for (const [id, node] of nodes) node.broadcast(2048, id === 2 ? bad : good)
     expect(stopped).toEqual(['2 at 2048'])
     expect(nodes.get(1)?.agreedIndex).toBe(2048)
   })
@@ -375,7 +375,7 @@ test('everybody who waits for a change hears of the next one', async () => {
 
 test('the worst lateness is that of the last minute or two', () => {
   const time = new HandTime()
-  const lateness = new Lateness(time)
+  const lateness = new EventLoopLag(time)
   lateness.add(900)
   lateness.add(3)
   expect([lateness.lastMs, lateness.worstMs]).toEqual([3, 900])

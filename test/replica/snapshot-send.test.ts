@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import { decodeChunk, decodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
-import { Sending } from '../../src/replica/snapshots/snapshot-send.ts'
+import { OutgoingSnapshot } from '../../src/replica/snapshots/snapshot-send.ts'
 
 /** A sending of `total` chunks over a link that is up, and what went out. */
 function sending(total: number, windowChunks = 16) {
@@ -11,7 +11,7 @@ function sending(total: number, windowChunks = 16) {
   const chunks = (async function* () {
     for (let at = 0; at < total; at++) yield Uint8Array.of(at)
   })()
-  const one = new Sending({
+  const one = new OutgoingSnapshot({
     id: 7,
     to: 2,
     index: 9,

@@ -13,7 +13,7 @@ import { EntryBuilder } from '../../execution/index.ts'
 import type { GroupParts } from '../../src/replica/data/group-parts.ts'
 import { resolveOptions } from '../../src/replica/ports/options.ts'
 import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
-import { Vault } from '../../src/replica/data/vault.ts'
+import { DataDirectory } from '../../src/replica/data/vault.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto, writeIdentity } from '../../src/storage/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { HandTime, founded, founders, putCommand } from './support.ts'
@@ -37,7 +37,7 @@ beforeEach(() => {
   } as unknown as ReplicaPorts
 })
 
-const open = (): Promise<Vault> => Vault.open(options, ports)
+const open = (): Promise<DataDirectory> => DataDirectory.open(options, ports)
 
 /** A member of a cluster of three with `count` applied and flushed puts, closed again. */
 async function member(count = 3): Promise<void> {
@@ -73,13 +73,13 @@ async function flush({ machine, state, log }: GroupParts): Promise<void> {
   machine.flushed(sealed)
 }
 
-async function close(vault: Vault, parts: GroupParts): Promise<void> {
+async function close(vault: DataDirectory, parts: GroupParts): Promise<void> {
   await parts.state.close()
   await parts.log.close()
   await vault.close(false)
 }
 
-async function openMember(): Promise<{ vault: Vault; parts: GroupParts }> {
+async function openMember(): Promise<{ vault: DataDirectory; parts: GroupParts }> {
   const vault = await open()
   return { vault, parts: await vault.openMember() }
 }
@@ -161,7 +161,7 @@ describe('a directory with nothing in it', () => {
 
   test('belongs to its first name', async () => {
     await (await open()).close(true)
-    expect(await codeOf(Vault.open({ ...options, name: 'n2' }, ports))).toBe('InvalidArgument')
+    expect(await codeOf(DataDirectory.open({ ...options, name: 'n2' }, ports))).toBe('InvalidArgument')
   })
 
   test('lets one process in at a time', async () => {
@@ -302,7 +302,7 @@ describe('a member', () => {
       if (point === 'state:after-marker') throw new Error('no power')
     }
     for (let times = 0; times < 3; times++) {
-      const vault = await Vault.open(options, { ...ports, hooks: dies })
+      const vault = await DataDirectory.open(options, { ...ports, hooks: dies })
       await expect(vault.openMember()).rejects.toThrow('no power')
       files.crash()
     }
@@ -336,7 +336,7 @@ describe('a member', () => {
 
   describe('whose log ends in entries that were never committed', () => {
     /** Entries 2 to 5 are committed, 6 to 8 are not: others may have different ones there. */
-    async function withTail(): Promise<{ vault: Vault; parts: GroupParts }> {
+    async function withTail(): Promise<{ vault: DataDirectory; parts: GroupParts }> {
       await member(4)
       const opened = await openMember()
       await opened.parts.log.write({ entries: [6, 7, 8].map(entryOf) })

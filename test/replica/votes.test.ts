@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { silentLogger, silentMetrics, systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
 import type { Certificate, Note, Vote } from '../../consensus/simplex/index.ts'
-import { openVotes } from '../../src/replica/data/votes.ts'
+import { openVoteLog } from '../../src/replica/data/votes.ts'
 import type { ReplicaPorts } from '../../src/replica/index.ts'
 import { Notes } from '../../src/replica/simplex/notes.ts'
 import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
@@ -35,7 +35,7 @@ async function places(): Promise<() => ReturnType<typeof Notes.open>> {
     metrics: silentMetrics,
   } as unknown as ReplicaPorts
   const place = { dataDir: 'data', incarnation: new Uint8Array(16).fill(7), segmentBytes: 4096 }
-  const made = await openVotes(ports, place, true)
+  const made = await openVoteLog(ports, place, true)
   await made.close()
   return () => Notes.open(ports, place, base)
 }

@@ -1,8 +1,8 @@
 /** Questions to runners, which are apps on a virtual cluster here, with logs that the test holds. */
 import { expect, test } from 'vitest'
-import { answersOf, askedEndpoints } from '../../src/platform/runner/answering.ts'
-import { askLogs, askStats, bytesOf, hostsPrefix } from '../../src/platform/runner/index.ts'
-import type { LogLine, LogsQuestion } from '../../src/platform/runner/index.ts'
+import { queryHandlers, queryEndpoints } from '../../src/platform/runner/answering.ts'
+import { fetchLogs, fetchStats, bytesOf, hostsPrefix } from '../../src/platform/runner/index.ts'
+import type { LogLine, LogsQuery } from '../../src/platform/runner/index.ts'
 import { service } from '../../src/platform/service/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { pause } from '../../src/waiting/index.ts'
@@ -22,7 +22,7 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
       metadata: { host },
       setUp(app, { clock, scheduler }) {
         /** One line at a time, so that a runner can die between two of one millisecond. */
-        async function* readLogs({ since = 0, tail, follow }: LogsQuestion, signal: AbortSignal) {
+        async function* readLogs({ since = 0, tail, follow }: LogsQuery, signal: AbortSignal) {
           let at = Math.max(lines.filter((old) => old.at < since).length, lines.length - tail)
           while (at < lines.length) yield lines.slice(at, ++at)
           yield []
@@ -31,13 +31,13 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
             await pause(scheduler, 100, signal)
           }
         }
-        const answers = answersOf({
+        const answers = queryHandlers({
           auth: { allows: async () => rights.allows },
           machine: { readLogs },
           monotonicMs: () => clock.monotonicMs(),
           host: { stats: () => [{ instance: 1, memoryMb: lines.length, cpuMs: 0 }] },
         })
-        app.handle(service('runner', askedEndpoints), answers)
+        app.handle(service('runner', queryEndpoints), answers)
       },
     }),
   )
@@ -51,8 +51,8 @@ async function stage(logs: Readonly<Record<string, LogLine[]>>) {
   await one.answer(store.put(`${hostsPrefix}unreadable`, '{'))
   const asker = { app: person.app, store, timeoutMs: 2_000 }
   const [taken, silent, stop] = [[] as string[], [] as string[], new AbortController()]
-  const read = (question: Partial<LogsQuestion>): Promise<number> =>
-    askLogs(
+  const read = (question: Partial<LogsQuery>): Promise<number> =>
+    fetchLogs(
       {
         ...asker,
         ...process.life,
@@ -75,7 +75,7 @@ test('the lines of all runners are merged by time, and those that hang or are go
   runners[2]?.pause()
   await one.answer(read({}))
   expect([taken.join(' '), silent.toSorted()]).toEqual(['a:1 b:2 a:4 a:5 b:6', ['c', 'gone']])
-  const { stats, silent: without } = await one.answer(askStats(asker, shop))
+  const { stats, silent: without } = await one.answer(fetchStats(asker, shop))
   expect(stats.map(({ host, memoryMb }) => `${host}:${memoryMb}`).toSorted()).toEqual(['a:3', 'b:2'])
   expect(without.map(({ host }) => host).toSorted()).toEqual(['c', 'gone'])
 })

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { encodeInvite } from '../../src/identity/invite.ts'
 import { emptyConfiguration } from '../../src/replica/members/configuration.ts'
 import { writeMembership } from '../../src/replica/members/membership-file.ts'
-import { runServer, settledOptions } from '../../src/server/daemon.ts'
+import { runServer, inferOptions } from '../../src/server/daemon.ts'
 import { resolveServerOptions } from '../../src/server/index.ts'
 import { nodeFiles, writeIdentity } from '../../src/storage/index.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
@@ -57,7 +57,7 @@ async function memberOf(...addresses: string[]): Promise<void> {
 
 /** Where the server listens, and its warning. */
 async function started(flags: Record<string, string> = {}): Promise<[string, string | undefined]> {
-  const options = await settledOptions(resolveServerOptions({ flags: { dataDir, logFormat: 'json', ...flags } }))
+  const options = await inferOptions(resolveServerOptions({ flags: { dataDir, logFormat: 'json', ...flags } }))
   const host = new FakeHost()
   const node = Object.assign(new FakeNode(), { address: options.listen })
   const code = runServer(options, host, { open: () => Promise.resolve(node), scheduler: new ManualScheduler() })

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'
-import { LateReader } from '../../src/server/late-reader.ts'
+import { PipeWriter } from '../../src/server/late-reader.ts'
 import { ManualScheduler } from './fixtures.ts'
 
 /** A pipe with some room, which its reader empties when it is told to. */
 function setUp(roomBytes: number, keptBytesMax = 1_000) {
   const pipe = { roomBytes, read: '', gone: false, pauses: 0, whilePaused: () => {} }
   const scheduler = new ManualScheduler()
-  const reader = new LateReader({
+  const reader = new PipeWriter({
     write: (bytes) => {
       if (pipe.gone) throw new Error('EPIPE')
       const taken = Math.min(pipe.roomBytes, bytes.length)

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest'
 import { runServer } from '../../src/server/daemon.ts'
-import { Supervisor, resolveServerOptions } from '../../src/server/index.ts'
+import { ReadinessNotifier, resolveServerOptions } from '../../src/server/index.ts'
 import { FakeHost, FakeNode, ManualScheduler, settled } from './fixtures.ts'
 
 function supervised() {
   const scheduler = new ManualScheduler()
   const told: string[] = []
   const notify = async (lines: readonly string[]): Promise<void> => void told.push(lines.join('\n'))
-  return { scheduler, told, notify, supervisor: new Supervisor(notify, scheduler) }
+  return { scheduler, told, notify, supervisor: new ReadinessNotifier(notify, scheduler) }
 }
 
 test('a process that works in time is ready once, and nothing is left to run', () => {
   const { scheduler, told, supervisor } = supervised()
-  supervisor.waits(() => 'waiting')
+  supervisor.reportWaiting(() => 'waiting')
   expect(told).toEqual([])
-  supervisor.works('listening')
+  supervisor.reportReady('listening')
   expect(told).toEqual(['READY=1\nSTATUS=listening'])
   expect(scheduler.timers.size).toBe(0)
 })
@@ -22,23 +22,23 @@ test('a process that works in time is ready once, and nothing is left to run', (
 test('one that waits for others counts as started, and tells only what has changed', () => {
   const { scheduler, told, supervisor } = supervised()
   const statuses = ['n2, n3', 'n2, n3', 'n3']
-  supervisor.waits(() => statuses.shift() ?? '')
+  supervisor.reportWaiting(() => statuses.shift() ?? '')
   for (let round = 0; round < 3; round++) scheduler.fire()
   expect(told).toEqual(['READY=1\nSTATUS=n2, n3', 'READY=1\nSTATUS=n3'])
 })
 
 test('what stops does not become ready', () => {
   const { scheduler, told, supervisor } = supervised()
-  supervisor.waits(() => 'waiting')
-  supervisor.stops()
+  supervisor.reportWaiting(() => 'waiting')
+  supervisor.reportStopping()
   scheduler.fire()
-  supervisor.works('listening')
+  supervisor.reportReady('listening')
   expect(told).toEqual(['STOPPING=1\nSTATUS=stopping'])
 })
 
 test('a status stays one line', () => {
   const { told, supervisor } = supervised()
-  supervisor.works('refused\r\nMAINPID=1')
+  supervisor.reportReady('refused\r\nMAINPID=1')
   expect(told).toEqual(['READY=1\nSTATUS=refused MAINPID=1'])
 })
 

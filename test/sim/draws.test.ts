@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { hex } from '../../base/index.ts'
-import { Drawing } from '../../src/replica/draws/index.ts'
+import { DrawsRuntime } from '../../src/replica/draws/index.ts'
 import { simulatedSharing } from '../../src/testing/draws/sharing.ts'
 import { cluster, knobsOf, simulate } from '../../src/testing/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
@@ -28,7 +28,7 @@ test('nodes and clients of a virtual cluster draw the same value, also after all
 test('until somebody draws, a cluster runs no code of draws and has no timer, frame or file of them', async () => {
   const three = cluster(3, { seed: 2 })
   const seen = new Set<string>()
-  const tick = vi.spyOn(Drawing.prototype, 'tick')
+  const tick = vi.spyOn(DrawsRuntime.prototype, 'tick')
   onTestFinished(() => tick.mockRestore())
   const add = three.trace.add.bind(three.trace)
   three.trace.add = (atMs, who, kind, bytes, note) => {

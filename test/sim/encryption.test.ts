@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { present } from '../../base/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import type { Cluster } from '../../src/testing/index.ts'
-import { Thief } from '../../src/testing/trust/thief.ts'
+import { Intruder } from '../../src/testing/trust/thief.ts'
 
 async function formed(seed: number): Promise<Cluster> {
   const world = cluster(3, { seed, tls: 'on' })
@@ -46,9 +46,9 @@ test('a founder that lost power before the others formed the cluster still gets 
 
 test('nobody who is no member gets the secret of an invite for a machine, and the machine asks the next member', async () => {
   const world = await formed(3)
-  const thief = new Thief(world)
+  const intruder = new Intruder(world)
   let leaves = 0
-  thief.standBetween('n4', 'n1', () => leaves++)
+  intruder.intercept('n4', 'n1', () => leaves++)
   expect(await world.until(() => leaves === 1, 5_000)).toBe(true)
   world.add('n4', await invite(world))
   world.start('n4')

@@ -1,7 +1,7 @@
 /** Tests that each simulated Byzantine behaviour really sends something other than an honest member would. */
 import { describe, expect, test } from 'vitest'
 import { ByteReader, ByteWriter, latin1 } from '../../base/index.ts'
-import { encodeBlock, excludeEachOther, voteText, writeMessage } from '../../consensus/simplex/index.ts'
+import { encodeBlock, votesConflict, voteText, writeMessage } from '../../consensus/simplex/index.ts'
 import type { Block, Message, Proposal, Vote, VoteKind } from '../../consensus/simplex/index.ts'
 import {
   EntryBuilder,
@@ -12,11 +12,11 @@ import {
 } from '../../execution/index.ts'
 import type { Link } from '../../net/index.ts'
 import { simulatedKeys } from '../../src/testing/liars/keys.ts'
-import { Liar, messagesIn, posts } from '../../src/testing/liars/liar.ts'
-import { lies } from '../../src/testing/liars/lies.ts'
+import { ByzantineMember, messagesIn, payloadKinds } from '../../src/testing/liars/liar.ts'
+import { byzantineBehaviours } from '../../src/testing/liars/lies.ts'
 import { SeededRandom } from '../../src/testing/random.ts'
-import type { LieName } from '../../src/testing/reached/rows.ts'
-import { lieNames } from '../../src/testing/reached/rows.ts'
+import type { BehaviourName } from '../../src/testing/reached/rows.ts'
+import { behaviourNames } from '../../src/testing/reached/rows.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
 
@@ -52,14 +52,14 @@ class Scene {
   /** The sent messages, by receiver. */
   readonly told = new Map<string, Message[]>(peers.map((name) => [name, []]))
   readonly given = new Map<string, Uint8Array[]>(peers.map((name) => [name, []]))
-  private readonly liar: Liar
+  private readonly liar: ByzantineMember
   private readonly links: readonly Link[]
 
-  constructor(name: LieName) {
+  constructor(name: BehaviourName) {
     const status = (): never => ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1 }) as never
-    this.liar = new Liar(
+    this.liar = new ByzantineMember(
       { adversary: this.adversary as never, random: new SeededRandom(name), status, lied: () => this.lies++ },
-      lies[name],
+      byzantineBehaviours[name],
     )
     this.liar.keys.pair(new Uint8Array(32).fill(1))
     this.links = peers.map(
@@ -72,7 +72,7 @@ class Scene {
 
   private left(peer: string, frame: Uint8Array): boolean {
     const payload = frame.subarray(2)
-    if (payload[0] === posts.messages) this.told.get(peer)?.push(...messagesIn(payload))
+    if (payload[0] === payloadKinds.messages) this.told.get(peer)?.push(...messagesIn(payload))
     else this.given.get(peer)?.push(payload.slice(1))
     return true
   }
@@ -89,27 +89,27 @@ class Scene {
   /** Broadcasts an honest message through the interceptor. */
   say(message: Message): void {
     const writer = new ByteWriter()
-    writer.u8(posts.messages)
+    writer.u8(payloadKinds.messages)
     writeMessage(writer, message)
     this.send(writer.take())
   }
 
   send(payload: Uint8Array): void {
     for (const link of this.links) {
-      const instead = this.liar.says(link, [header, payload]) ?? [Uint8Array.of(...header, ...payload)]
+      const instead = this.liar.onSend(link, [header, payload]) ?? [Uint8Array.of(...header, ...payload)]
       for (const frame of instead) link.send(frame)
     }
   }
 
   hear(message: Message): void {
     const writer = new ByteWriter()
-    for (const byte of [...header, posts.messages]) writer.u8(byte)
+    for (const byte of [...header, payloadKinds.messages]) writer.u8(byte)
     writeMessage(writer, message)
-    this.liar.hears(writer.take())
+    this.liar.onReceive(writer.take())
   }
 
   get(batch: Uint8Array): void {
-    this.liar.hears(Uint8Array.of(...header, posts.batch, ...batch))
+    this.liar.onReceive(Uint8Array.of(...header, payloadKinds.batch, ...batch))
   }
 
   get all(): readonly Message[] {
@@ -141,10 +141,10 @@ function lead(scene: Scene): void {
   }
 }
 
-const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
+const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
   silent(scene) {
     scene.say({ type: 'vote', vote: scene.vote('notarize', 5) })
-    scene.send(Uint8Array.of(posts.batch, ...batch))
+    scene.send(Uint8Array.of(payloadKinds.batch, ...batch))
     expect([...scene.all, ...[...scene.given.values()].flat()]).toEqual([])
   },
   withholder(scene) {
@@ -174,7 +174,7 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
   signer(scene) {
     for (let view = 5; view < 25; view++) scene.hear({ type: 'vote', vote: scene.vote('notarize', view, undefined, 2) })
     const { votes } = scene
-    expect(votes.some((one) => votes.some((other) => excludeEachOther(one, other)))).toBe(true)
+    expect(votes.some((one) => votes.some((other) => votesConflict(one, other)))).toBe(true)
     expect(votes.every(isSigned)).toBe(true)
   },
   replayer(scene) {
@@ -199,7 +199,7 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
     expect(scene.blocks.some(({ logTime }) => logTime > 1_000)).toBe(true)
   },
   hoarder(scene) {
-    scene.send(Uint8Array.of(posts.batch, ...batch))
+    scene.send(Uint8Array.of(payloadKinds.batch, ...batch))
     expect([...scene.given.values()].flat()).toEqual([])
     lead(scene)
     const named = new Set(scene.blocks.flatMap(({ batches }) => batches))
@@ -251,7 +251,7 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
   },
   'false snapshots'(scene) {
     const honest = new ByteWriter()
-    for (const byte of [posts.state, 1]) honest.u8(byte)
+    for (const byte of [payloadKinds.state, 1]) honest.u8(byte)
     honest.u64(1_000)
     scene.send(honest.take())
     const [told] = scene.given.get('n2') ?? []
@@ -261,7 +261,7 @@ const scenes: Readonly<Record<LieName, (scene: Scene) => void>> = {
 }
 
 describe('a member lies that is', () => {
-  test.each(lieNames)('%s', (name) => {
+  test.each(behaviourNames)('%s', (name) => {
     const scene = new Scene(name)
     scenes[name](scene)
     expect(scene.lies).toBeGreaterThan(0)

@@ -9,7 +9,7 @@ import {
   runsInKey,
   wantedKey,
 } from '../../src/platform/runner/index.ts'
-import type { Release, Report, Wanted } from '../../src/platform/runner/index.ts'
+import type { Release, Report, DesiredState } from '../../src/platform/runner/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import { RunnerMachine } from '../../src/testing/workload/runners/machine.ts'
 import { wanted } from '../runner/plan/values.ts'
@@ -30,7 +30,7 @@ async function stage(seed: number) {
     },
     async deploy(
       name: string,
-      changes: Partial<Wanted>,
+      changes: Partial<DesiredState>,
       kind: Release['kind'] = 'port',
       code = 'sound',
     ): Promise<void> {

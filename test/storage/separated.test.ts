@@ -206,7 +206,7 @@ describe.each([
     const again = await open(place, false)
     await readAll(again)
     expect(await valueFiles(place)).toEqual(['values-000001', 'values-000007'])
-    await again.tidy()
+    await again.removeOrphanFiles()
     expect(await valueFiles(place)).toEqual(['values-000001'])
     await again.batch([put('b', long(2))], { sync: true })
     expect(await valueFiles(place)).toEqual(['values-000001', 'values-000008'])
@@ -282,7 +282,7 @@ it('has all of a synced batch after a loss of power, whatever the disk kept of w
     const isWhole = all.has(hex(utf8('k9')))
     expect(all.get(hex(utf8('k9')))).toBe(isWhole ? hex(long(9, 20_000)) : undefined)
     expect(all.get(hex(utf8('k4')))).toBe(isWhole ? undefined : hex(long(4)))
-    await again.tidy()
+    await again.removeOrphanFiles()
     await again.close()
   }
 })

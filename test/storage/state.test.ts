@@ -12,7 +12,7 @@ import {
   levelFactory,
   nodeCrypto,
   nodeFiles,
-  openAside,
+  openTemporaryState,
   openState,
 } from '../../src/storage/index.ts'
 
@@ -224,7 +224,7 @@ describe('the state directory after a crash', () => {
     await state.close()
     await interrupt(place, 3)
     await expect(open(place, true)).rejects.toMatchObject({ code: 'StateDamaged' })
-    const aside = await openAside({ ...place, ...sizes, crypto: nodeCrypto, expected: true })
+    const aside = await openTemporaryState({ ...place, ...sizes, crypto: nodeCrypto, expected: true })
     expect(await content(aside)).toBe('')
     await aside.write([put('b', '2')])
     place.files.crash()
@@ -238,7 +238,7 @@ describe('the state directory after a crash', () => {
     const state = await open(place, false)
     await state.write([put('a', '1')])
     await state.close()
-    const aside = await openAside({ ...place, ...sizes, crypto: nodeCrypto, expected: true })
+    const aside = await openTemporaryState({ ...place, ...sizes, crypto: nodeCrypto, expected: true })
     const replacement = await aside.beginReplacement()
     await replacement.write([put('c', '3')])
     await replacement.commit()

@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Backoff } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
-import { Bell, atMost, inTime, pause, unlessAborted, whenAborted } from '../../src/waiting/index.ts'
+import { Wakeup, atMost, inTime, pause, unlessAborted, whenAborted } from '../../src/waiting/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 /** Knows which timers have neither run nor been cancelled. */
@@ -80,14 +80,14 @@ describe('waiting', () => {
   })
 
   test('a bell keeps one ring for the next sleep, unless it is told to forget it', async () => {
-    const bell = new Bell(time)
-    time.after(10, bell.ring)
+    const bell = new Wakeup(time)
+    time.after(10, bell.notify)
     expect(await outcome(bell.sleep())).toEqual([undefined, 10])
-    bell.ring()
+    bell.notify()
     expect(await outcome(bell.sleep(50))).toEqual([undefined, 0])
     expect(await outcome(bell.sleep(50, stop.signal))).toEqual([undefined, 50])
-    bell.ring()
-    bell.forget()
+    bell.notify()
+    bell.reset()
     abortIn(20)
     expect(await outcome(bell.sleep(50, stop.signal))).toEqual([undefined, 20])
   })

@@ -4,7 +4,7 @@ import type { NitroError, Value, Wasm } from '../../base/index.ts'
 import { Machine } from '../../execution/index.ts'
 import { checked } from '../../execution/wasm/index.ts'
 import type { Runnable } from '../../execution/wasm/index.ts'
-import { whole } from '../../execution/wasm/rewrite.ts'
+import { runToCompletion } from '../../execution/wasm/rewrite.ts'
 
 export const engine = (globalThis as unknown as { WebAssembly: Wasm & { validate(bytes: Uint8Array): boolean } })
   .WebAssembly
@@ -23,7 +23,7 @@ export function callerOf(program: Runnable): (method: string, args?: Value) => s
 /** Undefined for a module that passes the checks. Throws what is no `InvalidModule`. */
 export function refusalOf(bytes: Uint8Array): NitroError | undefined {
   try {
-    whole(checked(bytes))
+    runToCompletion(checked(bytes))
     return undefined
   } catch (error) {
     if (isNitroError(error, 'InvalidModule')) return error

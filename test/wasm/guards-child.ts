@@ -6,7 +6,7 @@ import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { checked, moduleMaker, started } from '../../execution/wasm/index.ts'
 import type { Sliced } from '../../execution/wasm/index.ts'
 import { ModuleProgram } from '../../execution/wasm/program.ts'
-import { whole } from '../../execution/wasm/rewrite.ts'
+import { runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { callerOf, engine } from './calling.ts'
 
 /** V8's default. */
@@ -36,7 +36,7 @@ function longestSlice<Result>(work: Sliced<Result>): [ms: number, result: Result
 }
 
 function programOf(bytes: Uint8Array): ModuleProgram {
-  const { code, methods, module } = whole(checked(bytes))
+  const { code, methods, module } = runToCompletion(checked(bytes))
   return new ModuleProgram(engine, new engine.Module(code), module, methods)
 }
 

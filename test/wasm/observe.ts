@@ -1,8 +1,8 @@
 /** Runs the module of a seed, and tells all that members must agree on. */
 import { createHash } from 'node:crypto'
-import { Instance, Stop } from '../../execution/wasm/instance.ts'
+import { Instance, CallAbort } from '../../execution/wasm/instance.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
-import { rewritten, whole } from '../../execution/wasm/rewrite.ts'
+import { rewriteModule, runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { Sections } from '../../execution/wasm/sections.ts'
 import { times } from './binary.ts'
 import { engine } from './calling.ts'
@@ -38,14 +38,14 @@ const globalsOf = (exports: Exports): string =>
 export function observed(seed: number): Observation[] {
   const { bytes, calls, isTame } = generated(seed)
   const module = new Sections(bytes, limits)
-  const instance = new Instance(engine, new engine.Module(whole(rewritten(module))), {}, module)
+  const instance = new Instance(engine, new engine.Module(runToCompletion(rewriteModule(module))), {}, module)
   const exports: Exports = (name) => instance.exported(name)
   const attempt = (work: () => unknown): Pick<Observation, 'end' | 'results' | 'globals' | 'memory'> => {
     let outcome: Pick<Observation, 'end' | 'results'>
     try {
       outcome = { end: 'ok', results: shown(work()) }
     } catch (error) {
-      if (!(error instanceof Stop)) throw error
+      if (!(error instanceof CallAbort)) throw error
       outcome = { end: error.code, results: '' }
     }
     return { ...outcome, globals: globalsOf(exports), memory: hashOf(instance.memory) }
@@ -59,7 +59,7 @@ export function observed(seed: number): Observation[] {
   const plain = isTame ? new engine.Module(bytes) : undefined
   for (const [name, args] of calls) {
     const ours = attempt(() => instance.run(() => instance.exported(name)(...args)))
-    instance.wipe()
+    instance.restore()
     const isCompared = plain !== undefined && (ours.end === 'ok' || ours.end === 'Trap')
     all.push({ ...ours, spent: instance.spent, isCompared })
     if (!image.equals(instance.memory)) throw new Error(`seed ${seed}: ${name} leaves something in memory`)

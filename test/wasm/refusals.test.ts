@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { i32, op, voidBlock } from '../../execution/wasm/opcodes.ts'
-import { Flaw } from '../../execution/wasm/reader.ts'
-import { rewritten, whole } from '../../execution/wasm/rewrite.ts'
+import { ValidationError } from '../../execution/wasm/reader.ts'
+import { rewriteModule, runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { Sections } from '../../execution/wasm/sections.ts'
 import { counterModule, guestModule, wat } from '../support/wasm.ts'
 import { binary, flat, get, header, int, sized, times, unsigned, vector } from './binary.ts'
@@ -201,9 +201,9 @@ describe('what the checks accept, the engine accepts', () => {
 /** Without the rules for methods and imports, which random modules do not keep. */
 function rewrittenIfGood(bytes: Uint8Array): Uint8Array | undefined {
   try {
-    return whole(rewritten(new Sections(bytes, wasmLimits)))
+    return runToCompletion(rewriteModule(new Sections(bytes, wasmLimits)))
   } catch (error) {
-    if (error instanceof Flaw) return undefined
+    if (error instanceof ValidationError) return undefined
     throw error
   }
 }

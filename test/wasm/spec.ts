@@ -5,11 +5,11 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { answerHelp } from '../../bench/harness/usage.ts'
-import { Instance, Stop } from '../../execution/wasm/instance.ts'
+import { Instance, CallAbort } from '../../execution/wasm/instance.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { f32, f64, i32, i64, op } from '../../execution/wasm/opcodes.ts'
-import { Flaw } from '../../execution/wasm/reader.ts'
-import { rewritten, whole } from '../../execution/wasm/rewrite.ts'
+import { ValidationError } from '../../execution/wasm/reader.ts'
+import { rewriteModule, runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { Sections } from '../../execution/wasm/sections.ts'
 import type { Signature } from '../../execution/wasm/sections.ts'
 import { get, flat, header, sized, times, vector } from './binary.ts'
@@ -95,7 +95,9 @@ class Script {
       this.current = { module, instance }
       return 'valid modules run'
     } catch (error) {
-      const name = refusalNames.find(([pattern]) => error instanceof Flaw && pattern.test(error.message))?.[1]
+      const name = refusalNames.find(
+        ([pattern]) => error instanceof ValidationError && pattern.test(error.message),
+      )?.[1]
       if (name === undefined) throw error
       return this.differs(name)
     }
@@ -111,22 +113,22 @@ class Script {
     const bits = args.map(constantOf).map((one) => (isWide(one.type) ? one.bits : Number(one.bits)))
     try {
       const results = [instance.run(() => (run as (...values: unknown[]) => (number | bigint)[])(...bits))].flat()
-      if (isToTrap) instance.wipe()
+      if (isToTrap) instance.restore()
       return type.gives.map((one, at) => ({
         type: one,
         bits: BigInt.asUintN(isWide(one) ? 64 : 32, BigInt(results[at] ?? 0)),
       }))
     } catch (error) {
-      if (error instanceof Stop) return error.code
+      if (error instanceof CallAbort) return error.code
       throw error
     } finally {
-      instance.keep()
+      instance.snapshot()
     }
   }
 }
 
 function instanceOf(module: Sections): Instance {
-  const compiled = new engine.Module(whole(rewritten(module)))
+  const compiled = new engine.Module(runToCompletion(rewriteModule(module)))
   const prints = Object.fromEntries(module.imports.map(({ name }) => [name, () => undefined]))
   return new Instance(engine, compiled, Object.fromEntries(module.imports.map((one) => [one.module, prints])), module)
 }
@@ -142,11 +144,11 @@ function refuse(list: List): string {
   if (bytes === undefined) return 'quoted texts, which have no binary'
   try {
     const module = new Sections(bytes, limits)
-    whole(rewritten(module))
+    runToCompletion(rewriteModule(module))
     if (module.start !== undefined) instanceOf(module).start(module)
   } catch (error) {
-    if (error instanceof Flaw) return 'bad binaries refused'
-    if (error instanceof Stop) return 'traps as expected'
+    if (error instanceof ValidationError) return 'bad binaries refused'
+    if (error instanceof CallAbort) return 'traps as expected'
     throw error
   }
   throw new Error('is accepted')
@@ -200,7 +202,7 @@ for (const file of files) {
     try {
       add(counts, script.take(command))
     } catch (error) {
-      const what = error instanceof Stop ? error.code : String(error)
+      const what = error instanceof CallAbort ? error.code : String(error)
       failures.push(`${file}:${command.line} ${what.slice(0, 200)}`)
     }
   }

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
-import { readWatchAsks, readWatchTells, WatchAskWriter, WatchTellWriter } from '../../src/wire/index.ts'
-import type { WatchAsks, WatchTells } from '../../src/wire/index.ts'
+import { readWatchRequests, readWatchUpdates, WatchRequestWriter, WatchUpdateWriter } from '../../src/wire/index.ts'
+import type { WatchRequestHandler, WatchUpdateHandler } from '../../src/wire/index.ts'
 
 const count = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER })
 const bytes = fc.uint8Array({ maxLength: 12 })
@@ -46,23 +46,23 @@ function listening<T extends object>(names: readonly (keyof T)[]): { readonly he
   const to = Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => heard.push([name, ...args])]))
   return { heard, to: to as T }
 }
-const asking = (): { heard: unknown[][]; to: WatchAsks } =>
-  listening<WatchAsks>(['open', 'close', 'credit', 'progress'])
-const telling = (): { heard: unknown[][]; to: WatchTells } =>
-  listening<WatchTells>(['opened', 'events', 'progress', 'progressAll', 'ended'])
+const asking = (): { heard: unknown[][]; to: WatchRequestHandler } =>
+  listening<WatchRequestHandler>(['open', 'close', 'credit', 'progress'])
+const telling = (): { heard: unknown[][]; to: WatchUpdateHandler } =>
+  listening<WatchUpdateHandler>(['opened', 'events', 'progress', 'progressAll', 'ended'])
 
 describe('frames of watches', () => {
   test('what a client asks comes out as it went in, in order', () => {
     fc.assert(
       fc.property(asks, (list) => {
-        const writer = new WatchAskWriter()
+        const writer = new WatchRequestWriter()
         for (const [kind, id, what] of list) {
           if (kind === 'open') writer.open(id, what)
           else if (kind === 'credit') writer.credit(id, what)
           else writer[kind](id)
         }
         const { heard, to } = asking()
-        readWatchAsks(writer.take(), to)
+        readWatchRequests(writer.take(), to)
         expect(heard).toEqual(list)
         expect(writer.empty).toBe(true)
       }),
@@ -72,7 +72,7 @@ describe('frames of watches', () => {
   test('what a node tells comes out as it went in, in order', () => {
     fc.assert(
       fc.property(tells, (list) => {
-        const writer = new WatchTellWriter()
+        const writer = new WatchUpdateWriter()
         for (const one of list) {
           if (one[0] === 'events') writer.events(one[1], one[2], one[3], one[4])
           else if (one[0] === 'progressAll') writer.progressAll(one[1], one[2])
@@ -80,7 +80,7 @@ describe('frames of watches', () => {
           else writer[one[0]](one[1], one[2])
         }
         const { heard, to } = telling()
-        readWatchTells(writer.take(), to)
+        readWatchUpdates(writer.take(), to)
         const ended = expect.objectContaining({ code: 'Compacted', details: { compactRevision: 12 } })
         expect(heard).toEqual(list.map((one) => (one[0] === 'ended' ? [...one, ended] : one)))
         expect(writer.sizeBytes).toBe(0)
@@ -91,7 +91,10 @@ describe('frames of watches', () => {
   test('any other bytes are MalformedFrame, never something else', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), (payload) => {
-        for (const read of [() => readWatchAsks(payload, asking().to), () => readWatchTells(payload, telling().to)]) {
+        for (const read of [
+          () => readWatchRequests(payload, asking().to),
+          () => readWatchUpdates(payload, telling().to),
+        ]) {
           try {
             read()
           } catch (error) {
@@ -104,10 +107,10 @@ describe('frames of watches', () => {
   })
 
   test('a false count of watches makes no room for itself', () => {
-    const writer = new WatchTellWriter()
+    const writer = new WatchUpdateWriter()
     writer.progressAll(1, [1, 2, 3])
     const payload = writer.take().slice()
     payload[2] = 100
-    expect(() => readWatchTells(payload, telling().to)).toThrow('100 watches')
+    expect(() => readWatchUpdates(payload, telling().to)).toThrow('100 watches')
   })
 })

@@ -1,6 +1,6 @@
 /** The identities of runner and gateway, for which a member invites them as the cluster's owner. */
 import { equalBytes, isNitroError } from '../../../base/index.ts'
-import { keepIdentity } from '../../client/environment/index.ts'
+import { ensureIdentity } from '../../client/environment/index.ts'
 import { readIdentityFile } from '../../identity/index.ts'
 import { ownerOf } from '../../node/index.ts'
 import type { CliContext } from '../context.ts'
@@ -37,7 +37,7 @@ export async function provideIdentity(
     try {
       const { trust, isRequired } = await client.trust.status()
       if (trust === '' || (member.isPlain && !isRequired)) return undefined
-      await keepIdentity(client, user, path)
+      await ensureIdentity(client, user, path)
     } finally {
       await client.close()
     }

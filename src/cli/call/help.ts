@@ -42,7 +42,7 @@ function aboutFlag({ shape, isRequired }: Field): string {
   const facts = [
     ...(isRequired ? ['required'] : []),
     ...(shape.types.has('array') ? ['repeat it for a list'] : []),
-    ...(shape.usual === undefined ? [] : [`default: ${JSON.stringify(shape.usual)}`]),
+    ...(shape.defaultValue === undefined ? [] : [`default: ${JSON.stringify(shape.defaultValue)}`]),
   ]
   return [shape.description ?? [], facts.length === 0 ? [] : `(${facts.join('; ')})`].flat().join(' ')
 }

@@ -2,8 +2,8 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { wantedKey } from '../../platform/runner/codec.ts'
-import type { LogLine, LogsQuestion } from '../../platform/runner/codec.ts'
-import type { OfHost, Silence } from '../../platform/runner/index.ts'
+import type { LogLine, LogsQuery } from '../../platform/runner/codec.ts'
+import type { OfHost, RunnerFailure } from '../../platform/runner/index.ts'
 import { untilInterrupted } from '../app.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -72,9 +72,9 @@ function moment(value: string, nowMs: number): number {
   return Math.max(0, Math.floor(at))
 }
 
-function printLogs(context: CliContext, command: Command, question: LogsQuestion): Promise<void> {
+function printLogs(context: CliContext, command: Command, question: LogsQuery): Promise<void> {
   return withSite(context, command, async ({ client, output, timeoutMs }) => {
-    const { askLogs } = await import('../../platform/runner/index.ts')
+    const { fetchLogs } = await import('../../platform/runner/index.ts')
     const { clock, scheduler } = context
     const { namespace, name, follow } = question
     // The logs of a service outlive it for a while.
@@ -87,13 +87,13 @@ function printLogs(context: CliContext, command: Command, question: LogsQuestion
       hasLines = true
       return print(context, output, lines)
     }
-    const silent = (silence: Silence): void => {
+    const silent = (silence: RunnerFailure): void => {
       isWhole = false
       void note(context, silenceText(silence))
     }
     await untilInterrupted(context, async (signal) => {
       const asked = await withRunners(context, client, timeoutMs, (asker) =>
-        askLogs({ ...asker, clock, scheduler, signal, take, silent }, question),
+        fetchLogs({ ...asker, clock, scheduler, signal, take, silent }, question),
       )
       if (follow || signal.aborted) return
       if (!hasLines && !isKnown) throw new NitroError('NotFound', `${unknown}; see "nitrostate services"`)
@@ -106,7 +106,7 @@ function printLogs(context: CliContext, command: Command, question: LogsQuestion
   })
 }
 
-function silenceText({ host, error }: Silence): string {
+function silenceText({ host, error }: RunnerFailure): string {
   const reason = isNitroError(error, 'ServiceNotFound') ? 'its runner is gone' : messageOf(error)
   return escapeText(`${host} does not answer, so its lines are missing: ${reason}`)
 }

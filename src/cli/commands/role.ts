@@ -4,7 +4,7 @@ import { NitroError, fromLatin1, latin1, prefixEnd, utf8 } from '../../../base/i
 import { programPermissionKey } from '../../../execution/codec.ts'
 import type { Access, Permission } from '../../api/index.ts'
 import { shellLine } from '../../server/index.ts'
-import { allowCalls, calledBy, forbidCalls, withoutFinding } from '../../platform/service/codec.ts'
+import { allowCalls, callTargetOf, forbidCalls, withoutDiscoveryPermissions } from '../../platform/service/codec.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
@@ -63,7 +63,7 @@ function getCommand(context: CliContext): Command {
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
         const found = await auth.roleGet(role, { timeoutMs })
         const { permissions } = found
-        const rows = output === 'table' ? withoutFinding(found).map(typedRowOf) : permissions.map(rowOf)
+        const rows = output === 'table' ? withoutDiscoveryPermissions(found).map(typedRowOf) : permissions.map(rowOf)
         await printList(context, output, rows, { main: 'key', what: 'permissions' })
       }),
     )
@@ -71,12 +71,12 @@ function getCommand(context: CliContext): Command {
 
 /** A right to call has its name beside its keys. */
 function rowOf({ access, key, rangeEnd }: Permission): Row {
-  return { access, key, rangeEnd, service: calledBy(key, rangeEnd) }
+  return { access, key, rangeEnd, service: callTargetOf(key, rangeEnd) }
 }
 
 /** For people: a right to call as it is typed. */
 function typedRowOf({ access, key, rangeEnd }: Permission): Row {
-  const called = calledBy(key, rangeEnd)
+  const called = callTargetOf(key, rangeEnd)
   return called === undefined ? { access, key, rangeEnd } : { access, key: `${called} --service`, rangeEnd: undefined }
 }
 

@@ -47,11 +47,11 @@ export function serverCommand(context: CliContext): Command {
     const path = (flags['config'] as string | undefined) ?? environment['NITROSTATE_CONFIG']
     const file = path === undefined || path === '' ? {} : { file: await readConfigFile(homePath(path)) }
     const options = resolveServerOptions({ flags, environment, ...file, invocation: context.invocation })
-    const { runServer, settledOptions } = await import('../../server/daemon.ts')
-    const settled = await settledOptions(options)
+    const { runServer, inferOptions } = await import('../../server/daemon.ts')
+    const settled = await inferOptions(options)
     const code = await runServer(settled, processHost(context.colors), {
       notify,
-      beside: settled.services ? (address, logger) => besideServer(context, settled, address, logger) : undefined,
+      sidecars: settled.services ? (address, logger) => besideServer(context, settled, address, logger) : undefined,
     })
     throw new ExitWith(code)
   })

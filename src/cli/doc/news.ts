@@ -1,16 +1,16 @@
 /** Tells in lines, and in JSON, what happened to a document. */
-import type { DocumentNews } from '../../documents/observe.ts'
+import type { ObservedEvent } from '../../documents/observe.ts'
 import { escapeText } from '../bytes-text.ts'
 import { brief, jsonValue } from './values.ts'
 import type { Value } from '../../../base/index.ts'
 
-type Patch = Extract<DocumentNews, { readonly type: 'changed' }>['patches'][number]
+type Patch = Extract<ObservedEvent, { readonly type: 'changed' }>['patches'][number]
 
 /** How many characters of a text a line shows. */
 const shownMax = 200
 
 /** One line for each value that changed: `12  changed  notes/7  by 3f2a91c0  body: at 5 inserted " you"`. */
-export function newsLines(news: DocumentNews): string {
+export function newsLines(news: ObservedEvent): string {
   const head = `${news.revision}  ${news.type}  ${escapeText(news.key)}`
   if (news.type !== 'changed') return `${head}\n`
   const by = news.writers.length === 0 ? '' : `  by ${news.writers.map(writerName).join(', ')}`
@@ -22,7 +22,7 @@ export function newsLines(news: DocumentNews): string {
 }
 
 /** The same as a JSON value. */
-export function newsJson(news: DocumentNews): Record<string, unknown> {
+export function newsJson(news: ObservedEvent): Record<string, unknown> {
   const { revision, type, key } = news
   if (news.type !== 'changed') return { revision, type, key }
   return { revision, type, key, writers: news.writers.map(writerName), changes: news.patches.map(patchJson) }

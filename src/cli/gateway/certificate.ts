@@ -41,6 +41,6 @@ export async function keepCertificate(
   const { pair } = certificates
   if (pair === undefined) throw new NitroError('InvalidArgument', `--cert-file: ${why}`)
   options.logger = logger
-  certificates.keep(end)
+  certificates.reloadUntil(end)
   return () => certificates.pair ?? pair
 }

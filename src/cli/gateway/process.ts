@@ -1,7 +1,7 @@
 /** The process of a gateway: it connects, listens, logs where, and drains when it is asked to end. */
 import type { Client } from '../../client/index.ts'
 import type { Gateway, GatewayOptions } from '../../platform/gateway/http/index.ts'
-import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
+import { ReadinessNotifier, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { reach } from '../runner/reaching.ts'
 import type { ReachFlags, Reached } from '../runner/reaching.ts'
@@ -37,9 +37,9 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
   const stopping = new AbortController()
   const { signal } = stopping
   void stop.reason.then(() => stopping.abort())
-  const supervisor = new Supervisor(takeSystemd(context), scheduler)
-  supervisor.waits(() => 'waiting for the cluster')
-  void stop.reason.then(() => supervisor.stops())
+  const supervisor = new ReadinessNotifier(takeSystemd(context), scheduler)
+  supervisor.reportWaiting(() => 'waiting for the cluster')
+  void stop.reason.then(() => supervisor.reportStopping())
   let client: Client | undefined
   try {
     const certificate = await keepCertificate(context, logger, flags, stop.reason)
@@ -61,7 +61,7 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
     const gateway = await start(options, reached)
     const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway
     logger.info({ address, metrics, dashboard, version }, 'listening')
-    supervisor.works(`listening on ${gateway.address}`)
+    supervisor.reportReady(`listening on ${gateway.address}`)
     logger.info({ reason: await stop.reason }, 'stopping')
     const { grace = 10_000 } = flags
     await stopWithin({ stop: () => gateway.close(grace), graceMs: grace + closingMs, scheduler, source })
@@ -70,6 +70,6 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
   } finally {
     stop.cancel()
     await client?.close()
-    await supervisor.told
+    await supervisor.lastNotification
   }
 }

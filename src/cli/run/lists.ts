@@ -1,6 +1,6 @@
 /** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
 import { isNitroError } from '../../../base/index.ts'
-import { mayRunIn, runsInKey, type Wanted } from '../../platform/runner/codec.ts'
+import { mayRunIn, runsInKey, type DesiredState } from '../../platform/runner/codec.ts'
 import {
   causeOf,
   conditionOf,
@@ -78,7 +78,7 @@ async function noteStandstill(context: CliContext, { client }: Site, services: r
   await context.stderr.write(hintLine(restoredBackup, context.invocation))
 }
 
-function settingsRow(wanted: Wanted | undefined): Row {
+function settingsRow(wanted: DesiredState | undefined): Row {
   if (wanted === undefined) return {}
   const { single, memoryMb, domain, on } = wanted
   return { single, memoryBytes: memoryMb * mebibyte, domain, on: Object.entries(on).map((pair) => pair.join('=')) }

@@ -2,7 +2,7 @@
 import { type FSWatcher, watch } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../base/index.ts'
-import { checkPlace, deploy, readService } from '../../platform/runner/deploy/index.ts'
+import { checkServiceId, deploy, readService } from '../../platform/runner/deploy/index.ts'
 import { isFolder, listFolder, openCode, usesServices } from '../../platform/runner/sources/index.ts'
 import type { Code } from '../../platform/runner/sources/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -65,7 +65,7 @@ async function release(
 ): Promise<void> {
   const { namespace, by } = site
   const service = { namespace, name: settings.name }
-  checkPlace(service)
+  checkServiceId(service)
   const isNew = guess !== undefined && (await readService(site.client.store, service)).revision === 0
   if (isNew && guess === 'port')
     await note(context, `${service.name} is taken for a program that listens on PORT; --kind says otherwise.`)

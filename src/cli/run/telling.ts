@@ -1,7 +1,7 @@
 /** Tells how a change comes about, in one line that grows: `release 1: 4 files, 1.4 kB; m1 installs (7 s), starts; 1 of 1 ready`. */
 import { isNitroError } from '../../../base/index.ts'
-import { settled } from '../../platform/runner/deploy/index.ts'
-import type { Deployed, ServiceState } from '../../platform/runner/deploy/index.ts'
+import { waitForRollout } from '../../platform/runner/deploy/index.ts'
+import type { DeployResult, ServiceState } from '../../platform/runner/deploy/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
@@ -18,7 +18,7 @@ export interface Telling {
 export async function tell(
   context: CliContext,
   site: Site,
-  deployed: Deployed,
+  deployed: DeployResult,
   { summary, waits }: Telling,
 ): Promise<void> {
   const { name, wanted, earlier, isNewRelease } = deployed
@@ -30,7 +30,7 @@ export async function tell(
   try {
     if (waits) {
       const steps = summary === undefined ? undefined : new Steps(context, line, wanted.release)
-      const { instances } = await settled(site, deployed, (state) => steps?.see(state) ?? Promise.resolve())
+      const { instances } = await waitForRollout(site, deployed, (state) => steps?.see(state) ?? Promise.resolve())
       ready = instances.filter(({ state }) => state === 'ready').length
       const count = wanted.instances === 'each host' ? ready : wanted.instances
       const ended = `${earlier.length === 1 ? 'release' : 'releases'} ${earlier.join(' and ')} ended`

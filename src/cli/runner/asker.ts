@@ -2,15 +2,15 @@
 import { silentLogger } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { ownNamespace } from '../../platform/runner/codec.ts'
-import type { Asker } from '../../platform/runner/index.ts'
+import type { RunnerClient } from '../../platform/runner/index.ts'
 import type { CliContext } from '../context.ts'
 
-/** Runs `run` with what `askStats` and `askLogs` need. The client stays open. */
+/** Runs `run` with what `fetchStats` and `fetchLogs` need. The client stays open. */
 export async function withRunners<T>(
   { clock, scheduler, random }: CliContext,
   client: Client,
   timeoutMs: number,
-  run: (asker: Asker) => Promise<T>,
+  run: (asker: RunnerClient) => Promise<T>,
 ): Promise<T> {
   const { createApp } = await import('../../platform/service/index.ts')
   // Variables of apps in this shell are meant for other programs.

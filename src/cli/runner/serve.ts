@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import { NitroError } from '../../../base/index.ts'
 import { openMachine, startRunner } from '../../platform/runner/index.ts'
-import { Supervisor, homePath, processHost } from '../../server/index.ts'
+import { ReadinessNotifier, homePath, processHost } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { takeSystemd } from '../systemd.ts'
 import { addressTowards, reach } from './reaching.ts'
@@ -41,9 +41,9 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   const { signal } = stop
   const stopped = new Promise<string>((resolve) => host.stops(flags.exitWithParent === true).listen(resolve))
   void stopped.then(() => stop.abort())
-  const supervisor = new Supervisor(takeSystemd(context), scheduler)
-  supervisor.waits(() => 'waiting for the cluster')
-  void stopped.then(() => supervisor.stops())
+  const supervisor = new ReadinessNotifier(takeSystemd(context), scheduler)
+  supervisor.reportWaiting(() => 'waiting for the cluster')
+  void stopped.then(() => supervisor.reportStopping())
   const nitrostate = [process.execPath, mainPath]
   const machine = openMachine({ directory: homePath(flags.dataDir), nitrostate, clock, scheduler, logger })
   const undo: (() => unknown)[] = [() => machine.close()]
@@ -73,13 +73,13 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
     })
     undo.push(() => runner.close({ endsServices: flags.endServices }))
     logger.info({ host: name, address: runner.address }, 'the runner is ready')
-    supervisor.works(`the host ${name}, listening on ${runner.address}`)
+    supervisor.reportReady(`the host ${name}, listening on ${runner.address}`)
     logger.info({ reason: await stopped, services: flags.endServices ? 'end' : 'go on' }, 'stopping')
   } catch (error) {
     if (!signal.aborted) throw error
   } finally {
     for (const step of undo.reverse()) await step()
-    await supervisor.told
+    await supervisor.lastNotification
   }
 }
 

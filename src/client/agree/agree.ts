@@ -13,12 +13,12 @@ import type { Consistency, Engine } from '../../api/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
 import { CommandSession, QueryRetrier } from '../../wire/index.ts'
 import type { CommandChannel, CommandOwner, QueryChannel } from '../../wire/index.ts'
-import { areBothRight, comparisonFor } from './comparisons.ts'
+import { areEqualOrBothOk, comparisonFor } from './comparisons.ts'
 import { Connector } from '../connector.ts'
 import { shuffled } from '../dialing.ts'
 import type { ClientSettings } from '../options.ts'
 import { Poll } from './poll.ts'
-import type { Question } from './poll.ts'
+import type { PollRequest } from './poll.ts'
 
 /** A smaller cluster cannot tolerate a Byzantine member. */
 const membersMin = 4
@@ -91,7 +91,7 @@ export class Agreement implements CommandChannel, QueryChannel {
   }
 
   submit(command: Uint8Array, done: CommandOwner, tag: number): void {
-    const isSame = checkCommand(command).sessionAt < 0 ? areBothRight : equalBytes
+    const isSame = checkCommand(command).sessionAt < 0 ? areEqualOrBothOk : equalBytes
     this.poll({ ask: (member, owner, at) => member.submit(command, owner, at), isSame, done, tag })
   }
 
@@ -104,14 +104,14 @@ export class Agreement implements CommandChannel, QueryChannel {
     done: CommandOwner,
     tag: number,
   ): void {
-    const ask: Question['ask'] = (member, owner, at) =>
+    const ask: PollRequest['ask'] = (member, owner, at) =>
       member.query(program, method, args, consistency, timeoutMs, owner, at)
     this.poll({ ask, isSame: comparisonFor(program, method), done, tag })
   }
 
-  private poll(question: Pick<Question, 'ask' | 'isSame' | 'done' | 'tag'>): void {
+  private poll(question: Pick<PollRequest, 'ask' | 'isSame' | 'done' | 'tag'>): void {
     const { members, needed, settings } = this
-    const doubt: Question['doubt'] = (doubted) => {
+    const doubt: PollRequest['doubt'] = (doubted) => {
       this.members = this.members.toSorted((a, b) => Number(a === doubted) - Number(b === doubted))
     }
     new Poll({ ...question, members, needed, doubt, scheduler: settings.ports.scheduler }).begin()

@@ -22,7 +22,7 @@ type Decode = (payload: Uint8Array) => object
 /**
  * Queries whose results contain a remaining time or the store's latest revision, which depend on when they are read.
  */
-const momentary: Readonly<Record<string, Decode>> = {
+const timeDependent: Readonly<Record<string, Decode>> = {
   'kv history': decodeHistoryResult,
   'lease timeToLive': decodeTimeToLiveResult,
   'sync cell': decodeCellResult,
@@ -32,7 +32,7 @@ const momentary: Readonly<Record<string, Decode>> = {
 
 /** How to compare answers to a query that members have read at different moments. */
 export function comparisonFor(program: string, method: string): Comparison {
-  const decode = momentary[`${program} ${method}`]
+  const decode = timeDependent[`${program} ${method}`]
   if (decode === undefined) return equalBytes
   const factsOf = (answer: Uint8Array): object => ({ ...decode(answer.subarray(1)), revision: 0 })
   return (one, other) => {
@@ -51,7 +51,7 @@ export function comparisonFor(program: string, method: string): Comparison {
  * The comparison for opening and closing a session. Any two successes match, because each member reports whether
  * another copy of the command came first.
  */
-export function areBothRight(one: Uint8Array, other: Uint8Array): boolean {
+export function areEqualOrBothOk(one: Uint8Array, other: Uint8Array): boolean {
   return equalBytes(one, other) || (one[0] === okStatus && other[0] === okStatus)
 }
 

@@ -13,7 +13,7 @@ import type { Connector } from '../connector.ts'
 /** A member of the cluster, connected or not. */
 export type Member = Pick<Connector, 'current' | 'unavailable'>
 
-export interface Question {
+export interface PollRequest {
   readonly ask: (member: Connection, owner: CommandOwner, tag: number) => void
   /** Whether two answers match. Must not throw, since a Byzantine member may return anything. */
   readonly isSame: Comparison
@@ -41,7 +41,7 @@ export class Poll implements CommandOwner {
    * Cleared when the poll ends. A silent member's connection may retain the poll for a long time, and should not retain
    * the command too.
    */
-  private question: Question | undefined
+  private request: PollRequest | undefined
   private readonly left: Member[]
   private asked = 0
   /** Members that were asked and have not answered, by their tags. */
@@ -50,26 +50,26 @@ export class Poll implements CommandOwner {
   private lastError: NitroError | undefined
   private timer: Timer | undefined
 
-  constructor(question: Question) {
-    this.question = question
-    this.left = [...question.members]
+  constructor(request: PollRequest) {
+    this.request = request
+    this.left = [...request.members]
   }
 
   begin(): void {
-    this.goOn()
+    this.askEnough()
     this.watchTime(silentMs)
   }
 
   /** Asks further members until the pending answers could complete a quorum. */
-  private goOn(): void {
-    for (let { question } = this; question !== undefined; { question } = this) {
+  private askEnough(): void {
+    for (let { request } = this; request !== undefined; { request } = this) {
       const most = Math.max(0, ...this.answers.map(({ from }) => from.length))
-      if (most + this.waiting.size >= question.needed) return
-      if (!this.askNext(question)) this.giveUp(question)
+      if (most + this.waiting.size >= request.needed) return
+      if (!this.askNext(request)) this.giveUp(request)
     }
   }
 
-  private askNext({ ask }: Question): boolean {
+  private askNext({ ask }: PollRequest): boolean {
     for (let member = this.left.shift(); member !== undefined; member = this.left.shift()) {
       const { current } = member
       if (current === undefined) {
@@ -85,36 +85,36 @@ export class Poll implements CommandOwner {
   }
 
   private watchTime(ms: number): void {
-    const { question } = this
-    this.timer = question?.scheduler.after(ms, () => {
-      for (const member of this.waiting.values()) question.doubt(member)
-      if (this.askNext(question)) this.watchTime(2 * ms)
-      else this.giveUp(question)
+    const { request } = this
+    this.timer = request?.scheduler.after(ms, () => {
+      for (const member of this.waiting.values()) request.doubt(member)
+      if (this.askNext(request)) this.watchTime(2 * ms)
+      else this.giveUp(request)
     })
   }
 
   completed(tag: number, bytes: Uint8Array): void {
-    const { question } = this
+    const { request } = this
     const member = this.waiting.get(tag)
-    if (member === undefined || question === undefined) return
+    if (member === undefined || request === undefined) return
     this.waiting.delete(tag)
-    let answer = this.answers.find((one) => question.isSame(one.bytes, bytes))
+    let answer = this.answers.find((one) => request.isSame(one.bytes, bytes))
     if (answer === undefined) {
       answer = { bytes, from: [] }
       this.answers.push(answer)
     }
     answer.from.push(member)
-    if (answer.from.length === question.needed) this.agree(question, answer)
-    else this.goOn()
+    if (answer.from.length === request.needed) this.agree(request, answer)
+    else this.askEnough()
   }
 
   failed(tag: number, error: NitroError): void {
     if (!this.waiting.delete(tag)) return
     this.lastError = error
-    this.goOn()
+    this.askEnough()
   }
 
-  private agree({ done, doubt, needed, tag }: Question, { bytes }: Answer): void {
+  private agree({ done, doubt, needed, tag }: PollRequest, { bytes }: Answer): void {
     const others = this.answers.filter((one) => one.bytes !== bytes)
     const isUnanimous = this.asked === needed
     this.end()
@@ -125,7 +125,7 @@ export class Poll implements CommandOwner {
     done.failed(tag, new NitroError('Unavailable', cause.message, { executed: 'maybe', cause }))
   }
 
-  private giveUp({ done, needed, tag }: Question): void {
+  private giveUp({ done, needed, tag }: PollRequest): void {
     const { asked, lastError: cause } = this
     this.end()
     const message = `fewer than ${needed} members have given the same answer`
@@ -134,7 +134,7 @@ export class Poll implements CommandOwner {
   }
 
   private end(): void {
-    this.question = undefined
+    this.request = undefined
     this.answers = []
     this.timer?.cancel()
   }

@@ -84,7 +84,7 @@ export async function connect<const List extends readonly Program[] = readonly [
   const identity = await identityFrom(given, invite, moved)
   const endpoints = rest.endpoints ?? moved ?? identity?.content.endpoints
   if (endpoints !== undefined) return connectWith<List>({ ...rest, endpoints, ...(identity && { identity }) })
-  if (options === undefined) throw nobodyKnown()
+  if (options === undefined) throw noEndpointsError()
   return connectWith<List>(options as ConnectOptions<List>)
 }
 
@@ -95,7 +95,7 @@ function endpointsOfEnvironment(): readonly string[] | undefined {
   return endpoints.length === 0 ? undefined : endpoints
 }
 
-function nobodyKnown(): NitroError {
+function noEndpointsError(): NitroError {
   const message =
     `after "nitrostate login", export NITROSTATE_IDENTITY=${identityPath(process.env) ?? 'FILE'}; ` +
     "or set NITROSTATE_INVITE, or give connect endpoints: { endpoints: ['127.0.0.1:7401'] }"

@@ -14,7 +14,7 @@ export interface Inviter {
 
 /** The invite is redeemed immediately, so a short lifetime is enough. */
 const inviteMs = 60_000
-const voidCodes: ReadonlySet<ErrorCode> = new Set(['CertificateInvalid', 'CertificateRevoked', 'UserNotFound'])
+const invalidCodes: ReadonlySet<ErrorCode> = new Set(['CertificateInvalid', 'CertificateRevoked', 'UserNotFound'])
 
 /**
  * Ensures that the file at `path` holds a valid identity for the service `NAMESPACE/NAME`. If it is missing, damaged,
@@ -22,19 +22,19 @@ const voidCodes: ReadonlySet<ErrorCode> = new Set(['CertificateInvalid', 'Certif
  * no others. An existing file is kept while the cluster is unreachable. Throws the errors of `trust.invite` and
  * `connect`.
  */
-export async function keepIdentity(
+export async function ensureIdentity(
   by: Inviter,
   service: string,
   path: string,
   options?: RequestOptions,
 ): Promise<void> {
   const kept = await readIdentityFile(path).catch(() => undefined)
-  if (kept !== undefined && (await counts(by, service, kept, options))) return
+  if (kept !== undefined && (await isValidFor(by, service, kept, options))) return
   const { invite } = await by.trust.invite({ service, uses: 1, ttlMs: inviteMs, ...options })
   await writeIdentityFile(path, await enter(decodeInvite(invite), nodeCertificates))
 }
 
-async function counts(
+async function isValidFor(
   { auth }: Inviter,
   service: string,
   { certificate }: IdentityFile,
@@ -44,6 +44,6 @@ async function counts(
     return (await auth.who(certificate, options)).user === service
   } catch (error) {
     if (!isNitroError(error)) throw error
-    return !voidCodes.has(error.code)
+    return !invalidCodes.has(error.code)
   }
 }

@@ -42,7 +42,7 @@ export class DeviceLogin {
       return tokenOf(await call('auth.deviceLogin', { publicKey, challenge, signature }))
     } catch (error) {
       if (!isNitroError(error, 'AuthFailed')) throw error
-      if (this.invite === undefined) throw forgotten(error)
+      if (this.invite === undefined) throw unknownDeviceError(error)
     }
     const login = tokenOf(await call('auth.deviceAdd', { publicKey, invite: this.invite }))
     this.invite = undefined
@@ -54,11 +54,11 @@ export class DeviceLogin {
  * Whether the device must be enrolled again. Retrying cannot help, so requests that wait for a connection fail
  * immediately.
  */
-export function isForgotten(error: NitroError): boolean {
+export function isUnknownDevice(error: NitroError): boolean {
   return error.code === 'AuthFailed' && error.details['device'] === 'unknown'
 }
 
-function forgotten(cause: NitroError): NitroError {
+function unknownDeviceError(cause: NitroError): NitroError {
   const message =
     'the cluster does not know this device: it is new, was revoked, or was not used for 30 days; connect again with an invite'
   return new NitroError('AuthFailed', message, { details: { device: 'unknown' }, cause })

@@ -27,7 +27,7 @@ export async function enter(
   ports: Partial<ClientPorts> = {},
 ): Promise<IdentityContent> {
   const { key, publicKey } = certificates.newKey()
-  const encryption = encryptionFor(trust, certificates, ofAnother)
+  const encryption = encryptionFor(trust, certificates, wrongClusterError)
   const { transport: given, ...others } = ports
   const transport = given?.encrypted?.(encryption)
   const options = {
@@ -47,7 +47,7 @@ export async function enter(
   }
 }
 
-function ofAnother(): NitroError {
+function wrongClusterError(): NitroError {
   const message = 'another cluster than that of the invite answers there'
   return new NitroError('InviteInvalid', message, { details: { reason: 'of another cluster' } })
 }

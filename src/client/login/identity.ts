@@ -3,14 +3,14 @@
  * encrypt connections, to authenticate the client, and to verify that the server is a cluster member. Halfway through
  * its validity period, the certificate is renewed with a new key.
  */
-import { Fields, NitroError, certificateLeadMs, isMemberOf } from '../../../base/index.ts'
-import type { CertificateFacts, Certificates, Certified } from '../../../base/index.ts'
+import { Fields, NitroError, certificateBackdateMs, isMemberOf } from '../../../base/index.ts'
+import type { CertificateInfo, Certificates, CertificateWithKey } from '../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Credentials, Encryption, LinkSecurity, PlainText } from '../../../net/index.ts'
 import type { CallValue } from '../../wire/index.ts'
 
 /** The stored form of an identity. */
-export interface IdentityContent extends Certified {
+export interface IdentityContent extends CertificateWithKey {
   /** The certificate of the cluster's authority, DER. */
   readonly authority: Uint8Array
   /** Addresses of the members. */
@@ -31,7 +31,7 @@ export class Identity {
   private shown: Credentials | undefined
   private renewing: Promise<void> | undefined
   /** When a member last issued a certificate, by the local clock, and how long to wait before requesting another. */
-  private rest = { fromMs: -Infinity, forMs: 0 }
+  private cooldown = { fromMs: -Infinity, forMs: 0 }
   private readonly listeners = new Set<() => void>()
 
   constructor(content: IdentityContent, ports: IdentityPorts) {
@@ -45,7 +45,7 @@ export class Identity {
     return holder.replace(/^user\//, '')
   }
 
-  private get facts(): CertificateFacts {
+  private get facts(): CertificateInfo {
     return this.ports.certificates.read(this.content.certificate)
   }
 
@@ -53,10 +53,10 @@ export class Identity {
   get renewInMs(): number {
     const { startMs, endMs } = this.facts
     const nowMs = this.ports.wallMs()
-    const dueMs = (startMs + certificateLeadMs + endMs) / 2 - nowMs
-    const sinceMs = nowMs - this.rest.fromMs
-    const restMs = sinceMs >= 0 ? this.rest.forMs - sinceMs : 0
-    return Math.max(0, dueMs, restMs)
+    const dueMs = (startMs + certificateBackdateMs + endMs) / 2 - nowMs
+    const sinceMs = nowMs - this.cooldown.fromMs
+    const cooldownMs = sinceMs >= 0 ? this.cooldown.forMs - sinceMs : 0
+    return Math.max(0, dueMs, cooldownMs)
   }
 
   /** The key and the certificate chain in PEM. */
@@ -111,7 +111,7 @@ export class Identity {
     accepts: () => 'never',
     dials: (address) => this.plainFor(address),
     own: () => this.credentials,
-    judge: (theirs) => judgeMember(theirs, this.content.authority, this.ports),
+    judge: (theirs) => verifyMember(theirs, this.content.authority, this.ports),
   }
 
   /**
@@ -133,16 +133,16 @@ export class Identity {
     const { key, publicKey } = certificates.newKey()
     const content = contentOf(await call(publicKey), key)
     const next = certificates.read(content.certificate)
-    const spanMs = timeOf(next)
+    const spanMs = lifetimeOf(next)
     const fromMs = wallMs()
     if (this.isBetterThan(next, fromMs)) {
-      this.rest = { fromMs, forMs: spanMs / 64 }
+      this.cooldown = { fromMs, forMs: spanMs / 64 }
       const message = 'the new certificate is not valid at this time, so the old one stays in use; compare the clocks'
       throw new NitroError('CertificateInvalid', message)
     }
     await save?.(content)
     // If the local clock is far ahead, every new certificate looks due for renewal. The cooldown prevents a tight loop.
-    this.rest = { fromMs, forMs: spanMs / 4 }
+    this.cooldown = { fromMs, forMs: spanMs / 4 }
     this.take(content)
   }
 
@@ -150,9 +150,9 @@ export class Identity {
    * Whether to keep the current certificate. A member with a wrong clock issues certificates that others reject, so a
    * valid one is preferred. In its last quarter any new one is accepted, because the local clock may be the wrong one.
    */
-  private isBetterThan(next: CertificateFacts, nowMs: number): boolean {
+  private isBetterThan(next: CertificateInfo, nowMs: number): boolean {
     const { facts } = this
-    return !isValid(next, nowMs) && isValid(facts, nowMs) && facts.endMs - nowMs > timeOf(facts) / 4
+    return !isValid(next, nowMs) && isValid(facts, nowMs) && facts.endMs - nowMs > lifetimeOf(facts) / 4
   }
 
   /** Replaces the key and certificate, and notifies the listeners. */
@@ -163,13 +163,13 @@ export class Identity {
   }
 }
 
-function isValid({ startMs, endMs }: CertificateFacts, atMs: number): boolean {
+function isValid({ startMs, endMs }: CertificateInfo, atMs: number): boolean {
   return startMs <= atMs && atMs <= endMs
 }
 
 /** Returns the lifetime of a certificate, measured from when it was issued. */
-function timeOf({ startMs, endMs }: CertificateFacts): number {
-  return endMs - startMs - certificateLeadMs
+function lifetimeOf({ startMs, endMs }: CertificateInfo): number {
+  return endMs - startMs - certificateBackdateMs
 }
 
 /** The content of an identity from a node's answer. Throws `MalformedFrame`. */
@@ -180,7 +180,7 @@ export function contentOf(answer: CallValue, key: Uint8Array): IdentityContent {
 }
 
 /** Returns an error unless the peer has a currently valid member certificate from the cluster's authority. */
-function judgeMember(
+function verifyMember(
   { certificates: [own] }: LinkSecurity,
   authority: Uint8Array,
   { certificates, wallMs }: IdentityPorts,

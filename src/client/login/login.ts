@@ -56,7 +56,7 @@ export class ClientLogin {
   /** The connection of the last login. */
   private latest: Connection | undefined
   /** The highest auth revision that a refusal named. A node that lags behind must not log the client in at an older revision. */
-  private reached = 0
+  private minAuthRevision = 0
 
   constructor(settings: ClientSettings, credentials: Credentials) {
     this.settings = settings
@@ -69,11 +69,11 @@ export class ClientLogin {
   async on(connection: Connection): Promise<void> {
     this.latest = connection
     if ('owner' in this.credentials) return this.prove(connection, this.credentials.owner)
-    if ('identity' in this.credentials) return this.show(connection, undefined)
+    if ('identity' in this.credentials) return this.logInWith(connection, undefined)
     if ('as' in this.credentials) return this.actFor(connection, this.credentials.as)
     if (this.token !== undefined) {
       try {
-        return await this.show(connection, this.token)
+        return await this.logInWith(connection, this.token)
       } catch (error) {
         if (!isNitroError(error, 'InvalidAuthToken') || 'token' in this.credentials) throw error
         this.token = undefined
@@ -88,7 +88,7 @@ export class ClientLogin {
       this.principal = undefined
       return
     }
-    await this.show(connection, this.token)
+    await this.logInWith(connection, this.token)
   }
 
   private async newToken(
@@ -141,9 +141,9 @@ export class ClientLogin {
       const logIn = (refusal: NitroError, attempt: number): Promise<void> => {
         if (attempt === loginAttemptsMax || clock.monotonicMs() >= untilMs) throw refusal
         if (refusal.code === 'AuthOldRevision')
-          this.reached = Math.max(this.reached, Number(refusal.details['authRevision']) || 0)
+          this.minAuthRevision = Math.max(this.minAuthRevision, Number(refusal.details['authRevision']) || 0)
         // Authentication is enabled. A lagging node must learn that before it identifies the client.
-        if (refusal.code === 'UserEmpty') this.reached = Math.max(this.reached, 1)
+        if (refusal.code === 'UserEmpty') this.minAuthRevision = Math.max(this.minAuthRevision, 1)
         return this.renew(current())
       }
       return retryWithNewLogin(kind, failure, logIn, () =>
@@ -192,7 +192,7 @@ export class ClientLogin {
     connection: Connection,
     { user, address }: { user: string; address?: string | undefined },
   ): Promise<void> {
-    await this.show(connection, undefined, { as: user, address })
+    await this.logInWith(connection, undefined, { as: user, address })
     const { principal } = this
     if (principal === undefined || (principal !== 'owner' && principal.user === user)) return
     // A node that does not support `as` logs in the gateway itself, whose permissions differ from the user's.
@@ -200,9 +200,9 @@ export class ClientLogin {
   }
 
   /** Logs in with a token or, without one, as the user of the client certificate. */
-  private async show(connection: Connection, token: string | undefined, more: CallParams = {}): Promise<void> {
+  private async logInWith(connection: Connection, token: string | undefined, more: CallParams = {}): Promise<void> {
     const { user, authRevision } = Object(
-      await this.call(connection, 'auth.login', { token, atLeast: this.reached, ...more }),
+      await this.call(connection, 'auth.login', { token, atLeast: this.minAuthRevision, ...more }),
     ) as CallParams
     if (typeof user !== 'string' || typeof authRevision !== 'number') throw malformed()
     this.principal = user === '' ? undefined : { user, authRevision }

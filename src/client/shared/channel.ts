@@ -15,9 +15,9 @@ import type { Connector } from '../connector.ts'
 import { FairQueue } from '../../waiting/index.ts'
 
 /** A login, which is also the caller of its requests. */
-export interface Sharer extends Principal {
+export interface ChannelLogin extends Principal {
   readonly number: number
-  readonly shownOn: Connection | undefined
+  readonly acceptedOn: Connection | undefined
   readonly endedWith: NitroError | undefined
 }
 
@@ -32,7 +32,7 @@ const largeBytes = 128 << 10
 const newcomersAtOnce = 32
 const waitingMax = 10_000
 
-const nobody = { completed: (): void => undefined, failed: (): void => undefined }
+const ignoreAnswer = { completed: (): void => undefined, failed: (): void => undefined }
 
 export class SharedChannel implements CommandChannel, QueryChannel, CallChannel, WatchChannel {
   readonly calls: Calls
@@ -43,12 +43,12 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   /** Limits concurrent first logins, which any unauthenticated user can trigger. */
   readonly newcomers: FairQueue
   /** The logins that a node has accepted. */
-  readonly taken = new Set<Sharer>()
+  readonly accepted = new Set<ChannelLogin>()
   private readonly reads: FairQueue
   private readonly commands: CommandSession
   /** The logins that have sent a command, by user. One of them opens the session. */
-  private readonly writers = new Map<string, Sharer[]>()
-  private lastWriter: Sharer | undefined
+  private readonly writers = new Map<string, ChannelLogin[]>()
+  private lastWriter: ChannelLogin | undefined
   private readonly acting = new WeakMap<Connection, number>()
   private readonly header = new CommandHeader()
   private readonly notYet = new NitroError('Unavailable', 'the node has not accepted the login yet', { executed: 'no' })
@@ -65,13 +65,13 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
     this.newcomers = new FairQueue({ ...limits, concurrency: newcomersAtOnce })
     this.reads = new FairQueue({ ...limits, concurrency: readsAtOnce.least })
     this.calls = new Calls(this, ports)
-    const caller = (): Sharer | undefined => this.lastWriter ?? this.writers.values().next().value?.[0]
+    const caller = (): ChannelLogin | undefined => this.lastWriter ?? this.writers.values().next().value?.[0]
     this.commands = new CommandSession({ ...ports, channel: this, caller })
     this.queries = new QueryRetrier({ ...ports, channel: this })
     this.watches = new WatchSession({ ...ports, channel: this })
   }
 
-  command(by: Sharer, ...request: [string, string, Uint8Array, RequestOptions | undefined]): Promise<Uint8Array> {
+  command(by: ChannelLogin, ...request: [string, string, Uint8Array, RequestOptions | undefined]): Promise<Uint8Array> {
     const known = this.writers.get(by.user) ?? []
     if (!known.includes(by)) this.writers.set(by.user, known.concat(by))
     this.lastWriter = by
@@ -79,7 +79,13 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   }
 
   /** An aborted query occupies its concurrency slot until its response has arrived. */
-  read(by: Sharer, program: string, method: string, args: Uint8Array, options: ReadOptions = {}): Promise<Uint8Array> {
+  read(
+    by: ChannelLogin,
+    program: string,
+    method: string,
+    args: Uint8Array,
+    options: ReadOptions = {},
+  ): Promise<Uint8Array> {
     const { reads } = this
     const { signal, ...others } = options
     return reads.run(by.user, async () => {
@@ -93,7 +99,7 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   }
 
   /** Unregisters a login that is about to end or to change its user. */
-  forget(login: Sharer): void {
+  forget(login: ChannelLogin): void {
     const others = this.writers.get(login.user)?.filter((one) => one !== login)
     if (others === undefined) return
     if (this.lastWriter === login) this.lastWriter = undefined
@@ -102,20 +108,20 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   }
 
   readonly submit: CommandChannel['submit'] = (command, done, tag) => {
-    const way = this.wayOfCommand(command)
-    if (way instanceof Connection) way.submit(command, done, tag)
-    else done.failed(tag, way)
+    const route = this.routeOfCommand(command)
+    if (route instanceof Connection) route.submit(command, done, tag)
+    else done.failed(tag, route)
   }
 
   readonly query: QueryChannel['query'] = (program, method, args, consistency, timeoutMs, done, tag, caller) => {
-    const way = this.actFor(caller as Sharer)
-    if (way instanceof Connection) way.query(program, method, args, consistency, timeoutMs, done, tag)
-    else done.failed(tag, way)
+    const route = this.actFor(caller as ChannelLogin)
+    if (route instanceof Connection) route.query(program, method, args, consistency, timeoutMs, done, tag)
+    else done.failed(tag, route)
   }
 
   readonly watch: WatchChannel['watch'] = (request, sink) => {
-    const way = this.actFor(request.caller as Sharer)
-    return way instanceof Connection ? way.watch(request, sink) : way
+    const route = this.actFor(request.caller as ChannelLogin)
+    return route instanceof Connection ? route.watch(request, sink) : route
   }
 
   readonly call: CallChannel['call'] = (method, params, done, tag) => {
@@ -127,39 +133,39 @@ export class SharedChannel implements CommandChannel, QueryChannel, CallChannel,
   /**
    * Sends a call on the current connection, after all earlier requests. It is not retried, and its reply is ignored.
    */
-  tell(method: string, params: CallParams): void {
+  notify(method: string, params: CallParams): void {
     this.connector.current?.flush()
-    this.call(method, params, nobody, 0)
+    this.call(method, params, ignoreAnswer, 0)
   }
 
-  private wayOfCommand(command: Uint8Array): Connection | NitroError {
+  private routeOfCommand(command: Uint8Array): Connection | NitroError {
     const { header, connector } = this
     decodeCommandHeader(command, 0, command.length, header)
     if (header.callerAt < 0) return connector.current ?? connector.unavailable()
     const logins = this.writers.get((callerOf(command, header) as Principal).user) ?? []
-    return this.wayOf(logins.find(({ shownOn }) => shownOn === connector.current) ?? logins[0])
+    return this.routeOf(logins.find(({ acceptedOn: shownOn }) => shownOn === connector.current) ?? logins[0])
   }
 
-  private wayOf(login: Sharer | undefined): Connection | NitroError {
+  private routeOf(login: ChannelLogin | undefined): Connection | NitroError {
     // The error must not be retryable, or the command would keep its sequence number open and block the session's other
     // commands.
     if (login === undefined || login.endedWith !== undefined)
       return new NitroError('InvalidAuthToken', 'the login has ended', { executed: 'no' })
     const { current } = this.connector
     if (current === undefined) return this.connector.unavailable()
-    return login.shownOn === current ? current : this.notYet
+    return login.acceptedOn === current ? current : this.notYet
   }
 
-  private actFor(login: Sharer): Connection | NitroError {
-    const way = this.wayOf(login)
-    if (!(way instanceof Connection) || this.acting.get(way) === login.number) return way
+  private actFor(login: ChannelLogin): Connection | NitroError {
+    const route = this.routeOf(login)
+    if (!(route instanceof Connection) || this.acting.get(route) === login.number) return route
     // The requests batched so far belong to the previous login.
-    way.flush()
+    route.flush()
     const writer = new ByteWriter(8)
     writer.uint(login.number)
-    way.send({ kind: frameKinds.actFor, payload: writer.take() })
-    this.acting.set(way, login.number)
-    return way
+    route.send({ kind: frameKinds.actFor, payload: writer.take() })
+    this.acting.set(route, login.number)
+    return route
   }
 
   retryNow(): void {

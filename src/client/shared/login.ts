@@ -8,23 +8,23 @@ import { EngineUpdates } from '../../store/updates.ts'
 import type { Connection } from '../connection.ts'
 import { loginAttemptsMax, retryWithNewLogin } from '../login/retry.ts'
 import type { RequestKind } from '../login/retry.ts'
-import type { SharedChannel, Sharer } from './channel.ts'
+import type { SharedChannel, ChannelLogin } from './channel.ts'
 
 /** A token or, for the gateway, a user name. Without either, the login is anonymous. */
 export type Proof = { readonly token?: string | undefined } | { readonly as: string }
 
-export class SharedLogin implements Sharer, Engine {
+export class SharedLogin implements ChannelLogin, Engine {
   user = ''
   authRevision = 0
-  shownOn: Connection | undefined
+  acceptedOn: Connection | undefined
   endedWith: NitroError | undefined
   readonly number: number
   private readonly channel: SharedChannel
   private readonly proof: Proof
   private readonly ended: (error: NitroError) => void
-  private showing: Promise<void> | undefined
+  private validating: Promise<void> | undefined
   /** A lagging node must not accept the login at an auth revision older than this. */
-  private reached = 0
+  private minAuthRevision = 0
 
   constructor(channel: SharedChannel, number: number, proof: Proof, ended: (error: NitroError) => void) {
     this.channel = channel
@@ -34,23 +34,27 @@ export class SharedLogin implements Sharer, Engine {
   }
 
   /** Asks the node to validate the login again. If that fails, the login is closed. */
-  show(): Promise<void> {
-    if (this.showing !== undefined) return this.showing
-    const entered = this.shownOn === undefined ? this.channel.newcomers.run('', () => this.enter()) : this.enter()
-    this.showing = entered.catch((error: unknown) => {
+  validate(): Promise<void> {
+    if (this.validating !== undefined) return this.validating
+    const entered = this.acceptedOn === undefined ? this.channel.newcomers.run('', () => this.enter()) : this.enter()
+    this.validating = entered.catch((error: unknown) => {
       this.close(isNitroError(error, 'UnknownMethod') ? tooOld() : error)
       // An `auth.enter` attempt may have been sent after the login was closed.
-      this.channel.tell('auth.leave', { login: this.number })
+      this.channel.notify('auth.leave', { login: this.number })
       throw this.endedWith
     })
-    return this.showing
+    return this.validating
   }
 
   private async enter(): Promise<void> {
-    const { calls, connector, taken, ports } = this.channel
+    const { calls, connector, accepted: taken, ports } = this.channel
     while (this.endedWith === undefined) {
       const connection = connector.current
-      const answer = await calls.read('auth.enter', { ...this.proof, login: this.number, atLeast: this.reached })
+      const answer = await calls.read('auth.enter', {
+        ...this.proof,
+        login: this.number,
+        atLeast: this.minAuthRevision,
+      })
       if (this.endedWith !== undefined || connection === undefined || connection !== connector.current) continue
       if (!taken.has(this) && taken.size >= ports.loginsMax)
         throw new NitroError('Overloaded', `there are ${taken.size} logins already`)
@@ -59,9 +63,9 @@ export class SharedLogin implements Sharer, Engine {
       if (fields.text('user') !== this.user) this.channel.forget(this)
       this.user = fields.text('user')
       this.authRevision = fields.count('authRevision')
-      this.reached = Math.max(this.reached, this.authRevision)
-      this.shownOn = connection
-      this.showing = undefined
+      this.minAuthRevision = Math.max(this.minAuthRevision, this.authRevision)
+      this.acceptedOn = connection
+      this.validating = undefined
       return
     }
     throw this.endedWith
@@ -94,11 +98,11 @@ export class SharedLogin implements Sharer, Engine {
       if (refusal.code !== 'AuthOldRevision' && isHopeless) throw refusal
       untilMs ??= clock.monotonicMs() + defaultTimeoutMs
       if (clock.monotonicMs() > untilMs) throw new NitroError('Unavailable', 'users or roles change without a pause')
-      this.reached = Math.max(this.reached, Number(refusal.details['authRevision']) || 1)
-      await this.show()
+      this.minAuthRevision = Math.max(this.minAuthRevision, Number(refusal.details['authRevision']) || 1)
+      await this.validate()
       if (this.endedWith !== undefined) throw this.endedWith
     }
-    if (this.shownOn === undefined) await this.show()
+    if (this.acceptedOn === undefined) await this.validate()
     if (this.endedWith !== undefined) throw this.endedWith
     return run().catch((failure: unknown) => retryWithNewLogin(kind, failure, logIn, run))
   }
@@ -106,9 +110,9 @@ export class SharedLogin implements Sharer, Engine {
   close(reason: unknown = new NitroError('Closed', 'the login was closed')): void {
     if (this.endedWith !== undefined) return
     this.channel.forget(this)
-    this.channel.taken.delete(this)
+    this.channel.accepted.delete(this)
     this.endedWith = asNitroError(reason)
-    this.channel.tell('auth.leave', { login: this.number })
+    this.channel.notify('auth.leave', { login: this.number })
     this.ended(this.endedWith)
   }
 }

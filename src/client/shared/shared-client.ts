@@ -7,7 +7,7 @@ import type { OpenPresence } from '../../api/index.ts'
 import { LazyDocuments } from '../../store/index.ts'
 import type { Connection } from '../connection.ts'
 import { Connector } from '../connector.ts'
-import { ClientLine } from '../line.ts'
+import { ClientRelayConnection } from '../line.ts'
 import { nodePlatform } from '../node-client.ts'
 import { checkOptions } from '../options.ts'
 import type { ConnectOptions } from '../options.ts'
@@ -28,7 +28,7 @@ export class SharedClient {
   private readonly connector: Connector
   private readonly channel: SharedChannel
   private readonly documents: LazyDocuments
-  private readonly line = new ClientLine()
+  private readonly relay = new ClientRelayConnection()
   private readonly logins = new Map<number, SharedLogin>()
   private lastNumber = 0
 
@@ -43,7 +43,7 @@ export class SharedClient {
     this.connector = new Connector(settings, { up: (one) => void this.up(one), roundFailed: () => undefined })
     const ports = { ...settings.ports, defaultTimeoutMs: settings.timeoutMs }
     this.channel = new SharedChannel(this.connector, { ...ports, loginsMax })
-    this.documents = new LazyDocuments(noEngine, { ...ports, lines: [this.line] }, nodePlatform.loadDocuments)
+    this.documents = new LazyDocuments(noEngine, { ...ports, lines: [this.relay] }, nodePlatform.loadDocuments)
     void this.connector.dial()
   }
 
@@ -55,7 +55,7 @@ export class SharedClient {
       ended(error)
     })
     this.logins.set(number, login)
-    void login.show().catch(() => undefined)
+    void login.validate().catch(() => undefined)
     return login
   }
 
@@ -73,7 +73,7 @@ export class SharedClient {
     if (logins.length === 0) return
     try {
       const lapsed = (await this.channel.calls.read('auth.lapsed', {})) as readonly number[]
-      await Promise.allSettled(lapsed.map(async (number) => this.logins.get(number)?.show()))
+      await Promise.allSettled(lapsed.map(async (number) => this.logins.get(number)?.validate()))
     } catch (error) {
       for (const login of logins) login.close(error)
     }
@@ -81,13 +81,13 @@ export class SharedClient {
 
   private async up(connection: Connection): Promise<void> {
     // After the first call of this kind, the node no longer grants the connection its own identity's permissions.
-    this.channel.tell('auth.lapsed', {})
+    this.channel.notify('auth.lapsed', {})
     this.channel.calls.retryNow()
-    const known = [...this.logins.values()].filter((login) => login.shownOn !== undefined)
-    await Promise.allSettled(known.map((login) => login.show()))
+    const known = [...this.logins.values()].filter((login) => login.acceptedOn !== undefined)
+    await Promise.allSettled(known.map((login) => login.validate()))
     if (this.connector.current !== connection) return
     this.channel.retryNow()
-    this.line.use(connection)
+    this.relay.use(connection)
   }
 
   async close(): Promise<void> {

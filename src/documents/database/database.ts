@@ -12,7 +12,7 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../device/storage.ts'
-import { answerOf, databaseError, transact } from './indexed.ts'
+import { resultOf, databaseError, transact } from './indexed.ts'
 import type { Database, Durability, Mode, Store } from './indexed.ts'
 import type { Tabs } from './tabs.ts'
 
@@ -34,7 +34,8 @@ declare const IDBKeyRange: { bound(from: unknown, to: unknown): Range }
 const under = (part: string): Range => IDBKeyRange.bound([part], [part, []])
 
 /** Copies a partial view, because browsers would store its whole underlying buffer. */
-const alone = (bytes: Uint8Array): Uint8Array => (bytes.length === bytes.buffer.byteLength ? bytes : bytes.slice())
+const withOwnBuffer = (bytes: Uint8Array): Uint8Array =>
+  bytes.length === bytes.buffer.byteLength ? bytes : bytes.slice()
 
 const read = ['readonly', 'relaxed'] as const
 /**
@@ -52,7 +53,7 @@ export class DatabaseStorage implements DocumentStorage {
   private readonly tabs: Tabs
   private readonly running = new Set<Promise<unknown>>()
   private begun = 0
-  private over: NitroError | undefined
+  private endError: NitroError | undefined
 
   constructor(name: string, database: Database, own: string, tabs: Tabs, line: DocumentStorage['line']) {
     this.line = line
@@ -70,21 +71,21 @@ export class DatabaseStorage implements DocumentStorage {
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
-    return this.run(['records'], read, (records) => answerOf(records.get(name)) as Promise<Uint8Array | undefined>)
+    return this.run(['records'], read, (records) => resultOf(records.get(name)) as Promise<Uint8Array | undefined>)
   }
 
   async write(name: string, record: Uint8Array): Promise<void> {
-    await this.run(['records'], copy, (records) => answerOf(records.put(alone(record), name)))
+    await this.run(['records'], copy, (records) => resultOf(records.put(withOwnBuffer(record), name)))
   }
 
   async remove(name: string): Promise<void> {
-    await this.run(['records'], copy, (records) => answerOf(records.delete(name)))
+    await this.run(['records'], copy, (records) => resultOf(records.delete(name)))
   }
 
   names(prefix: string): Promise<readonly string[]> {
     // Names are latin1, so every name with the prefix sorts before this bound.
     const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`)
-    return this.run(['records'], read, (records) => answerOf(records.getAllKeys(range)) as Promise<string[]>)
+    return this.run(['records'], read, (records) => resultOf(records.getAllKeys(range)) as Promise<string[]>)
   }
 
   begin(name: string): Promise<ChangeList> {
@@ -97,10 +98,10 @@ export class DatabaseStorage implements DocumentStorage {
     return this.run(['lists', 'items'], change, async (lists, items) => {
       const taken: ChangeList[] = []
       for (const { list, holder } of rows) {
-        const row = (await answerOf(lists.get([name, list]))) as Row | undefined
+        const row = (await resultOf(lists.get([name, list]))) as Row | undefined
         if (row?.holder !== holder) continue
-        await answerOf(lists.put({ ...row, holder: this.own }, [name, list]))
-        const last = (await answerOf(items.getAllKeys(under(list)))).at(-1) as [string, number] | undefined
+        await resultOf(lists.put({ ...row, holder: this.own }, [name, list]))
+        const last = (await resultOf(items.getAllKeys(under(list)))).at(-1) as [string, number] | undefined
         taken.push(new DatabaseList(this, name, list, (last?.[1] ?? 0) + 1))
       }
       return taken
@@ -130,9 +131,9 @@ export class DatabaseStorage implements DocumentStorage {
   }
 
   private guard<T>(work: () => Promise<T>): Promise<T> {
-    if (this.over !== undefined) return Promise.reject(this.over)
+    if (this.endError !== undefined) return Promise.reject(this.endError)
     const done = work().catch((error: unknown) => {
-      throw this.over ?? databaseError(error, this.name)
+      throw this.endError ?? databaseError(error, this.name)
     })
     this.running.add(done)
     const ended = (): void => void this.running.delete(done)
@@ -142,7 +143,7 @@ export class DatabaseStorage implements DocumentStorage {
 
   /** Returns the lists that no live tab owns. */
   private async free(range?: Range): Promise<Row[]> {
-    const rows = (await this.run(['lists'], read, (lists) => answerOf(lists.getAll(range)))) as Row[]
+    const rows = (await this.run(['lists'], read, (lists) => resultOf(lists.getAll(range)))) as Row[]
     const holders = new Set(rows.map(({ holder }) => holder))
     holders.delete(this.own)
     const hasNobody = holders.delete(nobody)
@@ -152,8 +153,8 @@ export class DatabaseStorage implements DocumentStorage {
   }
 
   private end(why: NitroError): void {
-    if (this.over !== undefined) return
-    this.over = why
+    if (this.endError !== undefined) return
+    this.endError = why
     // Transactions in flight still complete.
     this.database.close()
     void Promise.allSettled(this.running).then(() => this.tabs.leave())
@@ -178,7 +179,7 @@ class DatabaseList implements ChangeList {
     return this.storage.run(
       ['items'],
       read,
-      (items) => answerOf(items.getAll(under(this.list))) as Promise<Uint8Array[]>,
+      (items) => resultOf(items.getAll(under(this.list))) as Promise<Uint8Array[]>,
     )
   }
 
@@ -193,7 +194,7 @@ class DatabaseList implements ChangeList {
   async close(): Promise<void> {
     if (this.next === 0) return
     await this.storage.run(['lists'], change, async (lists) => {
-      if (await this.isHeld(lists)) await answerOf(lists.put(this.row(this.list, nobody), [this.name, this.list]))
+      if (await this.isHeld(lists)) await resultOf(lists.put(this.row(this.list, nobody), [this.name, this.list]))
     })
   }
 
@@ -202,13 +203,13 @@ class DatabaseList implements ChangeList {
     const [list, next] = await storage.run(['lists', 'items'], change, async (lists, items) => {
       const isHeld = this.next > 0 && (await this.isHeld(lists))
       const list = isHeld || this.next === 0 ? this.list : storage.newList()
-      if (isWhole && isHeld) await answerOf(items.delete(under(list)))
+      if (isWhole && isHeld) await resultOf(items.delete(under(list)))
       let next = isHeld ? this.next : 1
-      for (const item of added) await answerOf(items.put(alone(item), [list, next++]))
+      for (const item of added) await resultOf(items.put(withOwnBuffer(item), [list, next++]))
       if (added.length > 0) {
-        if (!isHeld) await answerOf(lists.put(this.row(list, storage.own), [name, list]))
+        if (!isHeld) await resultOf(lists.put(this.row(list, storage.own), [name, list]))
       } else if (isHeld) {
-        await answerOf(lists.delete([name, list]))
+        await resultOf(lists.delete([name, list]))
       }
       return [list, added.length > 0 ? next : 0] as const
     })
@@ -217,7 +218,7 @@ class DatabaseList implements ChangeList {
   }
 
   private async isHeld(lists: Store): Promise<boolean> {
-    const row = (await answerOf(lists.get([this.name, this.list]))) as Row | undefined
+    const row = (await resultOf(lists.get([this.name, this.list]))) as Row | undefined
     return row?.holder === this.storage.own
   }
 

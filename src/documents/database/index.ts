@@ -8,14 +8,14 @@ import type { DocumentStorage } from '../device/storage.ts'
 import { DatabaseStorage, stores } from './database.ts'
 import { databaseError, open } from './indexed.ts'
 import type { IndexedDatabases } from './indexed.ts'
-import { tabLine } from './tab-line.ts'
+import { tabConnection } from './tab-line.ts'
 import { answeringTabs, lockedTabs } from './tabs.ts'
 import type { Channel, Locks } from './tabs.ts'
 
 export { keyOfDevice } from './keys.ts'
 
 /** The browser globals that the storage needs. */
-export interface DatabasePlace {
+export interface DatabaseGlobals {
   readonly indexedDB?: IndexedDatabases | undefined
   readonly navigator?: { readonly locks?: Locks | undefined } | undefined
   readonly BroadcastChannel?: new (name: string) => Channel
@@ -32,14 +32,14 @@ export interface DatabasePorts {
  */
 export async function openDatabase(
   name: string,
-  place: DatabasePlace = globalThis as unknown as DatabasePlace,
+  globals: DatabaseGlobals = globalThis as unknown as DatabaseGlobals,
   { random, scheduler }: DatabasePorts = { random: systemRandom, scheduler: systemScheduler },
 ): Promise<DocumentStorage> {
-  const databases = databasesOf(place, name)
+  const databases = databasesOf(globals, name)
   const database = await open(databases, name, stores, scheduler)
   const own = hex(random.bytes(8))
   try {
-    const { navigator, BroadcastChannel: Channel } = place
+    const { navigator, BroadcastChannel: Channel } = globals
     const locks = navigator?.locks
     const tabs =
       locks === undefined
@@ -48,7 +48,13 @@ export async function openDatabase(
     if (tabs === undefined) throw new NitroError('DirectoryUnusable', 'this browser is too old to keep documents')
     const line =
       Channel &&
-      tabLine({ own, tabs, clock: systemClock, scheduler, channel: () => new Channel(`nitrostate-rooms ${name}`) })
+      tabConnection({
+        own,
+        tabs,
+        clock: systemClock,
+        scheduler,
+        channel: () => new Channel(`nitrostate-rooms ${name}`),
+      })
     return new DatabaseStorage(name, database, own, tabs, line)
   } catch (error) {
     database.close()
@@ -56,10 +62,10 @@ export async function openDatabase(
   }
 }
 
-function databasesOf(place: DatabasePlace, name: string): IndexedDatabases {
+function databasesOf(globals: DatabaseGlobals, name: string): IndexedDatabases {
   let cause: unknown
   try {
-    if (place.indexedDB !== undefined && place.indexedDB !== null) return place.indexedDB
+    if (globals.indexedDB !== undefined && globals.indexedDB !== null) return globals.indexedDB
   } catch (error) {
     // In a sandboxed frame, even reading the property can throw.
     cause = error

@@ -9,7 +9,7 @@ interface Target<Event extends string> {
   addEventListener(event: Event, run: () => void): void
 }
 
-interface Asked<Result, Event extends string = never> extends Target<'success' | 'error' | Event> {
+interface DatabaseRequest<Result, Event extends string = never> extends Target<'success' | 'error' | Event> {
   readonly result: Result
   readonly error: Error | null
 }
@@ -28,15 +28,15 @@ interface Transaction extends Target<'complete' | 'abort'> {
 }
 
 export interface Store {
-  get(key: unknown): Asked<unknown>
-  getAll(range?: unknown): Asked<unknown[]>
-  getAllKeys(range?: unknown): Asked<unknown[]>
-  put(value: unknown, key: unknown): Asked<unknown>
-  delete(key: unknown): Asked<unknown>
+  get(key: unknown): DatabaseRequest<unknown>
+  getAll(range?: unknown): DatabaseRequest<unknown[]>
+  getAllKeys(range?: unknown): DatabaseRequest<unknown[]>
+  put(value: unknown, key: unknown): DatabaseRequest<unknown>
+  delete(key: unknown): DatabaseRequest<unknown>
 }
 
 export interface IndexedDatabases {
-  open(name: string, version: number): Asked<Database, 'upgradeneeded' | 'blocked'>
+  open(name: string, version: number): DatabaseRequest<Database, 'upgradeneeded' | 'blocked'>
 }
 
 export type Mode = 'readonly' | 'readwrite'
@@ -64,15 +64,15 @@ export function open(
       end(() => reject(new NitroError(code, `the database ${name}: ${why}`)))
     const timer = scheduler.after(openMs, () => fail('DiskFailed', `the browser did not open it in ${openMs} ms`))
     try {
-      const asked = databases.open(name, version)
-      asked.addEventListener('upgradeneeded', () => {
-        for (const store of stores) asked.result.createObjectStore(store)
+      const request = databases.open(name, version)
+      request.addEventListener('upgradeneeded', () => {
+        for (const store of stores) request.result.createObjectStore(store)
       })
       const blocked = 'another tab has an older version of it open; close that tab'
-      asked.addEventListener('blocked', () => fail('DirectoryUnusable', blocked))
-      asked.addEventListener('error', () => end(() => reject(databaseError(asked.error, name))))
-      asked.addEventListener('success', () => {
-        const database = asked.result
+      request.addEventListener('blocked', () => fail('DirectoryUnusable', blocked))
+      request.addEventListener('error', () => end(() => reject(databaseError(request.error, name))))
+      request.addEventListener('success', () => {
+        const database = request.result
         if (!isOver && stores.every((store) => database.objectStoreNames.contains(store)))
           return end(() => resolve(database))
         database.close()
@@ -108,10 +108,10 @@ export function transact<T>(
   })
 }
 
-export function answerOf<Result>(asked: Asked<Result>): Promise<Result> {
+export function resultOf<Result>(request: DatabaseRequest<Result>): Promise<Result> {
   return new Promise((resolve, reject) => {
-    asked.addEventListener('success', () => resolve(asked.result))
-    asked.addEventListener('error', () => reject(asked.error ?? new Error('the browser gives no reason')))
+    request.addEventListener('success', () => resolve(request.result))
+    request.addEventListener('error', () => reject(request.error ?? new Error('the browser gives no reason')))
   })
 }
 

@@ -4,7 +4,7 @@
  */
 import { NitroError, messageOf, systemScheduler } from '../../../base/index.ts'
 import type { DeviceKey } from '../../../base/index.ts'
-import { answerOf, open, transact } from './indexed.ts'
+import { resultOf, open, transact } from './indexed.ts'
 import type { IndexedDatabases } from './indexed.ts'
 
 interface Pair {
@@ -20,7 +20,7 @@ interface Subtle {
 }
 
 /** The browser globals that are used here. */
-interface KeyPlace {
+interface KeyGlobals {
   readonly crypto?: { readonly subtle?: Subtle | undefined } | undefined
   readonly indexedDB?: IndexedDatabases | undefined
 }
@@ -35,7 +35,7 @@ const own = 'device'
  * `Unavailable`.
  */
 export async function keyOfDevice(name: string): Promise<DeviceKey> {
-  const { crypto, indexedDB } = globalThis as unknown as KeyPlace
+  const { crypto, indexedDB } = globalThis as unknown as KeyGlobals
   const subtle = crypto?.subtle
   if (subtle === undefined || indexedDB === undefined) {
     throw new NitroError('InvalidArgument', 'browsers keep keys only for pages that came over https, or from localhost')
@@ -43,7 +43,7 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
   try {
     // A transaction commits as soon as anything else is awaited, so generate the key before it begins.
     const made = await subtle.generateKey(algorithm, false, ['sign', 'verify'])
-    const { privateKey, publicKey } = await kept(indexedDB, `${name}-device`, made)
+    const { privateKey, publicKey } = await loadOrStore(indexedDB, `${name}-device`, made)
     const point = new Uint8Array(await subtle.exportKey('raw', publicKey))
     return {
       // Drop the prefix byte of the uncompressed point.
@@ -56,13 +56,13 @@ export async function keyOfDevice(name: string): Promise<DeviceKey> {
 }
 
 /** Returns the stored key pair, or stores `made` if there is none. If two pages race, the first one wins. */
-async function kept(databases: IndexedDatabases, name: string, made: Pair): Promise<Pair> {
+async function loadOrStore(databases: IndexedDatabases, name: string, made: Pair): Promise<Pair> {
   const database = await open(databases, name, [store], systemScheduler)
   try {
     return await transact(database, [store], ['readwrite', 'strict'], async (keys) => {
-      const known = await answerOf(keys.get(own))
+      const known = await resultOf(keys.get(own))
       if (known !== undefined) return known as Pair
-      await answerOf(keys.put(made, own))
+      await resultOf(keys.put(made, own))
       return made
     })
   } finally {

@@ -49,15 +49,15 @@ export async function lockedTabs(locks: Locks, database: string, own: string): P
   }
 }
 
-const question = '?'
+const ping = '?'
 const answerMs = 1_000
 
 /** Proves that the tab `own` is alive by replying to pings. */
 export function answeringTabs(channel: Channel, own: string, scheduler: Scheduler): Tabs {
   const waiting = new Set<(tab: string) => void>()
-  const say = channel.postMessage.bind(channel)
+  const post = channel.postMessage.bind(channel)
   channel.addEventListener('message', ({ data }) => {
-    if (data === question) say(own)
+    if (data === ping) post(own)
     else for (const heard of waiting) heard(String(data))
   })
   return {
@@ -77,7 +77,7 @@ export function answeringTabs(channel: Channel, own: string, scheduler: Schedule
         }
         const timer = scheduler.after(answerMs, end)
         waiting.add(heard)
-        say(question)
+        post(ping)
       })
     },
   }

@@ -5,14 +5,14 @@
 import { isNitroError } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
 import type { RequestOptions } from '../../api/index.ts'
-import type { Initial } from '../initial.ts'
-import { beginningOf } from '../log.ts'
-import type { Beginning, DocumentLog } from '../log.ts'
+import type { InitialContent } from '../initial.ts'
+import { startStateOf } from '../log.ts'
+import type { StartState, DocumentLog } from '../log.ts'
 import type { DocumentPorts } from '../sender.ts'
-import type { Shelf } from './shelf.ts'
+import type { StoredDocument } from './shelf.ts'
 
 /** Transient errors, after which the document is opened offline. */
-const passing: ReadonlySet<string> = new Set([
+const transientCodes: ReadonlySet<string> = new Set([
   'Unavailable',
   'Timeout',
   'ConnectionClosed',
@@ -20,7 +20,7 @@ const passing: ReadonlySet<string> = new Set([
   'Overloaded',
 ])
 
-interface Place {
+interface LogAccess {
   readonly log: DocumentLog
   readonly ports: DocumentPorts
 }
@@ -29,35 +29,43 @@ interface Place {
  * Prefers the device's record, then the log, and starts empty if the log is unreachable. The initial content `filling`
  * is stored only if no document is known to exist and there are no orphaned journals.
  */
-export async function beginOnDevice(
-  place: Place,
+export async function startStateOnDevice(
+  access: LogAccess,
   name: string,
-  shelf: Shelf,
-  filling: Initial | undefined,
+  stored: StoredDocument,
+  filling: InitialContent | undefined,
   options: RequestOptions,
-): Promise<Beginning> {
-  const { kept, left } = shelf
+): Promise<StartState> {
+  const { record: kept, orphans: left } = stored
   if (kept !== undefined) {
     const { created, revision, document } = kept
     return { created, revision, open: (writer) => Doc.decode(document, writer) }
   }
   // Orphaned journals may name the create revision of their document.
   const created = Math.max(0, ...left.map(({ content }) => content.created))
-  const beginning = (await readLog(place, name, options)) ?? { created, revision: 0, open: (writer) => new Doc(writer) }
-  if (filling !== undefined && beginning.created === 0 && left.length === 0) await shelf.fill(filling)
-  return beginning
+  const startState = (await readLog(access, name, options)) ?? {
+    created,
+    revision: 0,
+    open: (writer) => new Doc(writer),
+  }
+  if (filling !== undefined && startState.created === 0 && left.length === 0) await stored.fill(filling)
+  return startState
 }
 
-async function readLog({ log, ports }: Place, name: string, options: RequestOptions): Promise<Beginning | undefined> {
+async function readLog(
+  { log, ports }: LogAccess,
+  name: string,
+  options: RequestOptions,
+): Promise<StartState | undefined> {
   const { network } = ports
   if (network !== undefined) {
     await network.known()
     if (!network.isUp()) return undefined
   }
   try {
-    return beginningOf(await log.read(name, 0, options))
+    return startStateOf(await log.read(name, 0, options))
   } catch (error) {
-    if (isNitroError(error) && passing.has(error.code)) return undefined
+    if (isNitroError(error) && transientCodes.has(error.code)) return undefined
     throw error
   }
 }

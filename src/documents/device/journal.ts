@@ -17,7 +17,7 @@ const pastKind = 2
 const sharedKind = 3
 
 /** The decoded content of a journal. */
-export interface Journaled {
+export interface JournalContent {
   /** Whether it is initial content, which applies only if the document does not exist. */
   readonly isInitial: boolean
   /**
@@ -51,7 +51,7 @@ export class Journal {
   private noted = 0
   private updates: Uint8Array[] = []
   /** Committed updates received since the document's record was written. A local change may depend on them. */
-  private heard: Uint8Array[] = []
+  private received: Uint8Array[] = []
   /** Received updates that are being written to the record right now. */
   private recording: Uint8Array[] = []
   private work: Promise<void> = Promise.resolve()
@@ -81,9 +81,9 @@ export class Journal {
   /** Appends a change, preceded by the received updates that the record lacks. */
   add(update: Uint8Array): void {
     this.added++
-    this.updates.push(...this.recording, ...this.heard, update)
+    this.updates.push(...this.recording, ...this.received, update)
     this.recording = []
-    this.heard = []
+    this.received = []
     void this.flush()
   }
 
@@ -94,7 +94,7 @@ export class Journal {
   }
 
   /** Appends a snapshot on which the changes build, so that they stay usable if the record is replaced. */
-  keepPast(document: Uint8Array): void {
+  appendSnapshot(document: Uint8Array): void {
     const out = new ByteWriter(document.length + 16)
     out.u8(itemFormat)
     out.u8(pastKind)
@@ -104,14 +104,14 @@ export class Journal {
   }
 
   /** Buffers committed updates until the record contains them or a local change depends on them. */
-  hear(updates: readonly Uint8Array[]): void {
-    this.heard.push(...updates)
+  bufferCommitted(updates: readonly Uint8Array[]): void {
+    this.received.push(...updates)
   }
 
   /** Call this before writing the document's record. */
   record(): void {
-    this.recording = [...this.recording, ...this.heard]
-    this.heard = []
+    this.recording = [...this.recording, ...this.received]
+    this.received = []
   }
 
   /** Call this once the record has been written. */
@@ -221,7 +221,15 @@ export class Journal {
   }
 }
 
-export function encodeItem({ isInitial, isShared, created, writer, sent, instead, updates }: Journaled): Uint8Array {
+export function encodeItem({
+  isInitial,
+  isShared,
+  created,
+  writer,
+  sent,
+  instead,
+  updates,
+}: JournalContent): Uint8Array {
   const out = new ByteWriter(64)
   out.u8(itemFormat)
   out.u8(isShared === true ? sharedKind : Number(isInitial))
@@ -236,7 +244,7 @@ export function encodeItem({ isInitial, isShared, created, writer, sent, instead
 }
 
 /** Decodes a journal; undefined if it is empty. Throws `UnsupportedFormat`, `MalformedFrame`. */
-export function readJournal(items: readonly Uint8Array[]): Journaled | undefined {
+export function readJournal(items: readonly Uint8Array[]): JournalContent | undefined {
   let isInitial = false
   let isShared = false
   let created = 0

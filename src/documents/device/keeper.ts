@@ -2,33 +2,33 @@
  * Background sync of a device's documents that no application has open. Each is opened briefly to send the changes that
  * earlier handles left behind and to fetch new ones.
  */
-import type { Opening } from '../live.ts'
+import type { DocumentHandle } from '../live.ts'
 
 /** How many documents are synced concurrently. */
-const atOnce = 4
+const concurrency = 4
 
-interface Visit {
+interface SyncRun {
   /** Cancels the sync. */
   stop(): void
   readonly over: Promise<void>
 }
 
-export class Keeper {
-  private readonly open: (name: string) => Promise<Opening>
+export class BackgroundSync {
+  private readonly open: (name: string) => Promise<DocumentHandle>
   private readonly isOpen: (name: string) => boolean
-  private readonly visits = new Map<string, Visit>()
+  private readonly visits = new Map<string, SyncRun>()
 
   /**
    * `open` opens a document in the background. `isOpen` reports whether an application has it open, in which case it is
    * skipped.
    */
-  constructor(open: (name: string) => Promise<Opening>, isOpen: (name: string) => boolean) {
+  constructor(open: (name: string) => Promise<DocumentHandle>, isOpen: (name: string) => boolean) {
     this.open = open
     this.isOpen = isOpen
   }
 
   /** Keeps each document open until it has reached `revision` and its local changes are committed. Never rejects. */
-  async visit(names: Iterable<string>, revision: number): Promise<void> {
+  async sync(names: Iterable<string>, revision: number): Promise<void> {
     const rest = [...new Set(names)]
     const work = async (): Promise<void> => {
       for (let name = rest.pop(); name !== undefined; name = rest.pop()) {
@@ -36,25 +36,25 @@ export class Keeper {
         if (!this.isOpen(name)) await this.begin(name, revision).over
       }
     }
-    await Promise.all(Array.from({ length: atOnce }, work))
+    await Promise.all(Array.from({ length: concurrency }, work))
   }
 
-  private begin(name: string, revision: number): Visit {
-    let opening: Opening | undefined
+  private begin(name: string, revision: number): SyncRun {
+    let handle: DocumentHandle | undefined
     let isStopped = false
     const stop = (): void => {
       isStopped = true
-      opening?.stop()
+      handle?.stop()
     }
     const run = async (): Promise<void> => {
       try {
-        opening = await this.open(name)
-        if (!isStopped) await opening.refresh(revision)
+        handle = await this.open(name)
+        if (!isStopped) await handle.refresh(revision)
       } catch {
         // It cannot be synced now. Pending changes stay on the device for the next sync or for an application.
       } finally {
-        opening?.stop()
-        await opening?.close()
+        handle?.stop()
+        await handle?.close()
         this.visits.delete(name)
       }
     }

@@ -6,21 +6,21 @@ import { emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { Doc, redo } from '../../../crdt/index.ts'
 import { hasPastOf, spansIn } from '../../../crdt/internal.ts'
-import type { Anchoring } from '../anchoring.ts'
-import type { Journaled } from './journal.ts'
+import type { CommitPipeline } from '../anchoring.ts'
+import type { JournalContent } from './journal.ts'
 import { newWriter } from '../open-changes.ts'
-import type { OpenChange } from '../open-changes.ts'
+import type { PendingChange } from '../open-changes.ts'
 import { ChangeReceipt } from '../receipt.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { countOf, takeShared } from '../shared.ts'
-import type { Left, Shelf } from './shelf.ts'
+import type { OrphanedJournal, StoredDocument } from './shelf.ts'
 
 /** The delay between a committed change and saving the record. */
 const saveMs = 1_000
 
-export class Keeping {
-  private readonly anchoring: Anchoring
-  private readonly shelf: Shelf
+export class DocumentPersistence {
+  private readonly pipeline: CommitPipeline
+  private readonly stored: StoredDocument
   private readonly ports: DocumentPorts
   /** The writers whose orphaned journals have been applied to the working copy. */
   private readonly taken = new Set<number>()
@@ -29,42 +29,49 @@ export class Keeping {
   private timer: Timer | undefined
   private waiting: Timer | undefined
   /** The oldest pending change at the time when snapshots were last added to the journals. */
-  private stuck: OpenChange | undefined
-  private readonly isQuiet: boolean
+  private stuck: PendingChange | undefined
+  private readonly isBackground: boolean
   private readonly lost: (copy: Doc) => void
 
   /** `lost` reports changes that were made in a deleted document of the same key, with a copy that contains them. */
-  constructor(anchoring: Anchoring, shelf: Shelf, ports: DocumentPorts, isQuiet: boolean, lost: (copy: Doc) => void) {
-    this.isQuiet = isQuiet
+  constructor(
+    pipeline: CommitPipeline,
+    stored: StoredDocument,
+    ports: DocumentPorts,
+    isBackground: boolean,
+    lost: (copy: Doc) => void,
+  ) {
+    this.isBackground = isBackground
     this.lost = lost
-    shelf.journal.created = () => anchoring.created
-    this.anchoring = anchoring
-    this.shelf = shelf
+    stored.journal.created = () => pipeline.created
+    this.pipeline = pipeline
+    this.stored = stored
     this.ports = ports
   }
 
   /** To be called before the first change. */
   start(): void {
-    this.takeLeft()
+    this.adoptOrphans()
     // The device does not yet have the state on which changes will build.
-    if (this.shelf.kept === undefined && this.anchoring.created !== 0 && this.anchoring.certain > 0) this.rewritten()
+    if (this.stored.record === undefined && this.pipeline.created !== 0 && this.pipeline.certainRevision > 0)
+      this.rewritten()
   }
 
   /** Takes over and applies the journals of handles that have ended since the last check. */
-  async takeMore(): Promise<void> {
-    await this.shelf.takeOver()
-    this.takeLeft()
+  async adoptNewOrphans(): Promise<void> {
+    await this.stored.takeOver()
+    this.adoptOrphans()
   }
 
   /** Applies the orphaned journals whose dependencies are present. One journal may depend on another. */
-  takeLeft(): void {
+  adoptOrphans(): void {
     if (this.isOver) return
-    const { copy } = this.anchoring
+    const { copy } = this.pipeline
     let scratch: Doc | undefined
     // Try on a fork, since a journal is applied completely or not at all.
-    const fits = ({ content }: Left): boolean => {
+    const fits = ({ content }: OrphanedJournal): boolean => {
       scratch ??= copy.doc.fork(0)
-      if (takeIn(scratch, content.updates)) return true
+      if (tryApply(scratch, content.updates)) return true
       scratch = undefined
       return false
     }
@@ -74,7 +81,7 @@ export class Keeping {
       if (next === undefined) {
         // The rest build on a history that has been rewritten, or on journals that were rebased. Rebase the older ones
         // first.
-        if (!rest.some(({ content }) => this.takeOlder(content))) return
+        if (!rest.some(({ content }) => this.rebaseJournal(content))) return
         scratch = undefined
       } else if (next === other) this.takeLost(next)
       else this.takeWhole(next)
@@ -82,73 +89,73 @@ export class Keeping {
     }
   }
 
-  private untakenLists(): Left[] {
-    const isWanted = (one: Left): boolean =>
-      !this.taken.has(one.content.writer) && !(this.isQuiet && this.isOfAnother(one))
-    return this.shelf.left.filter(isWanted)
+  private untakenLists(): OrphanedJournal[] {
+    const isWanted = (one: OrphanedJournal): boolean =>
+      !this.taken.has(one.content.writer) && !(this.isBackground && this.isOfAnother(one))
+    return this.stored.orphans.filter(isWanted)
   }
 
   /**
    * Whether the journal belongs to another document of the same key. If we know of no document, one that was created
    * after our revision counts as ours.
    */
-  private isOfAnother({ content }: Left): boolean {
-    const { created, certain } = this.anchoring
+  private isOfAnother({ content }: OrphanedJournal): boolean {
+    const { created, certainRevision: certain } = this.pipeline
     if (content.created === 0 || content.created === created) return false
     return created !== 0 || content.created <= certain
   }
 
-  private takeWhole({ journal, content }: Left): void {
-    const { anchoring, taken } = this
-    const { copy } = anchoring
+  private takeWhole({ journal, content }: OrphanedJournal): void {
+    const { pipeline, taken } = this
+    const { copy } = pipeline
     const { writer, sent, updates, isInitial } = content
-    anchoring.created ||= content.created
-    if (content.isShared === true || anchoring.changes.writers().some(({ replica }) => replica === writer))
+    pipeline.created ||= content.created
+    if (content.isShared === true || pipeline.changes.writers().some(({ replica }) => replica === writer))
       return this.takeShared({ journal, content })
     // Any events of this writer that the copy already has came from the log.
     const anchored = countOf(copy.doc, writer)
-    copy.take(updates, 'local')
+    copy.apply(updates, 'local')
     taken.add(writer)
     const upTo = countOf(copy.doc, writer)
     if (upTo === anchored) return
     const update = copy.doc.since(new Map(copy.doc.version()).set(writer, anchored))
-    anchoring.addOf({ ...newWriter(writer, journal), anchored, sent }, upTo, update, isInitial)
+    pipeline.addOf({ ...newWriter(writer, journal), anchored, sent }, upTo, update, isInitial)
   }
 
   /**
    * Adopts a shared journal. Its changes may already be here as another tab's; from now on they count as this handle's
    * own.
    */
-  private takeShared({ journal, content }: Left): void {
-    const { anchoring } = this
+  private takeShared({ journal, content }: OrphanedJournal): void {
+    const { pipeline } = this
     this.taken.add(content.writer)
-    takeShared(anchoring, content.updates, 'local', () => {
-      for (const writer of anchoring.changes.writers()) {
+    takeShared(pipeline, content.updates, 'local', () => {
+      for (const writer of pipeline.changes.writers()) {
         if (writer.replica === content.writer) writer.journal = journal
         if (writer.replica === content.writer || content.instead.includes(writer.replica)) writer.isForeign = false
       }
     })
-    anchoring.sender.wake()
-    anchoring.sharing?.changed()
+    pipeline.sender.wake()
+    pipeline.sharing?.changed()
   }
 
   /** Rebases a journal onto the working copy. Returns false if the state that it builds on is not available. */
-  private takeOlder(content: Journaled): boolean {
+  private rebaseJournal(content: JournalContent): boolean {
     const { writer, isInitial } = content
     // Initial content is dropped, since the document exists.
     if (!isInitial) {
-      const { copy } = this.anchoring
+      const { copy } = this.pipeline
       // A journal that is ahead of the copy must wait, because the log may have its changes. The log cannot have
       // changes that build on compacted history.
       const past = content.past !== undefined && isCutOff(copy.doc, content.updates) ? content.past : undefined
       const doc = this.copyWith({ ...content, past }, (other) => this.taken.has(other))
       if (doc === undefined) return false
-      this.anchoring.created ||= content.created
-      this.shelf.journal.replaces(writer)
+      this.pipeline.created ||= content.created
+      this.stored.journal.replaces(writer)
       const from = Math.max(doc.from, countOf(copy.doc, writer))
       const made = copy.change((into) => redo(doc.copy, new Map([[writer, from]]), into))
-      if (made !== undefined) this.anchoring.add(made, new ChangeReceipt(this.ports.scheduler))
-      copy.tell()
+      if (made !== undefined) this.pipeline.add(made, new ChangeReceipt(this.ports.scheduler))
+      copy.notify()
     }
     this.taken.add(writer)
     return true
@@ -159,19 +166,19 @@ export class Keeping {
    * dependencies may be in the journals that `others` selects. Returns undefined if any are missing.
    */
   private copyWith(
-    { writer, updates, past: own = emptyBytes }: Journaled,
+    { writer, updates, past: own = emptyBytes }: JournalContent,
     others: (writer: number) => boolean = () => true,
   ): { readonly copy: Doc; readonly from: number } | undefined {
-    const { older = [], document = emptyBytes } = this.shelf.kept ?? {}
+    const { older = [], document = emptyBytes } = this.stored.record ?? {}
     const open = (past: Uint8Array) => (): Doc =>
       past.length === 0 ? new Doc({ replica: writer }) : Doc.decode(past, { replica: writer })
-    const lists = this.shelf.left.filter(({ content }) => content.writer !== writer && others(content.writer))
-    const present = (): Doc => this.anchoring.copy.doc.fork(writer)
+    const lists = this.stored.orphans.filter(({ content }) => content.writer !== writer && others(content.writer))
+    const present = (): Doc => this.pipeline.copy.doc.fork(writer)
     for (const begin of [...older.map(open), open(document), present, open(own), open(emptyBytes)]) {
       const copy = begin()
       const from = countOf(copy, writer)
-      for (const { content } of lists) takeIn(copy, content.updates)
-      if (takeIn(copy, updates)) return { copy, from }
+      for (const { content } of lists) tryApply(copy, content.updates)
+      if (tryApply(copy, updates)) return { copy, from }
     }
     return undefined
   }
@@ -180,10 +187,10 @@ export class Keeping {
    * Drops and reports changes whose document was deleted. A background handle leaves them, so that an application can
    * be notified later.
    */
-  private takeLost(one: Left): void {
-    if (this.isQuiet) return
+  private takeLost(one: OrphanedJournal): void {
+    if (this.isBackground) return
     const lost = this.copyWith(one.content)
-    this.shelf.drop(one)
+    this.stored.drop(one)
     if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
   }
 
@@ -192,7 +199,9 @@ export class Keeping {
    * after a deletion.
    */
   untaken(): Doc[] {
-    const lists = this.shelf.left.filter(({ content }) => !this.taken.has(content.writer) && content.updates.length > 0)
+    const lists = this.stored.orphans.filter(
+      ({ content }) => !this.taken.has(content.writer) && content.updates.length > 0,
+    )
     return lists.flatMap(({ content }) => this.copyWith(content)?.copy ?? [])
   }
 
@@ -210,28 +219,30 @@ export class Keeping {
    */
   changed(): void {
     if (this.waiting !== undefined || this.isOver) return
-    const [oldest] = this.anchoring.changes.all
+    const [oldest] = this.pipeline.changes.all
     if (oldest === undefined || oldest === this.stuck) return
     this.waiting = this.ports.scheduler.after(saveMs, () => {
       this.waiting = undefined
-      if (this.anchoring.changes.all[0] === oldest) this.keepPast()
+      if (this.pipeline.changes.all[0] === oldest) this.snapshotJournals()
       else this.changed()
     })
   }
 
-  private keepPast(): void {
-    const { changes, copy } = this.anchoring
+  private snapshotJournals(): void {
+    const { changes, copy } = this.pipeline
     const [oldest] = changes.all
     if (oldest === undefined || oldest === this.stuck || this.isOver) return
     this.stuck = oldest
     // Orphaned journals get no further changes, so one snapshot is enough for them.
-    const have = new Set(this.shelf.left.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)))
+    const have = new Set(
+      this.stored.orphans.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)),
+    )
     const lacking = changes
       .writers()
       .flatMap(({ journal }) => (journal === undefined || have.has(journal) ? [] : journal))
     if (lacking.length === 0) return
     const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
-    for (const journal of lacking) journal.keepPast(past)
+    for (const journal of lacking) journal.appendSnapshot(past)
   }
 
   /** Schedules a save after new committed changes, and retries the orphaned journals, which may depend on them. */
@@ -239,7 +250,7 @@ export class Keeping {
     if (this.isOver) return
     this.changed()
     this.timer ??= this.ports.scheduler.after(saveMs, () => {
-      this.takeLeft()
+      this.adoptOrphans()
       void this.save()
     })
   }
@@ -248,20 +259,20 @@ export class Keeping {
     this.timer?.cancel()
     this.timer = undefined
     if (this.isOver) return
-    const { changes, copy, created } = this.anchoring
+    const { changes, copy, created } = this.pipeline
     const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
-    const kept = { created, revision: this.anchoring.certain, document: doc.encode() }
+    const record = { created, revision: this.pipeline.certainRevision, document: doc.encode() }
     const open = new Set(changes.writers().map(({ replica }) => replica))
     // A journal may hold the only copy of a peer's changes.
     const done = new Set(changes.isShared ? [] : [...this.taken].filter((writer) => !open.has(writer)))
-    const { journal } = this.shelf
+    const { journal } = this.stored
     // Changes added after this point are not in the record.
     const { added } = journal
     const isClean = changes.size === 0
     const rewrittenAt = this.isRewritten ? Math.floor(this.ports.clock.wallMs()) : undefined
     this.isRewritten = false
     journal.record()
-    await this.shelf.save(kept, rewrittenAt, done, () => isClean && journal.added === added)
+    await this.stored.save(record, rewrittenAt, done, () => isClean && journal.added === added)
     journal.recorded()
   }
 
@@ -270,15 +281,15 @@ export class Keeping {
     this.isOver = true
     this.timer?.cancel()
     this.waiting?.cancel()
-    return this.shelf.forget()
+    return this.stored.forget()
   }
 
   async close(): Promise<void> {
-    this.keepPast()
+    this.snapshotJournals()
     await this.save()
     this.isOver = true
     this.waiting?.cancel()
-    await this.shelf.close()
+    await this.stored.close()
   }
 }
 
@@ -305,7 +316,7 @@ function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
 }
 
 /** Applies updates. Returns false if they build on a different history or on missing events. */
-function takeIn(doc: Doc, updates: readonly Uint8Array[]): boolean {
+function tryApply(doc: Doc, updates: readonly Uint8Array[]): boolean {
   const { pending } = doc
   try {
     doc.applyAll(updates)

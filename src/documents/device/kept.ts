@@ -6,9 +6,9 @@ import { fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
 import { documentEventOf, documentsBounds } from '../../../execution/format/document-codec.ts'
 import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
-import type { Keeper } from './keeper.ts'
+import type { BackgroundSync } from './keeper.ts'
 import type { DocumentLog } from '../log.ts'
-import { Persistence } from '../patience.ts'
+import { RetryLoop } from '../patience.ts'
 import type { DocumentPorts } from '../sender.ts'
 import type { Device } from './shelf.ts'
 
@@ -16,37 +16,37 @@ import type { Device } from './shelf.ts'
 const gatherMs = 1_000
 const pageDocuments = 1_000
 
-export interface KeptParts {
+export interface PrefixSyncParts {
   readonly prefix: string
   readonly log: DocumentLog
   readonly ports: DocumentPorts
   readonly device: Device
-  readonly keeper: Keeper
+  readonly backgroundSync: BackgroundSync
 }
 
-export class KeptPrefix implements KeptDocuments {
+export class PrefixSync implements KeptDocuments {
   readonly fresh: Promise<void>
-  private readonly parts: KeptParts
+  private readonly parts: PrefixSyncParts
   private readonly changed = new Set<string>()
   private revision = 0
   private watch: WatchHandle | undefined
   private isGathering = false
   private isClosed = false
 
-  constructor(parts: KeptParts) {
+  constructor(parts: PrefixSyncParts) {
     this.parts = parts
     this.fresh = this.begin()
     this.fresh.catch(() => undefined)
   }
 
   private async begin(): Promise<void> {
-    await new Persistence(this.parts.ports, () => this.isClosed).run(() => this.bringAll())
+    await new RetryLoop(this.parts.ports, () => this.isClosed).run(() => this.syncAll())
     if (!this.isClosed) this.follow()
   }
 
   /** Syncs every document whose stored record is missing or out of date. */
-  private async bringAll(): Promise<void> {
-    const { prefix, log, device, keeper } = this.parts
+  private async syncAll(): Promise<void> {
+    const { prefix, log, device, backgroundSync } = this.parts
     const gone = new Set(await device.storage.names(prefix))
     const differing: string[] = []
     let revision = 0
@@ -56,12 +56,12 @@ export class KeptPrefix implements KeptDocuments {
       for (const { key, created, changed } of page.documents) {
         after = latin1(key)
         gone.delete(after)
-        const kept = await device.read(after)
-        if (kept?.created !== created || kept.revision < changed) differing.push(after)
+        const record = await device.read(after)
+        if (record?.created !== created || record.revision < changed) differing.push(after)
       }
       more = page.more && page.documents.length > 0
     }
-    await keeper.visit([...differing, ...gone], revision)
+    await backgroundSync.sync([...differing, ...gone], revision)
     this.revision = revision
   }
 
@@ -86,8 +86,8 @@ export class KeptPrefix implements KeptDocuments {
           for (const { revision, events } of delivery.revisions()) {
             this.revision = revision
             for (const event of events) {
-              const told = documentEventOf(event)
-              if (told !== undefined) this.changed.add(latin1(told.key))
+              const documentEvent = documentEventOf(event)
+              if (documentEvent !== undefined) this.changed.add(latin1(documentEvent.key))
             }
           }
           handle.consumed(delivery.sizeBytes)
@@ -111,7 +111,7 @@ export class KeptPrefix implements KeptDocuments {
     if (this.isClosed) return
     const names = [...this.changed]
     this.changed.clear()
-    await this.parts.keeper.visit(names, this.revision)
+    await this.parts.backgroundSync.sync(names, this.revision)
   }
 
   close(): Promise<void> {

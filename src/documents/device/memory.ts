@@ -2,7 +2,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from './storage.ts'
 
-interface Kept {
+interface StoredList {
   readonly name: string
   items: readonly Uint8Array[]
   holder: DocumentStorage | undefined
@@ -11,7 +11,7 @@ interface Kept {
 /** The data that outlives a simulated process. */
 export class MemoryDisk {
   readonly records = new Map<string, Uint8Array>()
-  readonly lists = new Set<Kept>()
+  readonly lists = new Set<StoredList>()
 }
 
 export class MemoryStorage implements DocumentStorage {
@@ -46,8 +46,8 @@ export class MemoryStorage implements DocumentStorage {
   takeOver(name: string): Promise<readonly ChangeList[]> {
     return this.run(() =>
       this.free()
-        .filter((kept) => kept.name === name)
-        .map((kept) => this.hold(kept)),
+        .filter((list) => list.name === name)
+        .map((list) => this.hold(list)),
     )
   }
 
@@ -57,29 +57,29 @@ export class MemoryStorage implements DocumentStorage {
 
   close(): Promise<void> {
     this.isClosed = true
-    for (const kept of this.disk.lists) if (kept.holder === this) kept.holder = undefined
+    for (const list of this.disk.lists) if (list.holder === this) list.holder = undefined
     return Promise.resolve()
   }
 
-  private free(): Kept[] {
+  private free(): StoredList[] {
     return [...this.disk.lists].filter(({ holder }) => holder === undefined)
   }
 
-  private hold(kept: Kept): ChangeList {
+  private hold(list: StoredList): ChangeList {
     const { lists } = this.disk
-    kept.holder = this
+    list.holder = this
     const replace = (items: readonly Uint8Array[]): void => {
-      kept.items = items.map((item) => new Uint8Array(item))
-      if (items.length === 0) lists.delete(kept)
-      else lists.add(kept)
+      list.items = items.map((item) => new Uint8Array(item))
+      if (items.length === 0) lists.delete(list)
+      else lists.add(list)
     }
     return {
-      items: () => this.run(() => kept.items),
-      append: (item) => this.run(() => replace([...kept.items, item])),
+      items: () => this.run(() => list.items),
+      append: (item) => this.run(() => replace([...list.items, item])),
       replace: (items) => this.run(() => replace(items)),
       close: () =>
         this.run(() => {
-          kept.holder = undefined
+          list.holder = undefined
         }),
     }
   }

@@ -9,9 +9,9 @@
  */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
-import type { Initial } from '../initial.ts'
+import type { InitialContent } from '../initial.ts'
 import { Journal, encodeItem, readJournal } from './journal.ts'
-import type { Journaled } from './journal.ts'
+import type { JournalContent } from './journal.ts'
 import type { DocumentStorage } from './storage.ts'
 
 const recordFormat = 1
@@ -23,7 +23,7 @@ const olderMs = 5_000
 const olderMax = 8
 
 /** The decoded record of a document. */
-export interface Kept {
+export interface DocumentRecord {
   /** The create revision; 0 if the document did not exist in the log. */
   readonly created: number
   readonly revision: number
@@ -35,12 +35,12 @@ export interface Kept {
   readonly rewrittenAt: number
 }
 
-type Present = Omit<Kept, 'older' | 'rewrittenAt'>
+type CurrentState = Omit<DocumentRecord, 'older' | 'rewrittenAt'>
 
 /** A journal whose document handle has closed or crashed. */
-export interface Left {
+export interface OrphanedJournal {
   readonly journal: Journal
-  readonly content: Journaled
+  readonly content: JournalContent
 }
 
 export class Device {
@@ -52,7 +52,7 @@ export class Device {
     this.logger = logger
   }
 
-  async read(name: string): Promise<Kept | undefined> {
+  async read(name: string): Promise<DocumentRecord | undefined> {
     const record = await this.storage.read(name)
     if (record === undefined) return undefined
     const reader = new ByteReader(record)
@@ -74,7 +74,11 @@ export class Device {
    * Replaces the record, unless another process has written a newer one. `rewrittenAt` is the current time if the
    * history was rewritten.
    */
-  async write(name: string, { created, revision, document }: Present, rewrittenAt: number | undefined): Promise<void> {
+  async write(
+    name: string,
+    { created, revision, document }: CurrentState,
+    rewrittenAt: number | undefined,
+  ): Promise<void> {
     const there = await this.read(name)
     if (there !== undefined && there.revision > revision) return
     const writer = new ByteWriter(document.length + 32)
@@ -92,7 +96,7 @@ export class Device {
   }
 
   /** Loads a document for a new handle: starts a journal, reads the record and takes over orphaned journals. */
-  async open(name: string): Promise<Shelf> {
+  async open(name: string): Promise<StoredDocument> {
     const { storage } = this
     const failed = (error: unknown): void => {
       this.logger.error(
@@ -101,18 +105,18 @@ export class Device {
       )
     }
     const journal = new Journal(await storage.begin(name), failed)
-    const shelf = new Shelf(this, name, await this.read(name), journal, failed)
-    await shelf.takeOver()
-    return shelf
+    const stored = new StoredDocument(this, name, await this.read(name), journal, failed)
+    await stored.takeOver()
+    return stored
   }
 }
 
 /** The record and the journals of one document, as used by one handle. */
-export class Shelf {
-  readonly kept: Kept | undefined
+export class StoredDocument {
+  readonly record: DocumentRecord | undefined
   readonly journal: Journal
   /** Orphaned journals that this handle has taken over. Each stays until all of its changes are committed. */
-  left: Left[] = []
+  orphans: OrphanedJournal[] = []
   private readonly device: Device
   private readonly name: string
   private readonly failed: (error: unknown) => void
@@ -123,20 +127,20 @@ export class Shelf {
   constructor(
     device: Device,
     name: string,
-    kept: Kept | undefined,
+    kept: DocumentRecord | undefined,
     journal: Journal,
     failed: (error: unknown) => void,
   ) {
     this.device = device
     this.name = name
-    this.kept = kept
+    this.record = kept
     this.journal = journal
     this.failed = failed
   }
 
   /** Takes over the journals of handles that have ended. */
   async takeOver(): Promise<void> {
-    const left: Left[] = []
+    const left: OrphanedJournal[] = []
     for (const list of await this.device.storage.takeOver(this.name)) {
       const content = readJournal(await list.items())
       if (content === undefined) await list.close()
@@ -150,19 +154,19 @@ export class Shelf {
     const replaced = new Set(left.flatMap(({ content }) => content.instead))
     for (const one of left) {
       if (replaced.has(one.content.writer)) await one.journal.clear()
-      else if (one.content.isInitial) this.left.unshift(one)
-      else this.left.push(one)
+      else if (one.content.isInitial) this.orphans.unshift(one)
+      else this.orphans.push(one)
     }
   }
 
   /** Stores the initial content in a separate journal, since its writer id belongs to no handle. */
-  async fill({ writer, update }: Initial): Promise<void> {
+  async fill({ writer, update }: InitialContent): Promise<void> {
     const list = await this.device.storage.begin(this.name)
     const content = { isInitial: true, created: 0, writer, sent: 0, instead: [], updates: [update] }
     await list.append(encodeItem(content))
     const journal = new Journal(list, this.failed)
     journal.begin(writer)
-    this.left.unshift({ journal, content })
+    this.orphans.unshift({ journal, content })
   }
 
   /**
@@ -170,7 +174,7 @@ export class Shelf {
    * journal if `isClean`.
    */
   save(
-    kept: Present,
+    kept: CurrentState,
     rewrittenAt: number | undefined,
     writers: ReadonlySet<number>,
     isClean: () => boolean,
@@ -183,16 +187,16 @@ export class Shelf {
       await written
       // Rebased changes must be in their new journal before the old one is cleared.
       await this.journal.flush()
-      const done = this.left.filter(({ content }) => writers.has(content.writer))
-      this.left = this.left.filter((one) => !done.includes(one))
+      const done = this.orphans.filter(({ content }) => writers.has(content.writer))
+      this.orphans = this.orphans.filter((one) => !done.includes(one))
       await Promise.all(done.map(({ journal }) => journal.clear()))
       if (isClean()) await this.journal.clear()
     })
   }
 
   /** Removes a journal whose changes can never be sent. */
-  drop(one: Left): void {
-    this.left = this.left.filter((other) => other !== one)
+  drop(one: OrphanedJournal): void {
+    this.orphans = this.orphans.filter((other) => other !== one)
     void one.journal.clear()
   }
 
@@ -201,7 +205,7 @@ export class Shelf {
     return this.run(async () => {
       await this.writing
       await this.device.storage.remove(this.name)
-      await Promise.all([this.journal, ...this.left.map(({ journal }) => journal)].map((journal) => journal.clear()))
+      await Promise.all([this.journal, ...this.orphans.map(({ journal }) => journal)].map((journal) => journal.clear()))
     })
   }
 
@@ -212,6 +216,6 @@ export class Shelf {
 
   async close(): Promise<void> {
     await this.work
-    await Promise.all([this.journal, ...this.left.map(({ journal }) => journal)].map((journal) => journal.close()))
+    await Promise.all([this.journal, ...this.orphans.map(({ journal }) => journal)].map((journal) => journal.close()))
   }
 }

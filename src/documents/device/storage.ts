@@ -1,4 +1,4 @@
-import type { Line } from '../../../net/gossip/codec.ts'
+import type { RelayConnection } from '../../../net/gossip/codec.ts'
 
 /**
  * The interface to a device's local storage for documents: a directory in Node, an IndexedDB database in browsers,
@@ -14,7 +14,7 @@ import type { Line } from '../../../net/gossip/codec.ts'
  */
 export interface DocumentStorage {
   /** A connection to the other processes or tabs that use this storage, where one is available. */
-  readonly line?: Line | undefined
+  readonly line?: RelayConnection | undefined
   /** Returns the last complete record of a document; undefined if there is none. */
   read(name: string): Promise<Uint8Array | undefined>
   /** Replaces the record. After a crash there is the old one or the new one. */

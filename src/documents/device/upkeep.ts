@@ -5,48 +5,48 @@
 import { latin1, utf8 } from '../../../base/index.ts'
 import type { Logger, Timer } from '../../../base/index.ts'
 import type { KeptDocuments, RequestOptions } from '../../api/index.ts'
-import { beginOnDevice } from './beginning.ts'
-import type { Initial } from '../initial.ts'
-import { Keeper } from './keeper.ts'
-import { KeptPrefix } from './kept.ts'
-import type { Opening } from '../live.ts'
-import type { Beginning, DocumentLog } from '../log.ts'
+import { startStateOnDevice } from './beginning.ts'
+import type { InitialContent } from '../initial.ts'
+import { BackgroundSync } from './keeper.ts'
+import { PrefixSync } from './kept.ts'
+import type { DocumentHandle } from '../live.ts'
+import type { StartState, DocumentLog } from '../log.ts'
 import type { DocumentPorts } from '../sender.ts'
 import { Device } from './shelf.ts'
-import type { Shelf } from './shelf.ts'
+import type { StoredDocument } from './shelf.ts'
 import type { DocumentStorage } from './storage.ts'
 
 /** How often a device looks for orphaned journals. */
 const sweepMs = 30_000
 
 /** The parts of `Documents` that the background work needs. */
-export interface UpkeepHost {
+export interface MaintenanceHost {
   readonly log: DocumentLog
   readonly ports: DocumentPorts
-  readonly openings: ReadonlySet<Opening>
+  readonly handles: ReadonlySet<DocumentHandle>
   /** The names of documents that applications are opening. Those handles take over orphaned journals themselves. */
   readonly wanted: readonly string[]
   /** Opens a document in the background, with no application to notify. */
-  readonly openQuietly: (name: string) => Promise<Opening>
+  readonly openInBackground: (name: string) => Promise<DocumentHandle>
 }
 
-export class Upkeep {
-  private readonly host: UpkeepHost
+export class DeviceMaintenance {
+  private readonly host: MaintenanceHost
   private readonly device: Device
-  private readonly keeper: Keeper
-  private readonly kept = new Set<KeptPrefix>()
+  private readonly backgroundSync: BackgroundSync
+  private readonly kept = new Set<PrefixSync>()
   private sweeping: Timer | undefined
 
-  constructor(host: UpkeepHost, storage: DocumentStorage, logger: Logger) {
+  constructor(host: MaintenanceHost, storage: DocumentStorage, logger: Logger) {
     this.host = host
     this.device = new Device(storage, logger)
     const isOpen = (name: string): boolean =>
-      host.wanted.includes(name) || [...host.openings].some((one) => !one.isQuiet && nameOf(one) === name)
-    this.keeper = new Keeper(host.openQuietly, isOpen)
+      host.wanted.includes(name) || [...host.handles].some((one) => !one.isBackground && nameOf(one) === name)
+    this.backgroundSync = new BackgroundSync(host.openInBackground, isOpen)
   }
 
   /** Loads a stored document for a new handle. */
-  open(name: string): Promise<Shelf> {
+  open(name: string): Promise<StoredDocument> {
     return this.device.open(name)
   }
 
@@ -54,35 +54,40 @@ export class Upkeep {
    * Returns the state that a new handle starts from. `filling` is the initial content for a document that does not
    * exist.
    */
-  begin(name: string, shelf: Shelf, filling: Initial | undefined, options: RequestOptions): Promise<Beginning> {
-    return beginOnDevice(this.host, name, shelf, filling, options)
+  begin(
+    name: string,
+    stored: StoredDocument,
+    filling: InitialContent | undefined,
+    options: RequestOptions,
+  ): Promise<StartState> {
+    return startStateOnDevice(this.host, name, stored, filling, options)
   }
 
   /** Stops background sync of a document that an application is about to open. */
   release(name: string): Promise<void> {
-    return this.keeper.release(name)
+    return this.backgroundSync.release(name)
   }
 
   keep(prefix: string): KeptDocuments {
-    const { device, keeper } = this
+    const { device, backgroundSync } = this
     const { log, ports } = this.host
-    const kept = new KeptPrefix({ prefix, log, ports, device, keeper })
+    const kept = new PrefixSync({ prefix, log, ports, device, backgroundSync })
     this.kept.add(kept)
     return kept
   }
 
   /** Sends the changes in orphaned journals, now and periodically. */
   async sweep(): Promise<void> {
-    const { device, keeper } = this
-    const { ports, openings } = this.host
+    const { device, backgroundSync } = this
+    const { ports, handles } = this.host
     this.sweeping?.cancel()
     this.sweeping = ports.scheduler.after(sweepMs, () => void this.sweep())
     if (ports.network?.isUp() === false) return
     try {
       const names = await device.storage.left()
-      const left = [...openings].filter((opening) => names.includes(nameOf(opening)))
-      await Promise.all(left.map((opening) => opening.takeMore()))
-      await keeper.visit(names, 0)
+      const left = [...handles].filter((handle) => names.includes(nameOf(handle)))
+      await Promise.all(left.map((handle) => handle.adoptNewOrphans()))
+      await backgroundSync.sync(names, 0)
     } catch {
       // The storage is closed or failing. The next attempt to open a document reports that.
     }
@@ -91,7 +96,7 @@ export class Upkeep {
   /** Stops the background work. */
   async stop(): Promise<void> {
     this.sweeping?.cancel()
-    await Promise.all([this.keeper.close(), ...[...this.kept].map((kept) => kept.close())])
+    await Promise.all([this.backgroundSync.close(), ...[...this.kept].map((kept) => kept.close())])
   }
 
   /** Closes the storage. Only when no document is open. */
@@ -100,6 +105,6 @@ export class Upkeep {
   }
 }
 
-function nameOf({ key }: Opening): string {
+function nameOf({ key }: DocumentHandle): string {
   return latin1(utf8(key))
 }

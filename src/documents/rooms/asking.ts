@@ -13,26 +13,26 @@ const gapMs = 250
 const pauseMinMs = 1_000
 const pauseMaxMs = 10_000
 
-export interface Asker {
+export interface FetcherOwner {
   lacks(offer: Offer): boolean
   ask(seat: string): void
 }
 
-export class Asking {
+export class UpdateFetcher {
   /** By seat. */
   private readonly offers = new Map<string, { readonly offer: Offer; dueMs: number; pauseMs: number }>()
   private readonly ports: DocumentPorts
-  private readonly asker: Asker
+  private readonly owner: FetcherOwner
   private readonly rounds: Throttle
 
-  constructor(ports: DocumentPorts, asker: Asker) {
+  constructor(ports: DocumentPorts, owner: FetcherOwner) {
     this.ports = ports
-    this.asker = asker
+    this.owner = owner
     this.rounds = new Throttle(ports.scheduler, gapMs, () => this.round())
   }
 
   /** Whether any peer has an offer. */
-  get hasCompany(): boolean {
+  get hasOffers(): boolean {
     return this.offers.size > 0
   }
 
@@ -47,7 +47,7 @@ export class Asking {
       return
     }
     this.offers.set(seat, { offer, dueMs: -Infinity, pauseMs: pauseMinMs })
-    if (this.asker.lacks(offer)) this.rounds.want()
+    if (this.owner.lacks(offer)) this.rounds.want()
   }
 
   /** Resets the backoff for a peer whose response brought new events, since it may have more. */
@@ -60,13 +60,13 @@ export class Asking {
 
   /** Checks the offers again, because the working copy may have lost events. */
   review(): void {
-    if (this.hasCompany) this.rounds.want()
+    if (this.hasOffers) this.rounds.want()
   }
 
   private round(): void {
     const { clock, random } = this.ports
     const nowMs = clock.monotonicMs()
-    const wanted = [...this.offers].filter(([, { offer }]) => this.asker.lacks(offer))
+    const wanted = [...this.offers].filter(([, { offer }]) => this.owner.lacks(offer))
     if (wanted.length === 0) return this.rounds.cancel()
     this.rounds.want()
     const due = wanted.filter(([, { dueMs }]) => dueMs <= nowMs)
@@ -75,7 +75,7 @@ export class Asking {
     const [seat, one] = chosen
     one.dueMs = nowMs + one.pauseMs
     one.pauseMs = Math.min(pauseMaxMs, 2 * one.pauseMs)
-    this.asker.ask(seat)
+    this.owner.ask(seat)
   }
 
   close(): void {

@@ -3,35 +3,35 @@
  * Their writer may have left, so they might never be offered again.
  */
 import type { Scheduler, Timer } from '../../../base/index.ts'
-import { toldBytesMax } from '../../../net/gossip/codec.ts'
-import type { Tell } from '../../../net/gossip/codec.ts'
+import { roomPayloadBytesMax } from '../../../net/gossip/codec.ts'
+import type { TellMessage } from '../../../net/gossip/codec.ts'
 
 const gapMs = 250
 const triesMax = 20
 
-export class Early {
+export class EarlyUpdates {
   private readonly scheduler: Scheduler
-  private readonly hear: (tell: Tell) => void
-  private readonly tries = new WeakMap<Tell, number>()
-  private readonly held: Tell[] = []
+  private readonly receive: (tell: TellMessage) => void
+  private readonly tries = new WeakMap<TellMessage, number>()
+  private readonly held: TellMessage[] = []
   private bytes = 0
   private timer: Timer | undefined
 
-  constructor(scheduler: Scheduler, hear: (tell: Tell) => void) {
+  constructor(scheduler: Scheduler, receive: (tell: TellMessage) => void) {
     this.scheduler = scheduler
-    this.hear = hear
+    this.receive = receive
   }
 
-  hold(tell: Tell): void {
+  hold(tell: TellMessage): void {
     const tries = this.tries.get(tell) ?? 0
-    if (tries === triesMax || this.bytes > toldBytesMax) return
+    if (tries === triesMax || this.bytes > roomPayloadBytesMax) return
     this.tries.set(tell, tries + 1)
     this.held.push(tell)
     this.bytes += tell.bytes.length
     this.timer ??= this.scheduler.after(gapMs, () => {
       this.timer = undefined
       this.bytes = 0
-      for (const one of this.held.splice(0)) this.hear(one)
+      for (const one of this.held.splice(0)) this.receive(one)
     })
   }
 

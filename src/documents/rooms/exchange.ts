@@ -9,19 +9,19 @@ import { NitroError, emptyBytes, isNitroError } from '../../../base/index.ts'
 import type { Doc } from '../../../crdt/index.ts'
 import { hasPastOf, spansIn, spansLackedBy, updateOfSpans } from '../../../crdt/internal.ts'
 import { documentKinds, documentLimits } from '../../../execution/format/document-codec.ts'
-import { decode, encode, toldBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
-import type { Tell } from '../../../net/gossip/codec.ts'
-import type { Anchoring } from '../anchoring.ts'
-import { openBytesMax } from '../open-changes.ts'
-import { renew } from '../renewal.ts'
+import { decode, encode, roomPayloadBytesMax, unlessDamaged } from '../../../net/gossip/codec.ts'
+import type { TellMessage } from '../../../net/gossip/codec.ts'
+import type { CommitPipeline } from '../anchoring.ts'
+import { pendingBytesMax } from '../open-changes.ts'
+import { rebuildCopy } from '../renewal.ts'
 import { countOf, takeShared } from '../shared.ts'
-import { Asking } from './asking.ts'
-import { Early } from './early.ts'
-import type { LogFloor } from './floor.ts'
-import type { Lobby, Seat } from './lobby.ts'
+import { UpdateFetcher } from './asking.ts'
+import { EarlyUpdates } from './early.ts'
+import type { CompactionGuard } from './floor.ts'
+import type { RelayClient, Seat } from './lobby.ts'
 import { documentMessage, seatState } from './messages.ts'
 import type { DocumentMessage } from './messages.ts'
-import { Offering } from './offering.ts'
+import { HeadAdvertiser } from './offering.ts'
 
 /** The log counts as late when a request has had no response for this long, plus the round-trip time. */
 export const lateMs = 100
@@ -32,42 +32,42 @@ const outageMs = 2_000
 type Update = Extract<DocumentMessage, { type: 'update' }>
 
 export interface ExchangeOwner {
-  readonly floor: LogFloor
+  readonly compactionGuard: CompactionGuard
   /**
    * Returns whether the pending changes may be shared now. If not, {@link PeerExchange.poll} is called once they may.
    */
   release(): boolean
-  look(): void
+  poll(): void
   /** Called when changes of peers have been applied. */
   taken(): void
 }
 
-export class Exchange {
+export class PeerExchange {
   private readonly isMesh: boolean
-  private readonly anchoring: Anchoring
+  private readonly pipeline: CommitPipeline
   private readonly owner: ExchangeOwner
   private readonly seat: Seat
-  private readonly asking: Asking
-  private readonly early: Early
-  private readonly offering: Offering
+  private readonly fetcher: UpdateFetcher
+  private readonly early: EarlyUpdates
+  private readonly advertiser: HeadAdvertiser
   private isAsked = false
   /** The size of the updates that wait until the compaction frontier has been read. */
   private waitingBytes = 0
   /** The working copy and its event count at the last broadcast. */
-  private told: { readonly doc: Doc; readonly events: number }
+  private lastBroadcast: { readonly doc: Doc; readonly events: number }
 
-  constructor(anchoring: Anchoring, lobby: Lobby, id: string, owner: ExchangeOwner) {
-    this.anchoring = anchoring
-    const { copy, parts } = anchoring
+  constructor(pipeline: CommitPipeline, relay: RelayClient, id: string, owner: ExchangeOwner) {
+    this.pipeline = pipeline
+    const { copy, parts } = pipeline
     this.owner = owner
-    this.told = { doc: copy.doc, events: 0 }
-    this.offering = new Offering(anchoring, {
+    this.lastBroadcast = { doc: copy.doc, events: 0 }
+    this.advertiser = new HeadAdvertiser(pipeline, {
       isWanted: () => this.isMesh || this.isLate,
-      others: () => this.asking.all,
+      others: () => this.fetcher.all,
       show: (offer) => this.seat.show(offer === undefined ? emptyBytes : encode(seatState, offer)),
     })
-    this.early = new Early(parts.ports.scheduler, (tell) => this.hear(tell))
-    this.asking = new Asking(parts.ports, {
+    this.early = new EarlyUpdates(parts.ports.scheduler, (tell) => this.receive(tell))
+    this.fetcher = new UpdateFetcher(parts.ports, {
       lacks: ({ created, heads }) =>
         this.isOurs(created) && heads.some(({ writer, count }) => countOf(copy.doc, writer) < count),
       ask: (to) => {
@@ -77,16 +77,16 @@ export class Exchange {
     })
     const shown = (other: string): void => {
       const state = this.seat.room.shown.get(other)
-      this.asking.shown(other, state)
-      if (state === undefined) this.offering.look()
+      this.fetcher.shown(other, state)
+      if (state === undefined) this.advertiser.poll()
     }
-    this.seat = lobby.sit(parts.name, id, { entered: () => owner.look(), shown, told: (tell) => this.hear(tell) })
+    this.seat = relay.join(parts.name, id, { entered: () => owner.poll(), shown, told: (tell) => this.receive(tell) })
     this.isMesh = this.seat.kind === 'mesh'
     for (const other of this.seat.room.shown.keys()) shown(other)
   }
 
   private get about(): { readonly created: number; readonly revision: number } {
-    return { created: this.anchoring.created, revision: this.anchoring.certain }
+    return { created: this.pipeline.created, revision: this.pipeline.certainRevision }
   }
 
   /**
@@ -94,7 +94,7 @@ export class Exchange {
    * no document, one that was created at or before our revision must have been deleted.
    */
   private isOurs(theirs: number): boolean {
-    const { created, certain } = this.anchoring
+    const { created, certainRevision: certain } = this.pipeline
     return theirs === 0 || theirs === created || (created === 0 && theirs > certain)
   }
 
@@ -103,7 +103,7 @@ export class Exchange {
    * committed its changes for it.
    */
   private get isFilling(): boolean {
-    const { changes, created, parts } = this.anchoring
+    const { changes, created, parts } = this.pipeline
     return changes.all[0]?.isInitial === true || (!this.isMesh && created === 0 && parts.lease !== 0)
   }
 
@@ -112,23 +112,23 @@ export class Exchange {
    * are not shared, so that they can still be rebased.
    */
   get isLate(): boolean {
-    const { changes, sender } = this.anchoring
+    const { changes, sender } = this.pipeline
     const { entry } = this.seat.room
     if (entry === undefined || sender.waitedMs < lateMs + Math.min(entry.roundTripMs, roundTripMaxMs)) return false
     return changes.hasOwn && entry.aheadMs < documentLimits.aheadMs / 2 && (this.isMesh || !this.isFilling)
   }
 
-  look(): void {
+  poll(): void {
     const { isLate } = this
-    const { copy, sender } = this.anchoring
-    if (this.told.doc !== copy.doc) {
-      this.told = { doc: copy.doc, events: 0 }
-      this.asking.review()
+    const { copy, sender } = this.pipeline
+    if (this.lastBroadcast.doc !== copy.doc) {
+      this.lastBroadcast = { doc: copy.doc, events: 0 }
+      this.fetcher.review()
     }
     const isOutage = this.seat.kind === 'member' && sender.waitedMs >= outageMs
     if (!isLate) this.isAsked = false
-    else if ((this.isAsked || isOutage || this.asking.hasCompany) && this.owner.release()) this.push()
-    this.offering.look()
+    else if ((this.isAsked || isOutage || this.fetcher.hasOffers) && this.owner.release()) this.push()
+    this.advertiser.poll()
   }
 
   /**
@@ -136,71 +136,71 @@ export class Exchange {
    * ask for the rest.
    */
   private push(): void {
-    const { doc, events } = this.told
+    const { doc, events } = this.lastBroadcast
     const { graph } = doc.core.state
-    const { replica, anchored } = this.anchoring.writer
+    const { replica, anchored } = this.pipeline.writer
     if (anchored >= countOf(doc, replica)) return
     const spans = [...graph.spans(Math.max(events, graph.lvOf(replica, anchored)), graph.length)]
     const first = spans.findIndex(({ rid }) => rid === replica)
-    this.told = { doc, events: graph.length }
+    this.lastBroadcast = { doc, events: graph.length }
     if (first >= 0) this.sendUpdate('', spans.slice(first))
   }
 
   private sendUpdate(to: string, spans: Parameters<typeof updateOfSpans>[1]): void {
-    const bytes = updateOfSpans(this.anchoring.copy.doc, spans, documentLimits.updateBytes)
-    this.send(to, { type: 'update', ...this.about, floorAt: this.owner.floor.dueAt, bytes })
+    const bytes = updateOfSpans(this.pipeline.copy.doc, spans, documentLimits.updateBytes)
+    this.send(to, { type: 'update', ...this.about, floorAt: this.owner.compactionGuard.dueAt, bytes })
   }
 
   private send(to: string, message: DocumentMessage): void {
     const bytes = encode(documentMessage, message)
-    if (bytes.length <= toldBytesMax) this.seat.tell({ to, isChange: message.type !== 'ask', bytes })
+    if (bytes.length <= roomPayloadBytesMax) this.seat.tell({ to, isChange: message.type !== 'ask', bytes })
   }
 
-  private hear(tell: Tell): void {
+  private receive(tell: TellMessage): void {
     const { seat: from, isChange, bytes } = tell
     const message = decode(documentMessage, bytes)
     if (message === undefined || !this.isOurs(message.created)) return
     if (message.type === 'ask') return this.answer(from, message)
     // The relay checks write permission only for messages that are flagged as changes.
     if (!isChange) return
-    if (message.type === 'whole') return this.takeWhole(from, message)
-    if (this.knowsFloorFor(message)) return this.hearUpdate(tell, message)
-    if (this.waitingBytes > toldBytesMax) return
+    if (message.type === 'whole') return this.applySnapshot(from, message)
+    if (this.knowsFrontierFor(message)) return this.receiveUpdate(tell, message)
+    if (this.waitingBytes > roomPayloadBytesMax) return
     this.waitingBytes += bytes.length
     const goOn = (): void => {
       this.waitingBytes -= bytes.length
-      if (this.anchoring.ended === undefined && this.isOurs(message.created) && this.knowsFloorFor(message))
-        this.hearUpdate(tell, message)
+      if (this.pipeline.ended === undefined && this.isOurs(message.created) && this.knowsFrontierFor(message))
+        this.receiveUpdate(tell, message)
     }
-    void this.owner.floor.read().then(goOn, goOn)
+    void this.owner.compactionGuard.read().then(goOn, goOn)
   }
 
   private get isOffline(): boolean {
-    return this.anchoring.parts.ports.network?.isUp() === false
+    return this.pipeline.parts.ports.network?.isUp() === false
   }
 
-  private knowsFloorFor({ floorAt }: Update): boolean {
-    const { floor } = this.owner
-    return this.isOffline || floor.isClear(Math.max(floor.dueAt, floorAt))
+  private knowsFrontierFor({ floorAt }: Update): boolean {
+    const { compactionGuard } = this.owner
+    return this.isOffline || compactionGuard.isClear(Math.max(compactionGuard.dueAt, floorAt))
   }
 
-  private hearUpdate(tell: Tell, message: Update): void {
+  private receiveUpdate(tell: TellMessage, message: Update): void {
     const { seat: from, to } = tell
     try {
-      if (this.take(tell, message) && to !== '') this.asking.helped(from)
+      if (this.take(tell, message) && to !== '') this.fetcher.helped(from)
     } catch (error) {
       if (!isNitroError(error)) throw error
-      if (error.code === 'HistoryCompacted' && to !== '') this.sendWhole(from, message.revision)
+      if (error.code === 'HistoryCompacted' && to !== '') this.sendSnapshot(from, message.revision)
     }
   }
 
   private answer(to: string, { version, revision }: DocumentMessage & { type: 'ask' }): void {
-    if (this.offering.shown === undefined) return
-    const { copy, changes } = this.anchoring
+    if (this.advertiser.shown === undefined) return
+    const { copy, changes } = this.pipeline
     this.isAsked = true
-    this.look()
+    this.poll()
     const lacked = spansLackedBy(copy.doc, new Map(version.map(({ writer, count }) => [writer, count])))
-    if (lacked === undefined) return this.sendWhole(to, revision)
+    if (lacked === undefined) return this.sendSnapshot(to, revision)
     const ends = new Map(
       changes.writers().map(({ replica, anchored, shared }) => [replica, Math.max(anchored, shared)]),
     )
@@ -215,13 +215,13 @@ export class Exchange {
    * Applies a peer's update and returns whether it was new. One with missing dependencies is buffered or dropped; its
    * sender's offer will follow. Throws as `Doc.apply`.
    */
-  private take(tell: Tell, { created, floorAt, bytes }: Update): boolean {
-    const { anchoring } = this
-    const { copy, changes, barred, parts } = anchoring
+  private take(tell: TellMessage, { created, floorAt, bytes }: Update): boolean {
+    const { pipeline } = this
+    const { copy, changes, barred, parts } = pipeline
     const { doc } = copy
-    if (changes.bytes >= openBytesMax || (this.isFilling && !(this.isLate && this.owner.release()))) return false
+    if (changes.bytes >= pendingBytesMax || (this.isFilling && !(this.isLate && this.owner.release()))) return false
     const spans = spansIn(bytes)
-    if (this.owner.floor.voids(spans))
+    if (this.owner.compactionGuard.voids(spans))
       throw new NitroError('HistoryCompacted', 'the log has forgotten what it builds on')
     const writers = spans.filter(({ rid, seq, length }) => seq + length > countOf(doc, rid)).map(({ rid }) => rid)
     const isBarred = (writer: number): boolean => writer === doc.replica || barred.get(writer) === countOf(doc, writer)
@@ -230,43 +230,43 @@ export class Exchange {
       if (this.seat.kind === 'member' && tell.to === '') this.early.hold(tell)
       return false
     }
-    takeShared(anchoring, [bytes], 'remote', () => {
-      anchoring.created ||= created
+    takeShared(pipeline, [bytes], 'remote', () => {
+      pipeline.created ||= created
       parts.journal?.addShared(bytes)
-      this.owner.floor.newWriter(floorAt)
+      this.owner.compactionGuard.newWriter(floorAt)
       this.owner.taken()
     })
     return true
   }
 
-  private sendWhole(to: string, theirRevision: number): void {
-    const { copy, changes } = this.anchoring
+  private sendSnapshot(to: string, theirRevision: number): void {
+    const { copy, changes } = this.pipeline
     const send = ({ doc, ...about }: typeof this.about & { readonly doc: Doc }): void => {
       if (about.revision > theirRevision) this.send(to, { type: 'whole', ...about, bytes: doc.encode() })
     }
     if (this.seat.kind === 'member') return
     if (this.isOffline) send({ ...this.about, doc: copy.doc.at(changes.anchoredVersion(copy.doc)) })
-    else void this.owner.floor.read().then(send, () => undefined)
+    else void this.owner.compactionGuard.read().then(send, () => undefined)
   }
 
   /** Rebuilds the working copy from a peer's snapshot, but only while offline. Otherwise the log is the source. */
-  private takeWhole(from: string, { created, revision, bytes }: DocumentMessage & { type: 'whole' }): void {
-    const { anchoring } = this
-    const { owner } = anchoring.parts
+  private applySnapshot(from: string, { created, revision, bytes }: DocumentMessage & { type: 'whole' }): void {
+    const { pipeline } = this
+    const { owner } = pipeline.parts
     const base = { kind: documentKinds.nitro, upTo: revision, document: bytes }
     const run = (): void => {
       const isNewer = created !== 0 && this.isOurs(created) && revision > owner.revision()
-      if (!isNewer || anchoring.ended !== undefined || !this.isOffline) return
-      unlessDamaged(() => renew(anchoring, { created, revision, base, updates: [] }))
-      this.asking.helped(from)
+      if (!isNewer || pipeline.ended !== undefined || !this.isOffline) return
+      unlessDamaged(() => rebuildCopy(pipeline, { created, revision, base, updates: [] }))
+      this.fetcher.helped(from)
     }
-    void anchoring.sender.alone(() => Promise.resolve().then(run))
+    void pipeline.sender.whilePaused(() => Promise.resolve().then(run))
   }
 
   close(): void {
-    this.look()
-    this.offering.close()
-    this.asking.close()
+    this.poll()
+    this.advertiser.close()
+    this.fetcher.close()
     this.early.close()
     this.seat.leave()
   }

@@ -6,32 +6,32 @@
  * new writer meet in one copy.
  */
 import type { Doc } from '../../../crdt/index.ts'
-import type { FloorCheck } from '../../../crdt/internal.ts'
-import { floorOf, wireSpansOf } from '../../../crdt/internal.ts'
-import type { Anchoring } from '../anchoring.ts'
+import type { FrontierCheck } from '../../../crdt/internal.ts'
+import { frontierCheckOf, wireSpansOf } from '../../../crdt/internal.ts'
+import type { CommitPipeline } from '../anchoring.ts'
 import { openState } from '../log.ts'
 import { isShared } from '../shared.ts'
 
-interface Read {
+interface CommittedState {
   readonly created: number
   readonly revision: number
   readonly doc: Doc
 }
 
-export class LogFloor {
+export class CompactionGuard {
   /** Any rebased change in the copy was caused by a compaction at or before this revision. */
   dueAt: number
   private readAt = -1
   /** Tests whether events were made without having seen the compaction frontier that was read last. */
-  voids: FloorCheck = () => false
+  voids: FrontierCheck = () => false
   /** The working copy in which that frontier has voided a pending change. */
   private spoiled: Doc | undefined
-  private reading: Promise<Read> | undefined
-  private readonly anchoring: Anchoring
+  private reading: Promise<CommittedState> | undefined
+  private readonly pipeline: CommitPipeline
 
-  constructor(anchoring: Anchoring) {
-    this.anchoring = anchoring
-    this.dueAt = anchoring.parts.owner.revision()
+  constructor(pipeline: CommitPipeline) {
+    this.pipeline = pipeline
+    this.dueAt = pipeline.parts.owner.revision()
   }
 
   /** Records a new writer that started at or before this revision. */
@@ -41,7 +41,7 @@ export class LogFloor {
 
   /** Whether it is safe to apply changes that a peer or the log had at this revision. */
   isClear(revision: number): boolean {
-    const { copy, changes } = this.anchoring
+    const { copy, changes } = this.pipeline
     return this.readAt >= revision && !(this.spoiled === copy.doc && changes.isShared)
   }
 
@@ -49,23 +49,23 @@ export class LogFloor {
    * Reads the document from the nearest member, which needs no quorum. Voided changes are sent at once, because their
    * refusal rebuilds the working copy.
    */
-  read(): Promise<Read> {
+  read(): Promise<CommittedState> {
     this.reading ??= this.readNow().finally(() => (this.reading = undefined))
     return this.reading
   }
 
-  private async readNow(): Promise<Read> {
-    const { parts, copy, changes, sender } = this.anchoring
+  private async readNow(): Promise<CommittedState> {
+    const { parts, copy, changes, sender } = this.pipeline
     const state = await parts.log.read(parts.name, 0, { consistency: 'committed' })
     const doc = openState(state, { replica: 0 })
     if (state.revision >= this.readAt) {
       this.readAt = state.revision
-      this.voids = floorOf(doc)
+      this.voids = frontierCheckOf(doc)
       const spans = changes.all
         .filter(isShared)
         .flatMap(({ writer, from, upTo }) => wireSpansOf(copy.doc, writer.replica, from, upTo))
       this.spoiled = this.voids(spans) ? copy.doc : undefined
-      if (this.spoiled !== undefined) sender.hasten()
+      if (this.spoiled !== undefined) sender.skipBatchDelay()
     }
     return { created: state.created, revision: state.revision, doc }
   }

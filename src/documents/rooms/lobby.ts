@@ -5,7 +5,7 @@
 import { emptyBytes, equalBytes, fraction } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { decode, encode, roomMessage } from '../../../net/gossip/codec.ts'
-import type { Line, LineEnd, RoomMessage, Tell } from '../../../net/gossip/codec.ts'
+import type { RelayConnection, RelayHandle, RoomMessage, TellMessage } from '../../../net/gossip/codec.ts'
 import type { DocumentPorts } from '../sender.ts'
 
 const retryMs = 500
@@ -14,22 +14,22 @@ export interface SeatListener {
   entered?(): void
   /** The state of another seat has changed. */
   shown(id: string, before: Uint8Array | undefined): void
-  told?(tell: Tell): void
+  told?(tell: TellMessage): void
 }
 
 /** Measurements from the relay's response to joining a room. */
-interface Entry {
+interface Admission {
   readonly roundTripMs: number
   /** By how much this clock is ahead of the relay's. */
   readonly aheadMs: number
 }
 
 export interface Seat {
-  readonly kind: Line['kind']
+  readonly kind: RelayConnection['kind']
   /** `entry` is undefined until the relay has admitted this process. */
-  readonly room: { readonly entry: Entry | undefined; readonly shown: ReadonlyMap<string, Uint8Array> }
+  readonly room: { readonly entry: Admission | undefined; readonly shown: ReadonlyMap<string, Uint8Array> }
   show(state: Uint8Array): void
-  tell(what: Pick<Tell, 'to' | 'isChange' | 'bytes'>): void
+  tell(what: Pick<TellMessage, 'to' | 'isChange' | 'bytes'>): void
   leave(): void
 }
 
@@ -37,26 +37,26 @@ interface Room {
   readonly name: string
   readonly seats: Map<string, { readonly listener: SeatListener; state: Uint8Array }>
   readonly shown: Map<string, Uint8Array>
-  entry: Entry | undefined
+  entry: Admission | undefined
   askedMs: number
   retry: Timer | undefined
   /** Counted since the last successful join. */
   refusals: number
 }
 
-export class Lobby {
-  private readonly line: Line
+export class RelayClient {
+  private readonly line: RelayConnection
   private readonly ports: DocumentPorts
   private readonly rooms = new Map<string, Room>()
-  private end: LineEnd | undefined
+  private end: RelayHandle | undefined
 
-  constructor(line: Line, ports: DocumentPorts) {
+  constructor(line: RelayConnection, ports: DocumentPorts) {
     this.line = line
     this.ports = ports
   }
 
-  sit(name: string, seat: string, listener: SeatListener): Seat {
-    this.end ??= this.line.open({ reset: () => this.reset(), frame: (bytes) => this.hear(bytes) })
+  join(name: string, seat: string, listener: SeatListener): Seat {
+    this.end ??= this.line.open({ reset: () => this.reset(), frame: (bytes) => this.receive(bytes) })
     const room: Room = this.rooms.get(name) ?? {
       name,
       seats: new Map(),
@@ -126,7 +126,7 @@ export class Lobby {
     for (const [seat, { listener }] of room.seats) if (seat !== id) listener.shown(id, before)
   }
 
-  private hear(frame: Uint8Array): void {
+  private receive(frame: Uint8Array): void {
     const message = decode(roomMessage, frame)
     const room = message !== undefined && 'room' in message ? this.rooms.get(message.room) : undefined
     if (message === undefined || room === undefined) return

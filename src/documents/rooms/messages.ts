@@ -2,8 +2,8 @@
  * The wire format of presence and of the messages that a document's peers exchange through a relay. `created` is the
  * document's create revision, and `revision` is how far the sender has read the log.
  */
-import { blob, list, meshLimits, oneOf, record, toldBytesMax, uint } from '../../../net/gossip/codec.ts'
-import type { Shaped } from '../../../net/gossip/codec.ts'
+import { blob, list, meshLimits, oneOf, record, roomPayloadBytesMax, uint } from '../../../net/gossip/codec.ts'
+import type { ValueOfShape } from '../../../net/gossip/codec.ts'
 
 export const headsMax = 256
 
@@ -22,10 +22,10 @@ const about = { created: uint, revision: uint }
 export const documentMessage = oneOf({
   ask: { ...about, version: list(count, 100_000) },
   /** The receiver must know the log's compaction frontier as of the revision `floorAt` or later, see `floor.ts`. */
-  update: { ...about, floorAt: uint, bytes: blob(toldBytesMax) },
+  update: { ...about, floorAt: uint, bytes: blob(roomPayloadBytesMax) },
   /** A snapshot of the committed document, for a peer that is too far behind for an update. */
-  whole: { ...about, bytes: blob(toldBytesMax) },
+  whole: { ...about, bytes: blob(roomPayloadBytesMax) },
 })
 
-export type DocumentMessage = Shaped<typeof documentMessage>
-export type Offer = Extract<Shaped<typeof seatState>, { type: 'offer' }>
+export type DocumentMessage = ValueOfShape<typeof documentMessage>
+export type Offer = Extract<ValueOfShape<typeof seatState>, { type: 'offer' }>

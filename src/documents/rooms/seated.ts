@@ -4,23 +4,23 @@
 import { decodeValue, emptyBytes } from '../../../base/index.ts'
 import type { Scheduler, Value } from '../../../base/index.ts'
 import { decode, encode, unlessDamaged } from '../../../net/gossip/codec.ts'
-import { tellAll } from '../events.ts'
-import type { DocumentPresence, Seated } from '../presence.ts'
-import type { Lobby, Seat } from './lobby.ts'
+import { notifyAll } from '../events.ts'
+import type { DocumentPresence, PresenceChannel } from '../presence.ts'
+import type { RelayClient, Seat } from './lobby.ts'
 import { seatState } from './messages.ts'
 import { Throttle } from './throttle.ts'
 
 const gapMs = 50
 
-interface Shown {
+interface PresenceState {
   readonly number: number
   readonly value: Value
 }
 
 /** Caches decoded states: a gateway may have a thousand seats in one room, which all receive the same bytes. */
-const decoded = new WeakMap<Uint8Array, Shown | undefined>()
+const decoded = new WeakMap<Uint8Array, PresenceState | undefined>()
 
-function shownBy(bytes: Uint8Array): Shown | undefined {
+function decodePresence(bytes: Uint8Array): PresenceState | undefined {
   if (decoded.has(bytes)) return decoded.get(bytes)
   const state = decode(seatState, bytes)
   const shown =
@@ -29,32 +29,32 @@ function shownBy(bytes: Uint8Array): Shown | undefined {
   return shown
 }
 
-function latest(states: readonly (Uint8Array | undefined)[]): Shown | undefined {
-  let best: Shown | undefined
+function latest(states: readonly (Uint8Array | undefined)[]): PresenceState | undefined {
+  let best: PresenceState | undefined
   for (const state of states) {
-    const shown = state && shownBy(state)
+    const shown = state && decodePresence(state)
     if (shown !== undefined && shown.number >= (best?.number ?? 0)) best = shown
   }
   return best
 }
 
-export class SeatedPresence implements Seated {
+export class RelayedPresence implements PresenceChannel {
   private readonly presence: DocumentPresence
   private readonly seats: readonly Seat[]
-  private readonly showing: Throttle
+  private readonly throttle: Throttle
   private number = 0
 
-  constructor(presence: DocumentPresence, name: string, lobbies: readonly Lobby[], scheduler: Scheduler) {
+  constructor(presence: DocumentPresence, name: string, relays: readonly RelayClient[], scheduler: Scheduler) {
     this.presence = presence
-    this.showing = new Throttle(scheduler, gapMs, () => this.show())
-    this.seats = lobbies.map((lobby, at) =>
-      lobby.sit(name, presence.id, { shown: (id, before) => this.shown(at, id, before) }),
+    this.throttle = new Throttle(scheduler, gapMs, () => this.show())
+    this.seats = relays.map((relay, at) =>
+      relay.join(name, presence.id, { shown: (id, before) => this.shown(at, id, before) }),
     )
     if (presence.value !== undefined) this.changed()
   }
 
   changed(): void {
-    this.showing.want()
+    this.throttle.want()
   }
 
   private show(): void {
@@ -73,7 +73,7 @@ export class SeatedPresence implements Seated {
     if (listeners.size === 0) return
     const states = this.statesOf(id)
     const shown = latest(states)
-    if (shown?.number !== latest(states.with(at, before))?.number) tellAll(listeners, { id, value: shown?.value })
+    if (shown?.number !== latest(states.with(at, before))?.number) notifyAll(listeners, { id, value: shown?.value })
   }
 
   others(): ReadonlyMap<string, Value> {
@@ -86,7 +86,7 @@ export class SeatedPresence implements Seated {
   }
 
   close(): void {
-    this.showing.cancel()
+    this.throttle.cancel()
     for (const seat of this.seats) seat.leave()
   }
 }

@@ -6,63 +6,63 @@ import { fraction, hex } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import { spansIn } from '../../../crdt/internal.ts'
-import type { Anchoring, PeerSharing } from '../anchoring.ts'
+import type { CommitPipeline, PeerSharing } from '../anchoring.ts'
 import { countOf, markShared } from '../shared.ts'
-import { Exchange, lateMs } from './exchange.ts'
+import { PeerExchange, lateMs } from './exchange.ts'
 import type { ExchangeOwner } from './exchange.ts'
-import { LogFloor } from './floor.ts'
-import type { Lobby } from './lobby.ts'
+import { CompactionGuard } from './floor.ts'
+import type { RelayClient } from './lobby.ts'
 
 /** A peer gets at least this long to commit its own changes. Otherwise every reader would send them too. */
-const carryMs = 1_000
+const forwardMs = 1_000
 
-export class Sharing implements PeerSharing {
-  readonly floor: LogFloor
+export class ChangeSharing implements PeerSharing {
+  readonly compactionGuard: CompactionGuard
   readonly hasMesh: boolean
-  private readonly anchoring: Anchoring
-  private readonly exchanges: readonly Exchange[]
-  private looking: Timer | undefined
-  private carrying: Timer | undefined
-  private isAboutToLook = false
+  private readonly pipeline: CommitPipeline
+  private readonly exchanges: readonly PeerExchange[]
+  private pollTimer: Timer | undefined
+  private forwardTimer: Timer | undefined
+  private isPollQueued = false
 
-  constructor(anchoring: Anchoring, lobbies: readonly Lobby[], hasMesh: boolean) {
+  constructor(pipeline: CommitPipeline, relays: readonly RelayClient[], hasMesh: boolean) {
     this.hasMesh = hasMesh
-    this.anchoring = anchoring
-    const id = lobbies.length === 0 ? '' : hex(anchoring.parts.ports.random.bytes(8))
-    const floor = new LogFloor(anchoring)
-    this.floor = floor
+    this.pipeline = pipeline
+    const id = relays.length === 0 ? '' : hex(pipeline.parts.ports.random.bytes(8))
+    const compactionGuard = new CompactionGuard(pipeline)
+    this.compactionGuard = compactionGuard
     const owner: ExchangeOwner = {
-      floor,
+      compactionGuard,
       release: () => this.release(),
-      look: () => this.look(),
+      poll: () => this.poll(),
       taken: () => this.taken(),
     }
-    this.exchanges = lobbies.map((lobby) => new Exchange(anchoring, lobby, id, owner))
-    this.look()
+    this.exchanges = relays.map((relay) => new PeerExchange(pipeline, relay, id, owner))
+    this.poll()
   }
 
   /** Called for each local change. While the log responds in time, it costs only one timer. */
   changed(): void {
-    if (this.isAboutToLook) return
-    if (!this.exchanges.some((one) => one.isLate)) return this.lookLater()
-    this.isAboutToLook = true
-    this.anchoring.parts.ports.scheduler.endOfTurn(() => this.look())
+    if (this.isPollQueued) return
+    if (!this.exchanges.some((one) => one.isLate)) return this.pollLater()
+    this.isPollQueued = true
+    this.pipeline.parts.ports.scheduler.endOfTurn(() => this.poll())
   }
 
-  private lookLater(): void {
-    if (this.exchanges.length === 0 || this.anchoring.ended !== undefined) return
-    this.looking ??= this.anchoring.parts.ports.scheduler.after(lateMs, () => {
-      this.looking = undefined
-      this.look()
+  private pollLater(): void {
+    if (this.exchanges.length === 0 || this.pipeline.ended !== undefined) return
+    this.pollTimer ??= this.pipeline.parts.ports.scheduler.after(lateMs, () => {
+      this.pollTimer = undefined
+      this.poll()
     })
   }
 
-  private look(): void {
-    const { changes, parts, ended } = this.anchoring
-    this.isAboutToLook = false
+  private poll(): void {
+    const { changes, parts, ended } = this.pipeline
+    this.isPollQueued = false
     if (ended !== undefined) return
-    for (const exchange of this.exchanges) exchange.look()
-    if (changes.hasOwn && parts.ports.network?.isUp() !== false) this.lookLater()
+    for (const exchange of this.exchanges) exchange.poll()
+    if (changes.hasOwn && parts.ports.network?.isUp() !== false) this.pollLater()
   }
 
   /**
@@ -70,11 +70,11 @@ export class Sharing implements PeerSharing {
    * crash.
    */
   private release(): boolean {
-    const { changes, copy } = this.anchoring
+    const { changes, copy } = this.pipeline
     const writers = changes.writers().filter(({ replica, shared }) => shared < countOf(copy.doc, replica))
     const unnoted = writers.flatMap(({ journal }) => (journal?.isNotedShared === false ? journal : []))
     if (unnoted.length > 0) {
-      void Promise.all(unnoted.map((journal) => journal.share())).then(() => this.look())
+      void Promise.all(unnoted.map((journal) => journal.share())).then(() => this.poll())
       return false
     }
     for (const writer of writers) markShared(writer, countOf(copy.doc, writer.replica))
@@ -85,20 +85,20 @@ export class Sharing implements PeerSharing {
   }
 
   private taken(): void {
-    const { parts, sender } = this.anchoring
-    this.lookLater()
-    this.carrying ??= parts.ports.scheduler.after(carryMs * (1 + fraction(parts.ports.random)), () => {
-      this.carrying = undefined
+    const { parts, sender } = this.pipeline
+    this.pollLater()
+    this.forwardTimer ??= parts.ports.scheduler.after(forwardMs * (1 + fraction(parts.ports.random)), () => {
+      this.forwardTimer = undefined
       sender.wake()
     })
   }
 
   private get hasForeign(): boolean {
-    return this.anchoring.changes.writers().some(({ isForeign }) => isForeign)
+    return this.pipeline.changes.writers().some(({ isForeign }) => isForeign)
   }
 
   private hasNewWriter(updates: readonly Uint8Array[]): boolean {
-    return updates.some((update) => spansIn(update).some(({ rid }) => countOf(this.anchoring.copy.doc, rid) === 0))
+    return updates.some((update) => spansIn(update).some(({ rid }) => countOf(this.pipeline.copy.doc, rid) === 0))
   }
 
   /** Whether updates of the log must wait for {@link clear}. */
@@ -112,15 +112,15 @@ export class Sharing implements PeerSharing {
    */
   async clear(revision: number): Promise<boolean> {
     if (!this.hasForeign) return true
-    await this.floor.read()
-    return this.floor.isClear(revision)
+    await this.compactionGuard.read()
+    return this.compactionGuard.isClear(revision)
   }
 
   /** Records that these updates were committed by this revision, whichever peer sent them. */
   heard(updates: readonly Uint8Array[], revision: number): void {
-    if (this.hasMesh) this.lookLater()
-    if (this.hasNewWriter(updates)) this.floor.newWriter(revision)
-    if (!this.anchoring.changes.isShared) return
+    if (this.hasMesh) this.pollLater()
+    if (this.hasNewWriter(updates)) this.compactionGuard.newWriter(revision)
+    if (!this.pipeline.changes.isShared) return
     const version = new Map<number, number>()
     for (const { rid, seq, length } of updates.flatMap(spansIn))
       version.set(rid, Math.max(seq + length, version.get(rid) ?? 0))
@@ -129,19 +129,19 @@ export class Sharing implements PeerSharing {
 
   /** Records that this version was committed by this revision. */
   read(version: Version, revision: number): void {
-    const { changes } = this.anchoring
-    this.lookLater()
+    const { changes } = this.pipeline
+    this.pollLater()
     if (!changes.isShared) return
     for (const writer of changes.writers())
       writer.anchored = Math.max(writer.anchored, Math.min(writer.shared, version.get(writer.replica) ?? 0))
     changes.settle(revision)
-    this.anchoring.settled()
+    this.pipeline.settled()
   }
 
   close(): void {
     // Closing still sends the changes of the current turn of the event loop.
     for (const exchange of this.exchanges) exchange.close()
-    this.looking?.cancel()
-    this.carrying?.cancel()
+    this.pollTimer?.cancel()
+    this.forwardTimer?.cancel()
   }
 }

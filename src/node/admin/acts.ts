@@ -49,7 +49,7 @@ const fields = {
 } as const satisfies Record<string, readonly string[]>
 
 /** Describes a call for the audit log. Returns undefined if the call is not audited. */
-export function deedOf(method: string, params: CallParams): Deed | undefined {
+export function auditedCall(method: string, params: CallParams): Deed | undefined {
   if (!Object.hasOwn(fields, method)) return undefined
   const names: readonly string[] = fields[method as keyof typeof fields]
   const words = names.flatMap((name) => {
@@ -72,7 +72,7 @@ const commands: ReadonlyMap<number, ReadonlyMap<number, string>> = new Map([
  * Describes a raw client command for the audit log, if it is audited. Its arguments may hold secrets, so only a
  * program's name is recorded.
  */
-export function deedOfCommand(command: Uint8Array, { program, method, argsAt }: CommandHeader): Deed | undefined {
+export function auditedCommand(command: Uint8Array, { program, method, argsAt }: CommandHeader): Deed | undefined {
   const act = commands.get(program)?.get(method)
   if (act === undefined) return undefined
   return { act, object: program === builtins.modules ? programNamed(command.subarray(argsAt)) : '' }
@@ -88,14 +88,14 @@ function programNamed(args: Uint8Array): string {
 }
 
 /** Runs `work` for a fixed actor, and records the outcome if the operation is audited. */
-export type During = <T>(deed: Deed | undefined, work: () => Promise<T>) => Promise<T>
+export type RunAudited = <T>(operation: Deed | undefined, work: () => Promise<T>) => Promise<T>
 
 /** Records nothing. For operations that are audited elsewhere. */
-export const untold: During = (_, work) => work()
+export const runUnaudited: RunAudited = (_, work) => work()
 
 const ownProcess: Actor = { user: '', by: 'process', address: '' }
 
-export interface ActsOptions {
+export interface AuditRecorderOptions {
   readonly logger: Logger
   /** Gets each act after it is logged. */
   readonly audit: { add(act: Act): void }
@@ -104,15 +104,15 @@ export interface ActsOptions {
   readonly appliedIndex: () => number | undefined
 }
 
-export class Acts {
-  private readonly options: ActsOptions
+export class AuditRecorder {
+  private readonly options: AuditRecorderOptions
 
-  constructor(options: ActsOptions) {
+  constructor(options: AuditRecorderOptions) {
     this.options = options
   }
 
   /** Runs and records an operation of the node's own process. */
-  readonly ofProcess: During = (deed, work) => this.during(ownProcess, deed, work)
+  readonly ofProcess: RunAudited = (operation, work) => this.during(ownProcess, operation, work)
 
   /** Logs an audit event and queues it for the audit stream. */
   acted(whole: Act): void {
@@ -124,17 +124,17 @@ export class Acts {
   }
 
   /** Runs `work` for an actor, and records its outcome. */
-  async during<T>(actor: Actor, deed: Deed | undefined, work: () => Promise<T>): Promise<T> {
-    if (deed === undefined) return work()
-    const tell = (outcome: string, index?: number): void =>
-      this.acted({ ...actor, ...deed, outcome, index, timeMs: this.options.wallMs() })
+  async during<T>(actor: Actor, operation: Deed | undefined, work: () => Promise<T>): Promise<T> {
+    if (operation === undefined) return work()
+    const record = (outcome: string, index?: number): void =>
+      this.acted({ ...actor, ...operation, outcome, index, timeMs: this.options.wallMs() })
     try {
       const result = await work()
-      tell('done', this.options.appliedIndex())
+      record('done', this.options.appliedIndex())
       return result
     } catch (error) {
       const { code } = Object(error) as { readonly code?: unknown }
-      tell(typeof code === 'string' ? code : 'Unavailable')
+      record(typeof code === 'string' ? code : 'Unavailable')
       throw error
     }
   }

@@ -51,7 +51,7 @@ export class AdminService {
   private readonly replica: Replica
   private readonly memberToken: () => string | undefined
   /** Forwarded calls that are still pending. */
-  private readonly passedOn = new Set<Promise<CallValue>>()
+  private readonly pendingForwards = new Set<Promise<CallValue>>()
 
   /** Redeems a member invite. Set by the node that owns this service. Throws `InviteInvalid`. */
   admitted: UseInvite = () => Promise.reject(new NitroError('InviteInvalid', 'this node knows no invites'))
@@ -70,7 +70,7 @@ export class AdminService {
 
   private get group(): Group {
     const { group } = this.replica
-    if (group === undefined) throw this.replica.notThereYet()
+    if (group === undefined) throw this.replica.noGroupError()
     return group
   }
 
@@ -120,8 +120,8 @@ export class AdminService {
    * Runs a call on the leader, retrying across leader changes until the deadline. A forwarded call is not forwarded
    * again.
    */
-  private async onLeader(method: string, wish: CallParams): Promise<CallValue> {
-    const params = takesOut(method) ? this.aimed(wish) : wish
+  private async onLeader(method: string, requested: CallParams): Promise<CallValue> {
+    const params = removesMember(method) ? this.withMemberId(requested) : requested
     const { clock, scheduler } = this.replica.ports
     const patienceMs = Math.min(count(params, 'timeoutMs') ?? changeTimeoutMs, changeTimeoutMs)
     const untilMs = clock.monotonicMs() + patienceMs
@@ -137,7 +137,7 @@ export class AdminService {
   }
 
   /** Adds the id of the member to remove: if the call arrives late, the name may already belong to the member's successor. */
-  private aimed(params: CallParams): CallParams {
+  private withMemberId(params: CallParams): CallParams {
     const member = memberByName(this.group.configuration, text(params, 'name'))
     return params['id'] !== undefined || member === undefined ? params : { ...params, id: member.id }
   }
@@ -145,7 +145,7 @@ export class AdminService {
   private async onLeaderOnce(method: string, params: CallParams): Promise<CallValue> {
     const { group } = this
     if (group.isLeader) {
-      const successor = await this.leaveFirst(group, method, params)
+      const successor = await this.stepDownFirst(group, method, params)
       if (successor === undefined) return this.change(group, method, params)
     }
     const address = this.leaderAddress()
@@ -153,13 +153,13 @@ export class AdminService {
     if (params['forwarded'] === true) throw new NitroError('NotLeader', `${this.replica.options.name} does not lead`)
     const { ports, startId } = this.replica
     const passed = { ...params, token: this.memberToken(), forwarded: true }
-    const verify = (other: OtherEnd): NitroError | undefined => this.replica.handshakes.judgeAsked(other)
+    const verify = (other: OtherEnd): NitroError | undefined => this.replica.handshakes.checkCallee(other)
     const answer = callOnce({ ports, startId, address, timeoutMs: changeTimeoutMs, verify }, method, passed)
-    this.passedOn.add(answer)
+    this.pendingForwards.add(answer)
     try {
       return await answer
     } finally {
-      this.passedOn.delete(answer)
+      this.pendingForwards.delete(answer)
     }
   }
 
@@ -170,15 +170,15 @@ export class AdminService {
   async answered(): Promise<void> {
     const { clock, scheduler } = this.replica.ports
     const untilMs = clock.monotonicMs() + answersWithinMs
-    while (this.passedOn.size > 0 && clock.monotonicMs() < untilMs) {
+    while (this.pendingForwards.size > 0 && clock.monotonicMs() < untilMs) {
       await pause(scheduler, answersPauseMs)
     }
   }
 
   /** A leader that is to be removed first hands leadership over, so that the cluster need not wait for an election. */
-  private async leaveFirst(group: Group, method: string, params: CallParams): Promise<string | undefined> {
+  private async stepDownFirst(group: Group, method: string, params: CallParams): Promise<string | undefined> {
     const self = this.replica.options.name
-    if (!takesOut(method) || params['name'] !== self) return undefined
+    if (!removesMember(method) || params['name'] !== self) return undefined
     if (group.configuration.confState.voters.length === 1) return undefined
     return group.ordering.transfer(undefined)
   }
@@ -186,7 +186,7 @@ export class AdminService {
   private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
     const { ordering } = group
     const takeOut: typeof ordering.change = (plan) =>
-      group.draws.without(count(params, 'id'), () => ordering.change(plan))
+      group.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
     switch (method) {
       case 'addMember':
         await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
@@ -222,8 +222,8 @@ export class AdminService {
     }
     if (!(bytes instanceof Uint8Array)) throw new NitroError('InvalidArgument', 'changeMembers: signed must be bytes')
     const done = signed.change(Uint8Array.from(bytes)).then(() => null)
-    this.passedOn.add(done)
-    return done.finally(() => this.passedOn.delete(done))
+    this.pendingForwards.add(done)
+    return done.finally(() => this.pendingForwards.delete(done))
   }
 
   /**
@@ -231,18 +231,18 @@ export class AdminService {
    * change.
    */
   card(): NodeCard {
-    const { group, vault } = this.replica
-    const { clusterId = emptyBytes, incarnation, name } = vault.identity
+    const { group, dataDirectory } = this.replica
+    const { clusterId = emptyBytes, incarnation, name } = dataDirectory.identity
     const epoch = group?.ordering.signed?.epoch ?? 0
-    return { name, incarnation, clusterId, epoch, keys: vault.keys.pair.publicKeys }
+    return { name, incarnation, clusterId, epoch, keys: dataDirectory.keys.pair.publicKeys }
   }
 
   /** Facts of this node that are very cheap to get. */
   position(): NodePosition {
-    const { group, vault } = this.replica
+    const { group, dataDirectory } = this.replica
     const machine = group?.applier.machine
     return {
-      id: vault.identity.raftId ?? 0,
+      id: dataDirectory.identity.raftId ?? 0,
       leaderId: group?.leaderId ?? 0,
       term: group?.ordering.term ?? 0,
       revision: machine?.revision ?? 0,
@@ -252,8 +252,8 @@ export class AdminService {
 
   status(): NodeStatus {
     const { replica } = this
-    const { group, vault, options } = replica
-    const { identity } = vault
+    const { group, dataDirectory, options } = replica
+    const { identity } = dataDirectory
     const machine = group?.applier.machine
     const offer = decodeOffer(replica.own.bytes)
     const evidence = group?.ordering.evidence
@@ -295,9 +295,9 @@ export class AdminService {
   }
 
   private role(): Role {
-    const { group, vault } = this.replica
+    const { group, dataDirectory } = this.replica
     if (this.replica.ended) return 'stopped'
-    if (group === undefined) return vault.identity.stage === 'joining' ? 'joining' : 'bootstrapping'
+    if (group === undefined) return dataDirectory.identity.stage === 'joining' ? 'joining' : 'bootstrapping'
     const { role } = group.ordering.status()
     if (role === 'leader') return 'leader'
     if (role === 'candidate') return role
@@ -350,7 +350,7 @@ export class AdminService {
 }
 
 /** Whether a call removes a member's process from the cluster. */
-function takesOut(method: string): boolean {
+function removesMember(method: string): boolean {
   return method === 'removeMember' || method === 'replaceMember'
 }
 

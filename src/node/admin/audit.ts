@@ -17,10 +17,10 @@ const refusalsMax = 60
 const refusalsEveryMs = 60_000
 const objectLengthMax = 1024
 const refusedObjectLengthMax = 128
-const againMs = 1000
+const retryMs = 1000
 const closingMs = 1000
 
-export interface AuditOptions {
+export interface AuditStreamOptions {
   readonly member: string
   readonly streams: Pick<EventStreams, 'append'>
   readonly scheduler: Scheduler
@@ -28,8 +28,8 @@ export interface AuditOptions {
   readonly logger: Logger
 }
 
-export class Audit {
-  private readonly options: AuditOptions
+export class AuditStream {
+  private readonly options: AuditStreamOptions
   private readonly waiting: NewStreamEvent[] = []
   private sending: Promise<void> | undefined
   /** The refusals in the current one-minute window. Undefined if no window is open. */
@@ -40,7 +40,7 @@ export class Audit {
   private endPause: (() => void) | undefined
   private isClosed = false
 
-  constructor(options: AuditOptions) {
+  constructor(options: AuditStreamOptions) {
     this.options = options
   }
 
@@ -79,11 +79,11 @@ export class Audit {
       timer.cancel()
       this.endMinute = undefined
       this.refusals = undefined
-      this.tellMissed()
+      this.reportMissed()
     }
   }
 
-  private tellMissed(): void {
+  private reportMissed(): void {
     if (this.missed === 0 || this.isClosed || this.waiting.length >= waitingMax) return
     const count = this.missed
     this.missed = 0
@@ -105,8 +105,8 @@ export class Audit {
         await streams.append(auditStream, events)
       } catch (error) {
         if (this.isClosed) break
-        if (!isLasting(error)) {
-          await this.pause(againMs)
+        if (!isPermanent(error)) {
+          await this.pause(retryMs)
           continue
         }
         // `UnknownProgram` is expected until all members support streams. Events then appear only in the members' own
@@ -115,7 +115,7 @@ export class Audit {
           logger.warn({ reason: messageOf(error) }, 'events could not be written to the audit stream')
       }
       this.waiting.splice(0, events.length)
-      if (this.refusals === undefined) this.tellMissed()
+      if (this.refusals === undefined) this.reportMissed()
     }
     this.sending = undefined
   }
@@ -131,7 +131,7 @@ export class Audit {
   }
 }
 
-function isLasting(error: unknown): boolean {
+function isPermanent(error: unknown): boolean {
   return !isNitroError(error) || ['UnknownProgram', 'LimitExceeded', 'Closed', 'Removed'].includes(error.code)
 }
 

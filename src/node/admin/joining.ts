@@ -8,9 +8,9 @@ import {
   encodeConfiguration,
   isClaimed,
   memberByName,
-  placeFor,
+  slotFor,
   planJoin,
-  reservedPlace,
+  reservedSlot,
 } from '../../replica/index.ts'
 import type { Configuration, Founder, Group, Member, Replica } from '../../replica/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
@@ -45,12 +45,12 @@ export async function joinCluster(
   if (invited === undefined) mustBeReserved(replica, group, request)
   else if (invited.learner) request.target = 'learner'
   const offer = params['offer'] instanceof Uint8Array ? decodeOffer(params['offer']) : emptyProgramSet
-  const unable = replica.handshakes.judgeNewcomer(name, [optionalText(params, 'machine') ?? ''], offer)
+  const unable = replica.handshakes.checkNewcomer(name, [optionalText(params, 'machine') ?? ''], offer)
   if (unable !== undefined) throw unable
   const place = count(params, 'place')
   let shown = 0
   await group.ordering.change((view) => {
-    shown = placeFor(view.configuration, request)
+    shown = slotFor(view.configuration, request)
     const plan = planJoin(view, { ...request, place: place ?? shown })
     return place === undefined && admitted(view.configuration, request) === undefined ? undefined : plan
   })
@@ -90,7 +90,7 @@ function mustBeReserved(replica: Replica, group: Group, request: Founder): void 
     const message = 'joining this cluster requires an invite: run "nitrostate invite" on a member'
     throw new NitroError('InviteInvalid', message, { details: { reason: 'missing' } })
   }
-  if (group.applier.machine?.auth.enabled !== true || reservedPlace(group.configuration, request) !== undefined) return
+  if (group.applier.machine?.auth.enabled !== true || reservedSlot(group.configuration, request) !== undefined) return
   const message = `authentication is enabled: root must first add ${request.name} as a member`
   throw new NitroError('PermissionDenied', message)
 }

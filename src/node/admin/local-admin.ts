@@ -3,33 +3,33 @@ import { NitroError } from '../../../base/index.ts'
 import { addMemberRules, checkLocalRequest } from '../../api/codec.ts'
 import type { Admin, Deployments, RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { deedOf, untold } from './acts.ts'
-import type { During } from './acts.ts'
+import { auditedCall, runUnaudited } from './acts.ts'
+import type { RunAudited } from './acts.ts'
 import type { AdminService } from './admin-service.ts'
 
 /** The part of `Admin` that is served by control calls rather than by log commands. */
 export type ClusterAdmin = Omit<Admin, keyof Deployments>
 
 /** The {@link Admin} of a node's own process. */
-export function wholeAdmin(service: AdminService, deployments: Deployments, during: During): Admin {
-  const told = <T>(method: string, name: string, work: () => Promise<T>): Promise<T> =>
-    during({ act: `modules.${method}`, object: typeof name === 'string' ? name : '' }, work)
+export function createNodeAdmin(service: AdminService, deployments: Deployments, runAudited: RunAudited): Admin {
+  const audited = <T>(method: string, name: string, work: () => Promise<T>): Promise<T> =>
+    runAudited({ act: `modules.${method}`, object: typeof name === 'string' ? name : '' }, work)
   return {
-    ...localAdmin(service, during),
+    ...localAdmin(service, runAudited),
     ...deployments,
-    deployProgram: (name, ...rest) => told('deploy', name, () => deployments.deployProgram(name, ...rest)),
-    rollbackProgram: (name, options) => told('rollback', name, () => deployments.rollbackProgram(name, options)),
-    removeProgram: (name, options) => told('remove', name, () => deployments.removeProgram(name, options)),
+    deployProgram: (name, ...rest) => audited('deploy', name, () => deployments.deployProgram(name, ...rest)),
+    rollbackProgram: (name, options) => audited('rollback', name, () => deployments.rollbackProgram(name, options)),
+    removeProgram: (name, options) => audited('remove', name, () => deployments.removeProgram(name, options)),
   }
 }
 
 /** Asks `service` directly; changes still go through the leader. */
-export function localAdmin(service: AdminService, during: During = untold): ClusterAdmin {
+export function localAdmin(service: AdminService, runAudited: RunAudited = runUnaudited): ClusterAdmin {
   const change = async (method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> => {
     checkLocalRequest(options, method)
     const { timeoutMs } = options ?? {}
     const asked = timeoutMs === undefined ? params : { ...params, timeoutMs }
-    return during(deedOf(method, params), () => service.call(method, asked))
+    return runAudited(auditedCall(method, params), () => service.call(method, asked))
   }
   return {
     status: (options) => answer('status', options, () => service.status()),

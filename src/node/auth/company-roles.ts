@@ -8,10 +8,10 @@ import { NitroError, isNitroError, keyTags } from '../../../base/index.ts'
 import { encodeTrustArgs } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Engine, Store } from '../../api/index.ts'
-import type { CompanyLogin } from '../../identity/index.ts'
+import type { OidcLogin } from '../../identity/index.ts'
 import { nameOf } from './user-name.ts'
 
-export interface CompanyRolesOptions {
+export interface OidcRolesOptions {
   /** The engine and the store of the owner. */
   readonly engine: Engine
   readonly store: Pick<Store, 'get' | 'update'>
@@ -24,18 +24,18 @@ interface NewestToken {
   readonly roles: readonly string[]
 }
 
-export class CompanyRoles {
-  private readonly options: CompanyRolesOptions
+export class OidcRoles {
+  private readonly options: OidcRolesOptions
   private readonly claim: string
 
   /** `claim` is the name of the claim with the groups. */
-  constructor(options: CompanyRolesOptions, claim: string) {
+  constructor(options: OidcRolesOptions, claim: string) {
     this.options = options
     this.claim = claim
   }
 
   /** Creates the user if necessary, and sets its roles unless a newer token is known. Throws `InvalidAuthToken`, and what a write throws. */
-  async update({ user, groups, issuedMs }: CompanyLogin): Promise<void> {
+  async update({ user, groups, issuedMs }: OidcLogin): Promise<void> {
     if (groups === undefined) return this.admitWithoutClaim(user)
     const roles = this.rolesAmong(groups)
     try {

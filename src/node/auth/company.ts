@@ -1,28 +1,28 @@
 /** Authenticates users by tokens from an OpenID Connect provider, and caches the verified tokens. */
 import { NitroError } from '../../../base/index.ts'
-import type { CompanyLogin, CompanyTokens } from '../../identity/index.ts'
-import { CompanyRoles } from './company-roles.ts'
-import type { CompanyRolesOptions } from './company-roles.ts'
+import type { OidcLogin, OidcVerifier } from '../../identity/index.ts'
+import { OidcRoles } from './company-roles.ts'
+import type { OidcRolesOptions } from './company-roles.ts'
 import { nameOf } from './user-name.ts'
 
 /** The capacity of the cache of verified tokens. */
 const knownMax = 10_000
 
-export interface CompanyUsersOptions extends CompanyRolesOptions {
-  readonly tokens: CompanyTokens
+export interface OidcUsersOptions extends OidcRolesOptions {
+  readonly tokens: OidcVerifier
   readonly wallMs: () => number
   readonly catchUp: () => Promise<void>
 }
 
-export class CompanyUsers {
-  private readonly options: CompanyUsersOptions
-  private readonly known = new Map<string, CompanyLogin>()
-  private readonly roles: CompanyRoles | undefined
+export class OidcUsers {
+  private readonly options: OidcUsersOptions
+  private readonly known = new Map<string, OidcLogin>()
+  private readonly roles: OidcRoles | undefined
 
-  constructor(options: CompanyUsersOptions) {
+  constructor(options: OidcUsersOptions) {
     this.options = options
     const claim = options.tokens.service.roles
-    this.roles = claim === undefined ? undefined : new CompanyRoles(options, claim)
+    this.roles = claim === undefined ? undefined : new OidcRoles(options, claim)
   }
 
   isFor(token: string): boolean {
@@ -30,17 +30,18 @@ export class CompanyUsers {
   }
 
   /** Returns the user of a cached token that is still valid, or undefined. */
-  userNow(token: string, mayBeOver: boolean): string | undefined {
+  userNow(token: string, mayBeExpired: boolean): string | undefined {
     const login = this.known.get(token)
-    const isGood = login !== undefined && (mayBeOver || login.endMs > this.options.wallMs()) && this.exists(login.user)
+    const isGood =
+      login !== undefined && (mayBeExpired || login.endMs > this.options.wallMs()) && this.exists(login.user)
     return isGood ? login.user : undefined
   }
 
   /**
    * Verifies a token, and creates its user if a roles claim is configured. Throws `InvalidAuthToken`, `Unavailable`.
    */
-  async userOf(token: string, mayBeOver: boolean): Promise<string> {
-    const known = this.userNow(token, mayBeOver)
+  async userOf(token: string, mayBeExpired: boolean): Promise<string> {
+    const known = this.userNow(token, mayBeExpired)
     if (known !== undefined) return known
     const login = await this.options.tokens.check(token)
     const { user } = login

@@ -5,12 +5,12 @@
 import type { ClusterAdmin } from '../admin/local-admin.ts'
 
 /** The privilege that a call requires while authentication is enabled: none, any logged-in user, or root. */
-export type Needed = 'nobody' | 'user' | 'root'
+export type Privilege = 'nobody' | 'user' | 'root'
 
 /**
  * Calls that do not require root. A joining node is checked by its invite or reservation instead; see `joinCluster`.
  */
-const lesserNeeds: ReadonlyMap<string, Needed> = new Map([
+const nonRootCalls: ReadonlyMap<string, Privilege> = new Map([
   ['status', 'nobody'],
   ['join', 'nobody'],
   ['members', 'user'],
@@ -24,13 +24,13 @@ const lesserNeeds: ReadonlyMap<string, Needed> = new Map([
 ])
 
 /** Returns the privilege that a call requires while authentication is enabled. */
-export function neededFor(method: string): Needed {
-  return lesserNeeds.get(method) ?? 'root'
+export function privilegeFor(method: string): Privilege {
+  return nonRootCalls.get(method) ?? 'root'
 }
 
 /** The same operations, each with a call of `check` before it. `check` throws to refuse the operation. */
-export function guardedAdmin(admin: ClusterAdmin, check: (needed: Needed) => void): ClusterAdmin {
-  const guarded = <T>(work: () => Promise<T>, needed: Needed = 'root'): Promise<T> => {
+export function guardedAdmin(admin: ClusterAdmin, check: (needed: Privilege) => void): ClusterAdmin {
+  const guarded = <T>(work: () => Promise<T>, needed: Privilege = 'root'): Promise<T> => {
     try {
       check(needed)
       return work()

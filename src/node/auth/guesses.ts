@@ -17,18 +17,18 @@ const forgetMs = 900_000
 /** For how many pairs of user and address wrong passwords are counted. Above this number the oldest pair is forgotten. */
 const pairsMax = 10_000
 
-interface Guesser {
+interface FailureRecord {
   wrong: number
   /** The earliest time for the next attempt. */
   nextMs: number
   readonly untilMs: number
 }
 
-export class Guesses {
+export class LoginThrottle {
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private readonly scheduler: Scheduler
   /** Failures by user and address, the most recent last. */
-  private readonly guessers = new Map<string, Guesser>()
+  private readonly failures = new Map<string, FailureRecord>()
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, scheduler: Scheduler) {
     this.clock = clock
@@ -36,7 +36,7 @@ export class Guesses {
   }
 
   /** Whether the next password has to wait. */
-  isSlow(name: string): boolean {
+  isThrottled(name: string): boolean {
     return (this.known(name)?.wrong ?? 0) >= freeCount
   }
 
@@ -44,29 +44,29 @@ export class Guesses {
    * Waits until the next attempt is allowed. Resolves with true if this user and address are being throttled. Throws
    * `Overloaded` immediately if the wait would exceed the caller's timeout, and `signal.reason`.
    */
-  async turn(name: string, { signal, timeoutMs = delayMsMax }: LoginOptions): Promise<boolean> {
+  async wait(name: string, { signal, timeoutMs = delayMsMax }: LoginOptions): Promise<boolean> {
     signal?.throwIfAborted()
-    const guesser = this.known(name)
-    if (guesser === undefined || guesser.wrong < freeCount) return false
+    const record = this.known(name)
+    if (record === undefined || record.wrong < freeCount) return false
     const nowMs = this.clock.monotonicMs()
-    const startMs = Math.max(nowMs, guesser.nextMs)
+    const startMs = Math.max(nowMs, record.nextMs)
     const waitMs = startMs - nowMs
     if (waitMs > Math.min(timeoutMs, delayMsMax)) {
       const message = `too many wrong passwords from this address; try again in ${Math.ceil(waitMs / 1_000)} s`
       throw new NitroError('Overloaded', message, { details: { waitMs } })
     }
-    const endMs = startMs + delayOf(guesser)
-    guesser.nextMs = endMs
+    const endMs = startMs + delayOf(record)
+    record.nextMs = endMs
     if (waitMs === 0) return true
     await new Promise<void>((resolve, reject) => {
       const timer = this.scheduler.after(waitMs, () => {
-        unheard()
+        unsubscribe()
         resolve()
       })
-      const unheard = onAbort(signal, () => {
+      const unsubscribe = onAbort(signal, () => {
         timer.cancel()
         // Release the reserved time slot, or callers with short deadlines would never get through.
-        if (guesser.nextMs === endMs) guesser.nextMs = startMs
+        if (record.nextMs === endMs) record.nextMs = startMs
         reject(signal?.reason)
       })
     })
@@ -74,33 +74,33 @@ export class Guesses {
   }
 
   /** Notes a wrong password. */
-  wrong(name: string): void {
+  recordFailure(name: string): void {
     const nowMs = this.clock.monotonicMs()
     const before = this.known(name)
-    const guesser = { wrong: (before?.wrong ?? 0) + 1, nextMs: before?.nextMs ?? 0, untilMs: nowMs + forgetMs }
-    if (guesser.wrong >= freeCount) guesser.nextMs = Math.max(guesser.nextMs, nowMs + delayOf(guesser))
-    this.guessers.delete(name)
-    this.guessers.set(name, guesser)
-    const [oldest] = this.guessers.keys()
-    if (this.guessers.size > pairsMax && oldest !== undefined) this.guessers.delete(oldest)
+    const record = { wrong: (before?.wrong ?? 0) + 1, nextMs: before?.nextMs ?? 0, untilMs: nowMs + forgetMs }
+    if (record.wrong >= freeCount) record.nextMs = Math.max(record.nextMs, nowMs + delayOf(record))
+    this.failures.delete(name)
+    this.failures.set(name, record)
+    const [oldest] = this.failures.keys()
+    if (this.failures.size > pairsMax && oldest !== undefined) this.failures.delete(oldest)
   }
 
   /** Records a correct password, which resets the throttling. */
-  right(name: string): void {
-    this.guessers.delete(name)
+  recordSuccess(name: string): void {
+    this.failures.delete(name)
   }
 
-  private known(name: string): Guesser | undefined {
+  private known(name: string): FailureRecord | undefined {
     const nowMs = this.clock.monotonicMs()
-    for (const [old, { untilMs }] of this.guessers) {
+    for (const [old, { untilMs }] of this.failures) {
       if (untilMs > nowMs) break
-      this.guessers.delete(old)
+      this.failures.delete(old)
     }
-    return this.guessers.get(name)
+    return this.failures.get(name)
   }
 }
 
-function delayOf({ wrong }: Guesser): number {
+function delayOf({ wrong }: FailureRecord): number {
   return Math.min(delayMsMax, firstDelayMs * 2 ** (wrong - freeCount))
 }
 
@@ -111,7 +111,7 @@ const groupsOfNetwork = 4
  * Returns the key for {@link LoginThrottle}. IPv6 addresses are reduced to their /64 prefix, since one machine may own
  * all addresses in it. Callers without an address share a key.
  */
-export function guesserName(user: string, address = ''): string {
+export function throttleKey(user: string, address = ''): string {
   const host = address.replace(mapped, '')
   if (!host.includes(':')) return `${host} ${user}`
   const [head = [], tail = []] = host.split('::').map((part) => part.split(':').filter((group) => group !== ''))

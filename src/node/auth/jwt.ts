@@ -24,7 +24,7 @@ export interface JwtKey {
   readonly issuer: string
   readonly pair: SigningKey
   /** The public key as a JWK. */
-  readonly shown: LoginKey
+  readonly jwk: LoginKey
 }
 
 /** The key of a cluster whose authority has this id. */
@@ -32,12 +32,12 @@ export function jwtKey(pair: SigningKey, trust: string, crypto: Crypto): JwtKey 
   const point = { crv: 'P-256', kty: 'EC', x: encode(pair.publicKey, 0), y: encode(pair.publicKey, 1) } as const
   // The thumbprint of RFC 7638: the hash of exactly these fields in this order.
   const kid = base64url(crypto.sha256(utf8(JSON.stringify(point))))
-  return { issuer: `nitrostate:${trust}`, pair, shown: { ...point, kid, use: 'sig', alg: 'ES256' } }
+  return { issuer: `nitrostate:${trust}`, pair, jwk: { ...point, kid, use: 'sig', alg: 'ES256' } }
 }
 
 /** `times` are those of the system's clock, in milliseconds. */
 export function signJwt(
-  { issuer, pair, shown }: JwtKey,
+  { issuer, pair, jwk: shown }: JwtKey,
   { user, authRevision, endMs }: TokenClaims,
   times: { readonly nowMs: number; readonly endMs: number },
 ): string {

@@ -12,7 +12,7 @@ import { sameSecret } from './same-secret.ts'
 
 const keyBytes = 32
 
-export interface KnownPasswordsOptions {
+export interface PasswordCacheOptions {
   readonly secrets: Secrets
   readonly random: Random
   readonly clock: Clock
@@ -22,19 +22,19 @@ export interface KnownPasswordsOptions {
   readonly count: number
 }
 
-interface Known {
+interface CachedPassword {
   readonly mac: Uint8Array
   readonly untilMs: number
 }
 
 /** The last right password of each credential. */
-export class KnownPasswords {
-  private readonly options: KnownPasswordsOptions
+export class PasswordCache {
+  private readonly options: PasswordCacheOptions
   /** The remembered passwords by credential, oldest first. */
-  private readonly known = new Map<string, Known>()
+  private readonly known = new Map<string, CachedPassword>()
   private key: Uint8Array | undefined
 
-  constructor(options: KnownPasswordsOptions) {
+  constructor(options: PasswordCacheOptions) {
     this.options = options
   }
 

@@ -1,25 +1,25 @@
 /** Caches verified login tokens, so that each token's signature is checked only once. */
 import { emptyBytes } from '../../../base/index.ts'
 import type { Machine, Principal } from '../../../execution/index.ts'
-import type { Logins } from './logins.ts'
+import type { TokenIssuer } from './logins.ts'
 import type { TokenClaims } from './tokens.ts'
 
 /** How many tokens are remembered. */
 const knownTokensMax = 10_000
 
-export interface KnownToken {
+export interface CachedToken {
   readonly claims: TokenClaims
   principal: Principal
 }
 
-export class KnownTokens {
-  private readonly logins: Logins
-  private readonly known = new Map<string, KnownToken>()
+export class TokenCache {
+  private readonly logins: TokenIssuer
+  private readonly known = new Map<string, CachedToken>()
   /** The signing key and authority under which the cached tokens were verified. */
   private signingKey: Uint8Array = emptyBytes
   private authority: object | undefined
 
-  constructor(logins: Logins) {
+  constructor(logins: TokenIssuer) {
     this.logins = logins
   }
 
@@ -28,7 +28,7 @@ export class KnownTokens {
   }
 
   /** Undefined if the token was not signed with the current key. */
-  get(machine: Machine, token: string): KnownToken | undefined {
+  get(machine: Machine, token: string): CachedToken | undefined {
     const { signingKey } = machine.auth
     const { authority } = machine.trust
     const isCurrent = this.signingKey === signingKey && this.authority === authority

@@ -9,14 +9,14 @@ import { isLoopback, parseAddress } from '../../../net/index.ts'
 import type { Session } from '../../../net/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { Actor, Deed, Engine } from '../../api/index.ts'
-import { deedOfCommand } from '../admin/acts.ts'
+import { auditedCommand } from '../admin/acts.ts'
 import { callAuth } from './auth-calls.ts'
 import { callDevice } from './device-calls.ts'
-import { neededFor } from './guarded-admin.ts'
+import { privilegeFor } from './guarded-admin.ts'
 import type { CertifiedUser } from '../trust/authority.ts'
 import type { LocalAuth } from './node-auth.ts'
-import { gatewayHolder, mustBeOpenTo, readOnly, unguarded } from './passed-pages.ts'
-import type { PassedPage } from './passed-pages.ts'
+import { gatewayHolder, mustBeOpenTo, readOnly, publicAccessRefusal } from './passed-pages.ts'
+import type { ProxiedPage } from './passed-pages.ts'
 
 const callPrefix = 'auth.'
 const addressLengthMax = 64
@@ -29,7 +29,7 @@ export function isAuthCall(method: string): boolean {
 }
 
 /** The user on whose behalf the gateway acts. */
-interface Named {
+interface ImpersonatedUser {
   readonly user: string
   readonly address: string
 }
@@ -38,16 +38,16 @@ export class ConnectionLogin {
   /**
    * The principal of the client's token. Without a token, the user of the client certificate applies, if there is one.
    */
-  private shown: Principal | undefined
+  private tokenPrincipal: Principal | undefined
   private isOwner = false
   /** Whether the last login yielded a user, which means that authentication was enabled then. */
   private hadUser = false
   /** The user that the gateway claims to act for. */
-  private named: Named | undefined
+  private named: ImpersonatedUser | undefined
   /** The pending challenge for an owner login. It allows one attempt. */
   private challenge: Uint8Array | undefined
   /** The audit description of the last command that {@link ConnectionLogin.refusal} checked, if it is audited. */
-  deed: Deed | undefined
+  operation: Deed | undefined
   private readonly auth: LocalAuth
   private readonly session: Session
   private readonly connection = new AbortController()
@@ -55,10 +55,10 @@ export class ConnectionLogin {
   private readonly header = new CommandHeader()
 
   private readonly certified: CertifiedUser | undefined
-  private readonly passed: PassedPage | undefined
+  private readonly passed: ProxiedPage | undefined
 
   /** `certified` is the user of the client certificate. */
-  constructor(auth: LocalAuth, session: Session, certified: CertifiedUser | undefined, passed?: PassedPage) {
+  constructor(auth: LocalAuth, session: Session, certified: CertifiedUser | undefined, passed?: ProxiedPage) {
     this.passed = passed
     this.auth = auth
     this.certified = certified
@@ -66,7 +66,7 @@ export class ConnectionLogin {
   }
 
   private get principal(): Principal {
-    if (this.shown !== undefined) return this.shown
+    if (this.tokenPrincipal !== undefined) return this.tokenPrincipal
     if (this.named !== undefined) return this.namedNow(this.named.user)
     return this.certified === undefined ? anonymous : this.auth.certified(this.certified.user)
   }
@@ -93,7 +93,7 @@ export class ConnectionLogin {
   }
 
   /** Validates the user that the gateway wants to act for. Throws `PermissionDenied`, `UserNotFound`. */
-  private async namedBy({ as: user, address }: CallParams, atLeast: number): Promise<Named> {
+  private async namedBy({ as: user, address }: CallParams, atLeast: number): Promise<ImpersonatedUser> {
     if (this.certified?.holder !== gatewayHolder) throw notGateway()
     if (typeof user !== 'string' || user === '')
       throw new NitroError('InvalidArgument', 'as must be the name of a user')
@@ -117,17 +117,17 @@ export class ConnectionLogin {
 
   /** The caller, as recorded in audit events. */
   get actor(): Actor {
-    const { address, certified, named, shown } = this
+    const { address, certified, named, tokenPrincipal } = this
     if (this.isOwner) return { user: '', by: 'owner', address }
     if (named !== undefined) return { user: named.user, by: 'gateway', address }
-    if (shown !== undefined) return { user: shown.user, by: 'token', address }
+    if (tokenPrincipal !== undefined) return { user: tokenPrincipal.user, by: 'token', address }
     return certified === undefined
       ? { user: '', by: 'nothing', address }
       : { user: certified.user, by: 'certificate', address }
   }
 
   /** Whether another member forwarded this call, and so has already authorized and audited it. */
-  isPassedOn({ forwarded, token }: CallParams): boolean {
+  isForwarded({ forwarded, token }: CallParams): boolean {
     return forwarded === true && (!this.auth.enabled || (typeof token === 'string' && this.auth.isMember(token)))
   }
 
@@ -140,8 +140,8 @@ export class ConnectionLogin {
    * The error with which to close this connection if it comes through a public gateway while authentication is
    * disabled.
    */
-  get unguarded(): NitroError | undefined {
-    return this.passed && unguarded(this.passed, this.auth)
+  get publicAccessRefusal(): NitroError | undefined {
+    return this.passed && publicAccessRefusal(this.passed, this.auth)
   }
 
   /** Throws `PermissionDenied` for a call that this connection may not make, whoever its user is. */
@@ -160,7 +160,7 @@ export class ConnectionLogin {
    */
   refusal(command: Uint8Array): NitroError | undefined {
     const isNamed = ((command[0] ?? 0) & callerBit) !== 0
-    this.deed = undefined
+    this.operation = undefined
     if (this.passed?.isReadOnly === true) return readOnly()
     if (!isNamed && !this.auth.enabled) return undefined
     const { header } = this
@@ -169,7 +169,7 @@ export class ConnectionLogin {
     } catch (error) {
       return error as NitroError
     }
-    this.deed = deedOfCommand(command, header)
+    this.operation = auditedCommand(command, header)
     if (isNamed) {
       const refusal = this.wrongCaller(command, header)
       if (refusal !== undefined) return refusal
@@ -180,7 +180,7 @@ export class ConnectionLogin {
   }
 
   /** Whether authentication may be enabled without this node knowing it, because it lags or is repairing its state. */
-  private get knowsLess(): boolean {
+  private get mayLagOnAuth(): boolean {
     return !this.auth.enabled && !(this.hadUser && this.auth.hasState)
   }
 
@@ -188,7 +188,7 @@ export class ConnectionLogin {
     const caller = callerOf(command, header)
     if (caller === 'owner' && this.isOwner) return undefined
     const { user, authRevision } = this.user
-    if (caller !== 'owner' && caller.user === this.certified?.user && this.knowsLess) {
+    if (caller !== 'owner' && caller.user === this.certified?.user && this.mayLagOnAuth) {
       // Another member already knows that authentication is enabled, and has logged the client in. The client will
       // retry this command.
       return new NitroError('Unavailable', 'this node does not know yet that authentication is enabled')
@@ -206,7 +206,7 @@ export class ConnectionLogin {
    * call that another member passes on is allowed. Throws `UserEmpty` or `PermissionDenied`.
    */
   check(method: string, { token }: CallParams): void {
-    const needed = neededFor(method)
+    const needed = privilegeFor(method)
     if (needed === 'nobody' || !this.auth.enabled || this.isOwner) return
     if (typeof token !== 'string') return this.auth.require(needed, this.principal)
     if (!this.auth.isMember(token)) this.auth.require(needed, this.auth.principalNow(token))
@@ -245,7 +245,7 @@ export class ConnectionLogin {
       const { token, atLeast } = params
       const revision = typeof atLeast === 'number' ? atLeast : 0
       const named = params['as'] === undefined ? undefined : await this.namedBy(params, revision)
-      this.shown = typeof token === 'string' ? await this.auth.principalOf(token, revision) : undefined
+      this.tokenPrincipal = typeof token === 'string' ? await this.auth.principalOf(token, revision) : undefined
       this.named = named
       this.isOwner = false
       // A client with a certificate may have been refused by a node that is ahead of this one.
@@ -259,7 +259,7 @@ export class ConnectionLogin {
       return { challenge: this.challenge }
     }
     if (name === 'owner') return this.provenOwner(params)
-    if (name === 'namespaceKey' && this.isOverheard) {
+    if (name === 'namespaceKey' && this.isInsecure) {
       throw new NitroError('EncryptionRequired', 'the key of a namespace travels only over an encrypted connection')
     }
     return callAuth(this.isOwner ? this.auth.forOwner : this.auth.for(this.principal), name, params, {
@@ -269,7 +269,7 @@ export class ConnectionLogin {
   }
 
   /** Whether the connection is open to eavesdropping: unencrypted and not on loopback. */
-  private get isOverheard(): boolean {
+  private get isInsecure(): boolean {
     const { otherEnd, remoteAddress } = this.session
     return otherEnd.security === undefined && !isLoopback(parseAddress(remoteAddress).host)
   }
@@ -281,7 +281,7 @@ export class ConnectionLogin {
     const { security } = this.session.otherEnd
     if (this.session.page !== undefined) throw notOwner("the owner can't log in from a web page")
     // A man in the middle could hijack the connection after the login.
-    if (this.isOverheard) {
+    if (this.isInsecure) {
       throw notOwner('the owner can log in only from the same machine, because this connection is not encrypted')
     }
     if (challenge === undefined || typeof member !== 'string' || !(signature instanceof Uint8Array)) {

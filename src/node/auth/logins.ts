@@ -14,11 +14,11 @@ import { readToken, signToken } from './tokens.ts'
 import type { TokenClaims } from './tokens.ts'
 
 /** Derives keys from the cluster secret. */
-interface Derived {
+interface KeySource {
   derive(purpose: string): Uint8Array
 }
 
-export interface LoginsOptions {
+export interface TokenIssuerOptions {
   readonly secrets: Secrets
   readonly signatures: Signatures
   readonly crypto: Crypto
@@ -26,16 +26,16 @@ export interface LoginsOptions {
   /** How long a token is valid, in milliseconds of log time. */
   readonly tokenTtlMs: number
   /** The cluster secret; undefined while this member has none. */
-  readonly secret: () => Derived | undefined
+  readonly secret: () => KeySource | undefined
   /** The id of the authority with this certificate. */
   readonly trustOf: (certificate: Uint8Array) => string
 }
 
-export class Logins {
-  private readonly options: LoginsOptions
-  private known: { readonly secret: Derived; readonly signingKey: Uint8Array; readonly key: JwtKey } | undefined
+export class TokenIssuer {
+  private readonly options: TokenIssuerOptions
+  private known: { readonly secret: KeySource; readonly signingKey: Uint8Array; readonly key: JwtKey } | undefined
 
-  constructor(options: LoginsOptions) {
+  constructor(options: TokenIssuerOptions) {
     this.options = options
   }
 
@@ -85,9 +85,9 @@ export class Logins {
   }
 
   /** Returns the public keys for verifying JWTs. Empty while tokens use the HMAC format. */
-  shown(machine: Machine): readonly LoginKey[] {
+  publicKeys(machine: Machine): readonly LoginKey[] {
     const key = this.keyOf(machine)
-    return key === undefined ? [] : [key.shown]
+    return key === undefined ? [] : [key.jwk]
   }
 
   /**

@@ -24,14 +24,14 @@ import { EngineAuth } from '../../store/index.ts'
 import type { CredentialMaker } from '../../store/index.ts'
 import { ownerMessage } from '../../wire/index.ts'
 import type { OwnerChallenge } from '../../wire/index.ts'
-import type { CompanyTokens } from '../../identity/index.ts'
-import { CompanyUsers } from './company.ts'
+import type { OidcVerifier } from '../../identity/index.ts'
+import { OidcUsers } from './company.ts'
 import { LocalDevices } from './devices.ts'
 import type { LocalDevicesOptions } from './devices.ts'
-import type { Needed } from './guarded-admin.ts'
-import type { During } from '../admin/acts.ts'
-import { KnownTokens } from './known-tokens.ts'
-import type { Logins } from './logins.ts'
+import type { Privilege } from './guarded-admin.ts'
+import type { RunAudited } from '../admin/acts.ts'
+import { TokenCache } from './known-tokens.ts'
+import type { TokenIssuer } from './logins.ts'
 import { Passwords } from './passwords.ts'
 import { PrincipalAuth } from './principal-auth.ts'
 import { Rights } from './rights.ts'
@@ -53,12 +53,12 @@ export interface NodeAuthOptions {
   /** How long a token is valid, in milliseconds of log time. */
   readonly tokenTtlMs: number
   readonly engineFor: (principal: Principal) => Engine
-  readonly logins: Logins
+  readonly tokenIssuer: TokenIssuer
   /** Verifies the tokens of an OIDC provider, if one is configured. */
-  readonly company: CompanyTokens | undefined
+  readonly oidc: OidcVerifier | undefined
   readonly devices: Pick<LocalDevicesOptions, 'signatures' | 'crypto' | 'admitted'>
   /** Runs and audits the operations of this process. */
-  readonly during: During
+  readonly runAudited: RunAudited
   /** The user whose certificate a connection shows; undefined for none. */
   readonly userAt: (connection: object) => string | undefined
   readonly ofCertificate: RightsOptions['ofCertificate']
@@ -81,8 +81,8 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   private readonly passwords: Passwords
   private readonly credentials: CredentialMaker
   private readonly rights: Rights
-  private readonly company: CompanyUsers | undefined
-  private readonly known: KnownTokens
+  private readonly oidc: OidcUsers | undefined
+  private readonly known: TokenCache
   private readonly certifiedUsers = new Map<string, Principal>()
 
   constructor(options: NodeAuthOptions) {
@@ -95,21 +95,21 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     }
     super(options.engine, maker)
     this.options = options
-    this.known = new KnownTokens(options.logins)
+    this.known = new TokenCache(options.tokenIssuer)
     this.owner = options.engine
     this.passwords = passwords
     this.credentials = maker
     const { ofCertificate, secret } = options
     const ofToken = (token: string): Promise<Principal> => this.principalOf(token)
     this.rights = new Rights({ machine: () => this.machine(), ofToken, ofCertificate, secret })
-    const { secrets, random, engine, devices, company: tokens, clock } = options
+    const { secrets, random, engine, devices, oidc: tokens, clock } = options
     const around = {
       engine,
       store: options.store,
       machine: () => this.machine(),
       catchUp: () => this.catchUp(undefined),
     }
-    this.company = tokens && new CompanyUsers({ ...around, tokens, wallMs: () => clock.wallMs() })
+    this.oidc = tokens && new OidcUsers({ ...around, tokens, wallMs: () => clock.wallMs() })
     this.devices = new LocalDevices({
       secrets,
       random,
@@ -129,8 +129,8 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     args: Uint8Array,
     options: RequestOptions | undefined,
   ): Promise<void> {
-    const deed = { act: `auth.${method}`, object: about }
-    return this.options.during(deed, () => super.send(method, about, args, options))
+    const operation = { act: `auth.${method}`, object: about }
+    return this.options.runAudited(operation, () => super.send(method, about, args, options))
   }
 
   /** User management for a client that has logged in as the owner. */
@@ -160,10 +160,10 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
 
   /** Issues a token for an authenticated user. */
   private tokenOf(user: string): string {
-    const { logins, tokenTtlMs } = this.options
+    const { tokenIssuer, tokenTtlMs } = this.options
     const machine = this.machine()
     const claims = { user, authRevision: machine.auth.revision, endMs: this.logTime() + tokenTtlMs }
-    return logins.issue(machine, claims, tokenTtlMs)
+    return tokenIssuer.issue(machine, claims, tokenTtlMs)
   }
 
   /** The credential of a user; undefined if there is no such user. Throws `AuthNotEnabled`, `AuthFailed`, `NoPasswordUser`. */
@@ -179,21 +179,21 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   }
 
   /** `atLeast` is an auth revision that the cluster has reached. This node first catches up with it. */
-  async principalOf(token: string | undefined, atLeast = 0, mayBeOver = false): Promise<Principal> {
+  async principalOf(token: string | undefined, atLeast = 0, mayBeExpired = false): Promise<Principal> {
     if (token === undefined || token === '') return anonymous
     const machine = this.machine()
     const { auth } = machine
-    if (auth.enabled && !this.known.has(token) && this.company?.isFor(token) === true) {
-      return this.certified(await this.company.userOf(token, mayBeOver))
+    if (auth.enabled && !this.known.has(token) && this.oidc?.isFor(token) === true) {
+      return this.certified(await this.oidc.userOf(token, mayBeExpired))
     }
     // The token may come from a node that is ahead, so wait for a read barrier. A token also implies that
     // authentication has been enabled.
     const isBehind =
       !auth.enabled ||
-      this.options.logins.isAhead(machine, token) ||
+      this.options.tokenIssuer.isAhead(machine, token) ||
       Math.max(this.claimsOf(token)?.authRevision ?? 0, atLeast) > auth.revision
     if (isBehind) await this.catchUp(undefined)
-    return this.principalNow(token, mayBeOver)
+    return this.principalNow(token, mayBeExpired)
   }
 
   keeperOf(token: string | undefined): Promise<Principal> {
@@ -201,15 +201,15 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   }
 
   /** As {@link principalOf}, but without waiting: uses the state that this node has applied. */
-  principalNow(token: string | undefined, mayBeOver = false): Principal {
+  principalNow(token: string | undefined, mayBeExpired = false): Principal {
     const { auth } = this.machine()
     if (!auth.enabled || token === undefined || token === '') return anonymous
-    const colleague = this.company?.userNow(token, mayBeOver)
-    if (colleague !== undefined) return this.certified(colleague)
+    const oidcUser = this.oidc?.userNow(token, mayBeExpired)
+    if (oidcUser !== undefined) return this.certified(oidcUser)
     const known = this.known.get(this.machine(), token)
     if (known === undefined || known.claims.user === '') throw invalidToken()
     const { claims } = known
-    if (claims.endMs <= this.logTime() && !mayBeOver) throw invalidToken()
+    if (claims.endMs <= this.logTime() && !mayBeExpired) throw invalidToken()
     const user = auth.users.get(nameOf(claims.user))
     if (user === undefined || user.credentialRevision > claims.authRevision) throw invalidToken()
     if (known.principal.authRevision !== auth.revision) {
@@ -224,14 +224,14 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     return new PrincipalAuth(this.rights, () => this.renewed(principal), this.options.engineFor(principal), {
       ...credentials,
       credential: async (password, options) => {
-        await this.rootIsSure(principal, options)
+        await this.confirmRoot(principal, options)
         return credentials.credential(password, options)
       },
     })
   }
 
   /** As {@link requireRoot}, but before it refuses, this node catches up with the latest changes and checks again. */
-  private async rootIsSure(principal: Principal, options: RequestOptions | undefined): Promise<void> {
+  private async confirmRoot(principal: Principal, options: RequestOptions | undefined): Promise<void> {
     try {
       this.requireRoot(principal)
     } catch {
@@ -246,7 +246,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   }
 
   /** Throws `UserEmpty`, `AuthOldRevision` or `PermissionDenied` if the principal does not have what is needed. */
-  require(needed: Needed, principal: Principal): void {
+  require(needed: Privilege, principal: Principal): void {
     if (needed === 'root') this.requireRoot(principal)
     else if (needed === 'user') this.machine().gate.user(knownCaller(this.renewed(principal)))
   }
@@ -314,7 +314,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   }
 
   loginKeys(): readonly LoginKey[] {
-    return this.options.logins.shown(this.machine())
+    return this.options.tokenIssuer.publicKeys(this.machine())
   }
 
   /**
@@ -348,7 +348,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   memberToken(): string | undefined {
     if (!this.enabled) return undefined
     const machine = this.machine()
-    return this.options.logins.issueForMember(machine, this.logTime() + memberTokenMs)
+    return this.options.tokenIssuer.issueForMember(machine, this.logTime() + memberTokenMs)
   }
 
   /** Returns a random challenge for an owner login. */
@@ -359,7 +359,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
   /** Whether a challenge was signed by somebody who can read the data directory of this member. */
   isOwner(member: string, shown: Omit<OwnerChallenge, 'clusterId'>, signature: Uint8Array): boolean {
     const { replica } = this.options
-    const { clusterId } = replica.vault.identity
+    const { clusterId } = replica.dataDirectory.identity
     return clusterId !== undefined && replica.hasSigned(member, ownerMessage({ clusterId, ...shown }), signature)
   }
 
@@ -403,7 +403,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     const machine = group?.applier.machine
     if (machine !== undefined) return machine
     throw group === undefined
-      ? this.options.replica.notThereYet()
+      ? this.options.replica.noGroupError()
       : new NitroError('Unavailable', 'this node is repairing its state')
   }
 

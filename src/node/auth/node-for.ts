@@ -117,20 +117,24 @@ function engineFor<List extends readonly Program[]>(options: NodeForOptions<List
   const caller = (): Caller => (auth.enabled ? auth.renewed(principal) : anonymous)
   return {
     command: (program, method, args, given?: RequestOptions) =>
-      stamped(auth, given, () => {
+      retryOnOldRevision(auth, given, () => {
         const by = caller()
         const row = findBuiltinCommand(program, method)
         const refusal = row && auth.proposalRefusal(by, row, new ByteReader(args))
         return refusal === undefined ? commands.command(program, method, args, given, by) : Promise.reject(refusal)
       }),
     query: (program, method, args, given?: ReadOptions) =>
-      stamped(auth, given, () => queries.query(program, method, args, given, caller())),
+      retryOnOldRevision(auth, given, () => queries.query(program, method, args, given, caller())),
     watch: (request, listener) => watches.watch({ ...request, caller: principal }, listener),
   }
 }
 
 /** Runs a request. If this node lagged and the request had an old auth revision, it is run again after the node has caught up. */
-function stamped<T>(auth: LocalAuth, options: RequestOptions | undefined, run: () => Promise<T>): Promise<T> {
+function retryOnOldRevision<T>(
+  auth: LocalAuth,
+  options: RequestOptions | undefined,
+  run: () => Promise<T>,
+): Promise<T> {
   if (!auth.enabled) return run()
   return run().catch(async (error: unknown) => {
     if (!isNitroError(error, 'AuthOldRevision') || error.executed !== 'no') throw error

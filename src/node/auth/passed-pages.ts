@@ -11,7 +11,7 @@ import type { LocalAuth } from './node-auth.ts'
 /** The only certificate holder that is trusted to speak for other users. */
 export const gatewayHolder = 'user/nitro/gateway'
 
-export interface PassedPage extends Omit<Passed, 'from'> {
+export interface ProxiedPage extends Omit<Passed, 'from'> {
   /** The page's IP address. Undefined if the proxy is not the cluster's gateway. */
   readonly address: string | undefined
 }
@@ -41,15 +41,15 @@ const readingCalls: ReadonlySet<string> = new Set([
 ])
 
 /** `by` is the user of the proxy's certificate. */
-export function passedPage({ from, isReadOnly, isPublic }: Passed, by: CertifiedUser | undefined): PassedPage {
+export function proxiedPage({ from, isReadOnly, isPublic }: Passed, by: CertifiedUser | undefined): ProxiedPage {
   return { address: by?.holder === gatewayHolder ? from : undefined, isReadOnly, isPublic }
 }
 
 /**
  * Returns the error for a page behind a public gateway while authentication is disabled, or undefined if it is allowed.
  */
-export function unguarded(
-  { isPublic }: PassedPage,
+export function publicAccessRefusal(
+  { isPublic }: ProxiedPage,
   auth: Pick<LocalAuth, 'enabled' | 'hasState'>,
 ): NitroError | undefined {
   if (!isPublic || auth.enabled) return undefined
@@ -59,7 +59,7 @@ export function unguarded(
 }
 
 /** Throws `PermissionDenied` for a call that a page may not make, whoever its user is. */
-export function mustBeOpenTo({ isReadOnly }: PassedPage, method: string): void {
+export function mustBeOpenTo({ isReadOnly }: ProxiedPage, method: string): void {
   if (method === 'join') throw new NitroError('PermissionDenied', 'no machine joins through the dashboard')
   if (isReadOnly && !readingCalls.has(method)) throw readOnly()
 }

@@ -10,8 +10,8 @@
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 import type { Clock, Random, Scheduler, ScryptCost, Secrets } from '../../../base/index.ts'
 import type { LoginOptions, RequestOptions } from '../../api/index.ts'
-import { Guesses, guesserName } from './guesses.ts'
-import { KnownPasswords } from './known-passwords.ts'
+import { LoginThrottle, throttleKey } from './guesses.ts'
+import { PasswordCache } from './known-passwords.ts'
 import { sameSecret } from './same-secret.ts'
 import { FairQueue } from '../../waiting/index.ts'
 
@@ -38,8 +38,8 @@ export class Passwords {
   private readonly secrets: Secrets
   private readonly random: Random
   private readonly hashes: FairQueue
-  private readonly known: KnownPasswords
-  private readonly guesses: Guesses
+  private readonly known: PasswordCache
+  private readonly throttle: LoginThrottle
   private readonly clock: Clock
   /** The credential that is used for users that don't exist, so that their logins take as long as others. */
   private decoy: Uint8Array | undefined
@@ -49,8 +49,8 @@ export class Passwords {
     this.random = random
     this.hashes = new FairQueue({ scheduler, concurrency: secrets.atOnce ?? 1, ...waiting })
     this.clock = clock
-    this.guesses = new Guesses(clock, scheduler)
-    this.known = new KnownPasswords({ secrets, random, clock, ...known })
+    this.throttle = new LoginThrottle(clock, scheduler)
+    this.known = new PasswordCache({ secrets, random, clock, ...known })
   }
 
   /** Hashes a password into a new credential. Throws `InvalidArgument`, and what {@link FairQueue.run} throws. */
@@ -80,17 +80,23 @@ export class Passwords {
     options: LoginOptions = {},
   ): Promise<boolean> {
     checkLength(password)
-    const { guesses } = this
-    const name = guesserName(user, options.address)
+    const { throttle } = this
+    const name = throttleKey(user, options.address)
     const untilMs = this.clock.monotonicMs() + (options.timeoutMs ?? Infinity)
     for (;;) {
-      const hasWaited = await guesses.turn(name, options)
+      const hasWaited = await throttle.wait(name, options)
       const leftMs = untilMs - this.clock.monotonicMs()
       const left = leftMs === Infinity ? options : { ...options, timeoutMs: Math.max(1, leftMs) }
-      const isRight = await this.isRight(user, credential, password, left, () => !hasWaited && guesses.isSlow(name))
+      const isRight = await this.isRight(
+        user,
+        credential,
+        password,
+        left,
+        () => !hasWaited && throttle.isThrottled(name),
+      )
       if (isRight === undefined) continue
-      if (isRight) guesses.right(name)
-      else guesses.wrong(name)
+      if (isRight) throttle.recordSuccess(name)
+      else throttle.recordFailure(name)
       return isRight
     }
   }

@@ -48,7 +48,7 @@ export class Rights {
   allows(caller: Principal | 'owner', user: string, access: Access, key: string | Uint8Array): boolean {
     this.mayAsk(caller, user)
     const bytes = latin1(typeof key === 'string' ? utf8(key) : key)
-    return (['read', 'write'] as const).every((wish) => access === opposite[wish] || this.may(user, wish, bytes))
+    return (['read', 'write'] as const).every((mode) => access === opposite[mode] || this.may(user, mode, bytes))
   }
 
   /**
@@ -69,10 +69,10 @@ export class Rights {
     return Uint8Array.from(secret.derive(`${trustPurposes.namespace} ${namespace}`))
   }
 
-  private may(user: string, wish: 'read' | 'write', start: string, end = `${start}\0`): boolean {
+  private may(user: string, mode: 'read' | 'write', start: string, end = `${start}\0`): boolean {
     const { auth, gate } = this.options.machine()
     try {
-      gate.range({ isOwner: false, name: nameOf(user), authRevision: auth.revision }, wish, start, end)
+      gate.range({ isOwner: false, name: nameOf(user), authRevision: auth.revision }, mode, start, end)
       return true
     } catch (error) {
       if (isNitroError(error, 'PermissionDenied') || isNitroError(error, 'UserEmpty')) return false

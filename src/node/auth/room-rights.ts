@@ -16,7 +16,7 @@ const readerBytes = 128
 export function ownRights(gate: () => Gate | undefined, caller: () => Caller, isReadOnly: boolean): Rights {
   return {
     user: () => knownCaller(caller()).name,
-    may: (wish, room) => !(isReadOnly && wish === 'write') && may(gate(), caller, wish, room),
+    may: (mode, room) => !(isReadOnly && mode === 'write') && may(gate(), caller, mode, room),
   }
 }
 
@@ -53,14 +53,14 @@ export function sharedRights(gateNow: () => Gate | undefined, logins: SharedLogi
   }
   return {
     user: () => '',
-    may: (wish, room) => wish === 'read' && !room.startsWith('\0') && mayRead(room),
+    may: (mode, room) => mode === 'read' && !room.startsWith('\0') && mayRead(room),
     shares: () => Math.max(1, logins.users.size),
   }
 }
 
-function may(gate: Gate | undefined, caller: () => Caller, wish: 'read' | 'write', room: string): boolean {
+function may(gate: Gate | undefined, caller: () => Caller, mode: 'read' | 'write', room: string): boolean {
   try {
-    if (gate?.auth.enabled === true) gate.key(knownCaller(caller()), wish, room)
+    if (gate?.auth.enabled === true) gate.key(knownCaller(caller()), mode, room)
     return gate !== undefined
   } catch (error) {
     if (isNitroError(error)) return false

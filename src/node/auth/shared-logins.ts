@@ -13,7 +13,7 @@ import { nameOf } from './user-name.ts'
 
 const loginsMax = 4096
 
-interface Entered {
+interface LoginEntry {
   readonly login: ConnectionLogin
   /** Empty for an anonymous login, and until the login is authenticated. */
   readonly user: string
@@ -31,9 +31,9 @@ export class SharedLogins {
   private readonly auth: LocalAuth
   private readonly newLogin: (withCertificate: boolean) => ConnectionLogin
   private readonly nobody: ConnectionLogin
-  private readonly entered = new Map<number, Entered>()
+  private readonly entered = new Map<number, LoginEntry>()
   /** Keyed by user names in the state machine's encoding. A user's latest login comes last. */
-  private readonly byUser = new Map<string, Entered[]>()
+  private readonly byUser = new Map<string, LoginEntry[]>()
   private readonly header = new CommandHeader()
   private acting = -1
 
@@ -104,7 +104,7 @@ export class SharedLogins {
     return { user, authRevision }
   }
 
-  private reserve(number: number): Entered {
+  private reserve(number: number): LoginEntry {
     if (this.entered.size >= loginsMax) {
       const details = { name: 'logins', limit: loginsMax }
       throw new NitroError('LimitExceeded', `this connection has ${loginsMax} logins already`, { details })
@@ -134,7 +134,7 @@ export class SharedLogins {
     return numbers
   }
 
-  private holds({ user, token, isUnchecked }: Entered): boolean {
+  private holds({ user, token, isUnchecked }: LoginEntry): boolean {
     if (user === '') return isUnchecked !== true || !this.auth.enabled
     try {
       return (token === undefined ? this.auth.named(user) : this.auth.principalNow(token)).user === user

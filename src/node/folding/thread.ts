@@ -8,11 +8,11 @@
 import type { FoldOutcome, FoldTask } from '../../documents/fold-task.ts'
 import type { Folding } from '../../replica/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
-import { NotStarted, TaskThread, stopping } from '../task-thread.ts'
-import type { Posted, ThreadOptions, Work } from '../task-thread.ts'
+import { ThreadStartError, TaskThread, stopping } from '../task-thread.ts'
+import type { TaskMessage, ThreadOptions, ThreadSpec } from '../task-thread.ts'
 import { foldingBy } from './run-folding.ts'
 
-const work: Work = {
+const work: ThreadSpec = {
   name: 'nitrostate documents',
   does: 'folds documents',
   path: 'documents/fold-worker',
@@ -31,17 +31,17 @@ export function threadFolding(options: ThreadOptions): Folding {
   let last: Promise<unknown> = Promise.resolve()
 
   async function runInline(task: FoldTask): Promise<FoldOutcome> {
-    const { carryOut } = await import('../../documents/fold-task.ts')
+    const { runFoldTask } = await import('../../documents/fold-task.ts')
     await nextTurn(options.scheduler)
     if (isClosed) throw stopping()
-    return carryOut(task)
+    return runFoldTask(task)
   }
 
   async function run(task: FoldTask): Promise<FoldOutcome> {
     try {
       if (!isInline) return await thread.run(() => posted(task))
     } catch (error) {
-      if (!(error instanceof NotStarted)) throw error
+      if (!(error instanceof ThreadStartError)) throw error
       const warning = 'no thread could be started: long documents will keep this node from other work'
       if (!isInline) options.logger.warn({ reason: error.reason }, warning)
       isInline = true
@@ -58,7 +58,7 @@ export function threadFolding(options: ThreadOptions): Folding {
 }
 
 /** Buffers are transferred rather than copied, since a large document has 5 MiB. */
-function posted(task: FoldTask): Posted {
+function posted(task: FoldTask): TaskMessage {
   const { base, updates, folded } = task
   const own = folded?.slice()
   const moved = [base, ...updates, ...(own === undefined ? [] : [own])].map(({ buffer }) => buffer as ArrayBuffer)

@@ -2,8 +2,8 @@
  * One member's part of the cluster's certificate authority: creates the authority, distributes the cluster secret, and
  * issues and verifies certificates.
  */
-import { NitroError, certificateLeadMs, emptyBytes } from '../../../base/index.ts'
-import type { CertificateFacts, Certificates, Certified, KeyPair, Keys, Random } from '../../../base/index.ts'
+import { NitroError, certificateBackdateMs, emptyBytes } from '../../../base/index.ts'
+import type { CertificateInfo, Certificates, CertificateWithKey, KeyPair, Keys, Random } from '../../../base/index.ts'
 import { encodeTrustArgs, trustFields } from '../../../execution/index.ts'
 import type { Machine, SealedSecret } from '../../../execution/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
@@ -64,12 +64,12 @@ export class Authority {
     const machine = replica.group?.machine
     if (machine !== undefined) return machine
     throw replica.group === undefined
-      ? replica.notThereYet()
+      ? replica.noGroupError()
       : new NitroError('Unavailable', 'this node repairs its state')
   }
 
   get keyPair(): KeyPair {
-    return this.options.replica.vault.keys.pair
+    return this.options.replica.dataDirectory.keys.pair
   }
 
   /** The secret of the present authority; undefined if there is none, or if this member has no copy yet. */
@@ -82,7 +82,7 @@ export class Authority {
   }
 
   /** Throws `Unavailable` while this member can't issue. */
-  private issuer(): Certified {
+  private issuer(): CertificateWithKey {
     const authority = this.secret()?.authority(this.machine())
     if (authority !== undefined) return authority
     throw new NitroError('Unavailable', 'this member has not got the cluster secret yet: try again in some seconds', {
@@ -95,7 +95,7 @@ export class Authority {
    * becomes invalid. If another member's proposal commits first, that one wins.
    */
   async found(
-    wish: { readonly required: boolean; readonly permissions: boolean },
+    request: { readonly required: boolean; readonly permissions: boolean },
     options?: RequestOptions,
   ): Promise<void> {
     const { certificates, engine, keys, random, wallMs } = this.options
@@ -103,14 +103,14 @@ export class Authority {
     const epoch = (trust.authority?.epoch ?? 0) + 1
     const secret = new ClusterSecret(keys, epoch, random.bytes(secretBytes))
     const nowMs = wallMs()
-    const { certificate, key } = await certificates.found(nowMs - certificateLeadMs, nowMs + authorityMs)
+    const { certificate, key } = await certificates.found(nowMs - certificateBackdateMs, nowMs + authorityMs)
     const args = encodeTrustArgs({
       epoch,
       certificate,
       key: secret.lock(key),
-      required: wish.required,
+      required: request.required,
       seals: this.sealFor(secret, this.memberKeys()),
-      signingKey: wish.permissions ? random.bytes(signingKeyBytes) : emptyBytes,
+      signingKey: request.permissions ? random.bytes(signingKeyBytes) : emptyBytes,
     })
     await engine.command('nitro trust', 'found', args, options)
   }
@@ -141,7 +141,7 @@ export class Authority {
   }
 
   /** Issues a certificate with the given serial number. Throws `Unavailable`. */
-  async issue(wish: {
+  async issue(request: {
     readonly holder: string
     readonly publicKey: Uint8Array
     readonly serial: number
@@ -149,7 +149,7 @@ export class Authority {
     readonly hosts: readonly string[]
   }): Promise<Uint8Array> {
     const { certificates, wallMs } = this.options
-    return certificates.issue(this.issuer(), { ...wish, startMs: wallMs() - certificateLeadMs })
+    return certificates.issue(this.issuer(), { ...request, startMs: wallMs() - certificateBackdateMs })
   }
 
   /**
@@ -201,7 +201,7 @@ export class Authority {
     throw new NitroError('CertificateInvalid', 'the certificate is that of a member, not of a user')
   }
 
-  private checkDates({ startMs, endMs }: CertificateFacts): void {
+  private checkDates({ startMs, endMs }: CertificateInfo): void {
     const nowMs = this.options.wallMs()
     if (nowMs > endMs) throw invalid(`the certificate ended ${spanOf(nowMs - endMs)} ago`)
     if (nowMs < startMs) throw invalid(`the certificate begins in ${spanOf(startMs - nowMs)}; compare the clocks`)

@@ -52,14 +52,14 @@ export class NodeEncryption implements Encryption {
   /** This member's credentials from the cluster's authority, or a self-signed placeholder. */
   private ofCluster: ListenerCredentials | undefined
   /** The credentials that the listener presents, with all trusted authorities. */
-  private shown: ListenerCredentials | undefined
+  private presented: ListenerCredentials | undefined
   private ownEndMs: number | undefined
-  private shownToNamed: ListenerCredentials | undefined
+  private presentedBySni: ListenerCredentials | undefined
   /** Returns the operator's credentials for a host name (SNI), or undefined to use the default ones. */
   readonly named: ((host: string) => ListenerCredentials | undefined) | undefined
   /** Must be called once the node has made its first attempt to get a certificate. */
-  hasLooked!: () => void
-  private readonly looked = new Promise<void>((resolve) => (this.hasLooked = resolve))
+  firstAttemptDone!: () => void
+  private readonly firstAttempt = new Promise<void>((resolve) => (this.firstAttemptDone = resolve))
 
   constructor(options: NodeEncryptionOptions) {
     const { mode, listen, insecure, operator } = options
@@ -69,7 +69,7 @@ export class NodeEncryption implements Encryption {
     this.mode = mode ?? (isPlain ? (isLocal || operator !== undefined ? 'local' : 'off') : 'on')
     if (operator === undefined) return
     operator.changed = () => this.merge()
-    this.named = (host) => (operator.pair?.covers(host) === true ? this.shownToNamed : undefined)
+    this.named = (host) => (operator.pair?.covers(host) === true ? this.presentedBySni : undefined)
   }
 
   /** Whether a new cluster starts with TLS required and authentication enabled. */
@@ -116,13 +116,13 @@ export class NodeEncryption implements Encryption {
    */
   readonly prepare = async (): Promise<void> => {
     // A restarted member will have a real certificate shortly, so wait for its first attempt.
-    await this.looked
+    await this.firstAttempt
     if (this.ofCluster !== undefined) return
     const { certificates, wallMs } = this.options
     const nowMs = wallMs()
     const { key, certificate } = await certificates.found(nowMs - hourMs, nowMs + dayMs)
     const own = { key: certificates.pem('key', key), certificates: certificates.pem('certificate', certificate) }
-    if (this.ofCluster === undefined) this.show({ ...own, authorities: [] })
+    if (this.ofCluster === undefined) this.setCredentials({ ...own, authorities: [] })
   }
 
   private hasCertificate!: () => void
@@ -165,10 +165,10 @@ export class NodeEncryption implements Encryption {
     if (this.accepts() === 'never') this.port?.endPlain()
   }
 
-  readonly listener = (): ListenerCredentials => this.shown as ListenerCredentials
+  readonly listener = (): ListenerCredentials => this.presented as ListenerCredentials
 
   /** Uses these credentials for new connections. `endMs` is the certificate's expiry. */
-  show(credentials: ListenerCredentials, endMs?: number): void {
+  setCredentials(credentials: ListenerCredentials, endMs?: number): void {
     this.ownEndMs = endMs
     this.ofCluster = credentials
     this.merge()
@@ -183,15 +183,15 @@ export class NodeEncryption implements Encryption {
     // A resumed session skips certificate verification, so its tickets must become invalid when the list of authorities
     // changes.
     const ticketKeys = own.ticketKeys && trusted.length > 0 ? ticketKeysFor(own.ticketKeys, trusted) : own.ticketKeys
-    this.shown = trusted.length === 0 ? own : { ...own, authorities, ticketKeys }
-    this.shownToNamed = pair && { ...this.shown, key: pair.key, certificates: pair.certificates }
+    this.presented = trusted.length === 0 ? own : { ...own, authorities, ticketKeys }
+    this.presentedBySni = pair && { ...this.presented, key: pair.key, certificates: pair.certificates }
   }
 
   /** Members present no client certificate: they authenticate by signing their hello. */
   readonly own = (): Credentials | undefined => undefined
 
-  readonly judge = ({ certificates: shown }: LinkSecurity): NitroError | undefined => {
-    if (this.pinned === undefined || isMemberOf(this.options.certificates, this.pinned, shown)) return undefined
+  readonly judge = ({ certificates: presented }: LinkSecurity): NitroError | undefined => {
+    if (this.pinned === undefined || isMemberOf(this.options.certificates, this.pinned, presented)) return undefined
     const message = 'another cluster than that of the invite is at this address'
     return new NitroError('InviteInvalid', message, { details: { reason: 'of another cluster' } })
   }

@@ -2,7 +2,7 @@
 import type { Metrics, Scheduler } from '../../../base/index.ts'
 import type { NodeEncryption } from './encryption.ts'
 
-export interface MeasuredTrust {
+export interface TrustMetricsOptions {
   readonly encryption: NodeEncryption
   readonly metrics: Metrics
   readonly scheduler: Scheduler
@@ -12,12 +12,15 @@ export interface MeasuredTrust {
 const measureMs = 1_000
 
 /** Keeps the metrics of a node's port up to date until `end` resolves. */
-export function measureTrust({ encryption, metrics, scheduler, wallMs }: MeasuredTrust, end: Promise<unknown>): void {
-  let told = 0
+export function measureTrust(
+  { encryption, metrics, scheduler, wallMs }: TrustMetricsOptions,
+  end: Promise<unknown>,
+): void {
+  let reported = 0
   const measure = (): void => {
     const { done, waiting } = encryption.handshakes
-    metrics.add('nitrostate_trust_handshakes_total', done - told)
-    told = done
+    metrics.add('nitrostate_trust_handshakes_total', done - reported)
+    reported = done
     metrics.set('nitrostate_trust_handshakes_waiting', waiting)
     metrics.set('nitrostate_trust_plain_connections', encryption.plainConnections)
     const { endMs } = encryption

@@ -13,7 +13,7 @@ import { Authority, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { measureTrust } from './gauges.ts'
-import { TrustKeeper } from './keeper.ts'
+import { TrustReconciler } from './keeper.ts'
 import { TrustService } from './service.ts'
 
 export interface NodeTrustOptions {
@@ -28,7 +28,7 @@ export interface NodeTrustOptions {
 }
 
 /** A connection that can be closed when its certificate is revoked. */
-interface Endable {
+interface ClosableConnection {
   readonly destroyed: boolean
   destroy(): void
   once(event: 'close', run: () => void): void
@@ -40,7 +40,7 @@ export class NodeTrust {
   private readonly options: NodeTrustOptions
   /** Caches the certificate's user for connections that are not links (HTTP and gRPC). */
   private readonly seen = new WeakMap<LinkSecurity, CertifiedUser | 'nobody'>()
-  private readonly connections = new Map<Endable, CertifiedUser>()
+  private readonly connections = new Map<ClosableConnection, CertifiedUser>()
 
   constructor(options: NodeTrustOptions) {
     this.options = options
@@ -56,7 +56,7 @@ export class NodeTrust {
    * Starts background maintenance, which runs until the replica stops. `review` closes links whose certificate was
    * revoked; `move` changes this member's address.
    */
-  keep(review: () => void, move: (address: string) => Promise<void>): void {
+  start(review: () => void, move: (address: string) => Promise<void>): void {
     const { replica, ports, certificates, encryption } = this.options
     const { clock, scheduler, files, logger, metrics } = ports
     const both = (): void => {
@@ -64,7 +64,7 @@ export class NodeTrust {
       this.review()
     }
     const wallMs = (): number => clock.wallMs()
-    const keeper = new TrustKeeper({
+    const reconciler = new TrustReconciler({
       replica,
       authority: this.authority,
       encryption,
@@ -76,7 +76,7 @@ export class NodeTrust {
       review: both,
       move,
     })
-    void keeper.run()
+    void reconciler.run()
     if (encryption.hasPort) measureTrust({ encryption, metrics, scheduler, wallMs }, replica.stopped)
   }
 
@@ -128,12 +128,12 @@ export class NodeTrust {
     if (user === undefined) {
       user = this.userOf(security) ?? 'nobody'
       this.seen.set(security, user)
-      if (user !== 'nobody') this.follow(connection as Endable, user)
+      if (user !== 'nobody') this.follow(connection as ClosableConnection, user)
     }
     return user === 'nobody' ? undefined : user
   }
 
-  private follow(connection: Endable, user: CertifiedUser): void {
+  private follow(connection: ClosableConnection, user: CertifiedUser): void {
     if (connection.destroyed) return
     this.connections.set(connection, user)
     connection.once('close', () => this.connections.delete(connection))

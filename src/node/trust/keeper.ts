@@ -15,7 +15,7 @@ import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import type { ClusterSecret } from './secret.ts'
 
-export interface TrustKeeperOptions {
+export interface TrustReconcilerOptions {
   readonly replica: Replica
   readonly authority: Authority
   readonly encryption: NodeEncryption
@@ -36,14 +36,14 @@ const dayMs = 24 * hourMs
 const memberTtlMs = 30 * dayMs
 /** Wildcard addresses, which can be listened on but not advertised. */
 const anyHost: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
-const lookAgainMs = 10_000
+const intervalMs = 10_000
 const afterFailureMs = 200
 const ticketKeysBytes = 48
 /** Where `snapshot restore --keys` leaves the secret, sealed for this member. */
 export const restoredSecretName = 'secret'
 
 /** This member's current certificate. */
-interface Own extends Credentials {
+interface MemberCertificate extends Credentials {
   readonly epoch: number
   readonly endMs: number
   /** When it was issued. It is renewed at `renewMs`, halfway through its lifetime. */
@@ -51,13 +51,13 @@ interface Own extends Credentials {
   readonly renewMs: number
 }
 
-export class TrustKeeper {
-  private readonly options: TrustKeeperOptions
-  private own: Own | undefined
+export class TrustReconciler {
+  private readonly options: TrustReconcilerOptions
+  private own: MemberCertificate | undefined
   private shown = ''
   private isAlone = false
 
-  constructor(options: TrustKeeperOptions) {
+  constructor(options: TrustReconcilerOptions) {
     this.options = options
   }
 
@@ -65,20 +65,20 @@ export class TrustKeeper {
   async run(): Promise<void> {
     const { replica, scheduler, logger } = this.options
     while (!replica.ended) {
-      let pauseMs = lookAgainMs
+      let pauseMs = intervalMs
       let hasFailed = false
       // A change during the step must not be missed.
       const change = replica.nextChange()
       try {
         await this.step()
         if (this.own !== undefined)
-          pauseMs = Math.min(lookAgainMs, Math.max(1, this.own.renewMs - this.options.wallMs()))
+          pauseMs = Math.min(intervalMs, Math.max(1, this.own.renewMs - this.options.wallMs()))
       } catch (error) {
         logger.debug({ reason: messageOf(error) }, 'certificate maintenance failed and will be retried')
         pauseMs = afterFailureMs
         hasFailed = true
       }
-      this.options.encryption.hasLooked()
+      this.options.encryption.firstAttemptDone()
       await (hasFailed ? pause(scheduler, pauseMs) : atMost(scheduler, pauseMs, change))
     }
   }
@@ -89,7 +89,7 @@ export class TrustKeeper {
     const machine = group?.machine
     if (group === undefined || machine === undefined) return
     encryption.pinned = undefined
-    await this.moved(group.configuration)
+    await this.updateAddress(group.configuration)
     if (machine.trust.authority === undefined) {
       const { beginsEncrypted, signsLogins } = encryption
       if (!group.isLeader || !machine.activation.flagOn(trustFlag)) return
@@ -102,14 +102,14 @@ export class TrustKeeper {
     const secret = authority.secret()
     if (secret === undefined) return this.withoutSecret(machine)
     await this.share(secret, machine)
-    await this.show(secret, machine)
+    await this.refreshCredentials(secret, machine)
   }
 
   /**
    * Updates this member's address if it is registered on loopback but was restarted on an address that others can
    * reach.
    */
-  private async moved({ members }: Configuration): Promise<void> {
+  private async updateAddress({ members }: Configuration): Promise<void> {
     const { replica, move } = this.options
     const { address, name } = replica.options
     const known = members.find((member) => member.name === name)?.address
@@ -137,7 +137,7 @@ export class TrustKeeper {
     if (missing.length + gone.length > 0) await authority.share(secret, missing, gone)
   }
 
-  private async show(secret: ClusterSecret, machine: Machine): Promise<void> {
+  private async refreshCredentials(secret: ClusterSecret, machine: Machine): Promise<void> {
     const { certificates, encryption, wallMs } = this.options
     const nowMs = wallMs()
     const issuer = machine.trust.authority?.certificate
@@ -157,10 +157,10 @@ export class TrustKeeper {
       // hours later.
       ticketKeys: concatBytes(ticketKeys).subarray(0, ticketKeysBytes),
     }
-    encryption.show(credentials, this.own.endMs)
+    encryption.setCredentials(credentials, this.own.endMs)
   }
 
-  private async renewed(epoch: number, issuer: Uint8Array): Promise<Own> {
+  private async renewed(epoch: number, issuer: Uint8Array): Promise<MemberCertificate> {
     const { authority, certificates, replica, wallMs } = this.options
     const { name, address } = replica.options
     const hosts = new Set([parseAddress(address).host, 'localhost', '127.0.0.1', '::1'])
@@ -168,8 +168,8 @@ export class TrustKeeper {
     const nowMs = wallMs()
     const endMs = authority.endOf(memberTtlMs)
     // The serial does not come from the log, because a member must get a certificate even without a quorum.
-    const wish = { holder: `member/${name}`, publicKey, serial: Math.floor(nowMs), endMs, hosts: [...hosts] }
-    const own = await authority.issue(wish)
+    const request = { holder: `member/${name}`, publicKey, serial: Math.floor(nowMs), endMs, hosts: [...hosts] }
+    const own = await authority.issue(request)
     return {
       epoch,
       key: certificates.pem('key', key),
@@ -204,7 +204,7 @@ export class TrustKeeper {
     const couldBeOthers = group.configuration.members.length > 1
     if (!this.isAlone && couldBeOthers) {
       this.isAlone = true
-      await pause(scheduler, lookAgainMs)
+      await pause(scheduler, intervalMs)
       return
     }
     logger.warn(

@@ -3,12 +3,12 @@
  */
 import { checkLocalRequest, inviteRules } from '../../api/codec.ts'
 import type { Engine, Trust } from '../../api/index.ts'
-import { deedOf } from '../admin/acts.ts'
-import type { During } from '../admin/acts.ts'
+import { auditedCall } from '../admin/acts.ts'
+import type { RunAudited } from '../admin/acts.ts'
 import type { TrustService } from './service.ts'
 
 /** `by` is the engine of the caller. */
-export function localTrust(service: TrustService, by: Engine, during: During): Trust {
+export function localTrust(service: TrustService, by: Engine, runAudited: RunAudited): Trust {
   return {
     async status(options) {
       checkLocalRequest(options, 'status')
@@ -16,8 +16,12 @@ export function localTrust(service: TrustService, by: Engine, during: During): T
     },
     async invite(options) {
       inviteRules.check(options, 'invite')
-      const deed = deedOf('trust.invite', { user: options.user, service: options.service, role: options.role })
-      return during(deed, () => service.invite(by, options))
+      const operation = auditedCall('trust.invite', {
+        user: options.user,
+        service: options.service,
+        role: options.role,
+      })
+      return runAudited(operation, () => service.invite(by, options))
     },
     async invites(options) {
       checkLocalRequest(options, 'invites')
@@ -25,15 +29,15 @@ export function localTrust(service: TrustService, by: Engine, during: During): T
     },
     async revoke(what, options) {
       checkLocalRequest(options, 'revoke')
-      return during(deedOf('trust.revoke', { name: what }), () => service.revoke(by, what, options))
+      return runAudited(auditedCall('trust.revoke', { name: what }), () => service.revoke(by, what, options))
     },
     async replaceAuthority(options) {
       checkLocalRequest(options, 'replaceAuthority')
-      return during(deedOf('trust.replaceAuthority', {}), () => service.replaceAuthority(options))
+      return runAudited(auditedCall('trust.replaceAuthority', {}), () => service.replaceAuthority(options))
     },
     async require(required, options) {
       checkLocalRequest(options, 'require')
-      return during(deedOf('trust.require', { required }), () => service.require(by, required, options))
+      return runAudited(auditedCall('trust.require', { required }), () => service.require(by, required, options))
     },
   }
 }

@@ -47,7 +47,7 @@ export class OperatorCertificates {
   }
 
   /** Reads the files again every 10 s until `end` resolves. */
-  keep(end: Promise<unknown>): void {
+  reloadUntil(end: Promise<unknown>): void {
     let timer: Timer | undefined
     const next = (): void => {
       timer = this.options.scheduler.after(readAgainMs, () => void this.read().then(() => timer && next()))
@@ -64,17 +64,17 @@ export class OperatorCertificates {
     const { certFile, keyFile = certFile, trustedCaFile, wallMs } = this.options
     if (certFile !== undefined && keyFile !== undefined) {
       const hasEnded = this.pair !== undefined && this.pair.endMs < wallMs()
-      await this.look(this.own, [...new Set([certFile, keyFile])], hasEnded, async (contents) => {
+      await this.load(this.own, [...new Set([certFile, keyFile])], hasEnded, async (contents) => {
         this.pair = await readOperatorPair(contents, wallMs())
       })
     }
     if (trustedCaFile === undefined) return
-    await this.look(this.trusted, [trustedCaFile], false, async (contents) => {
+    await this.load(this.trusted, [trustedCaFile], false, async (contents) => {
       this.authorities = readOperatorAuthorities(contents)
     })
   }
 
-  private async look(
+  private async load(
     source: Source,
     paths: readonly string[],
     hasEnded: boolean,

@@ -7,7 +7,7 @@ import type { NodeOptions } from '../options.ts'
 import type { NodeEncryption } from './encryption.ts'
 
 /** Call it when the node is ready: only then it knows whether its cluster refuses plain text. */
-export function warnOfShutOutPages(
+export function warnIfBrowsersBlocked(
   { allowOrigin = [], certFile }: Pick<NodeOptions, 'allowOrigin' | 'certFile'>,
   encryption: NodeEncryption,
   logger: Logger,

@@ -10,7 +10,7 @@ import { SnapshotReceiver, nodeKeys, readSnapshotFile } from '../../storage/inde
 import { restoredSecretName } from './keeper.ts'
 
 /** The trust records found in a backup. */
-export interface KeptTrust {
+export interface BackupTrust {
   /** Whether there is an authority. */
   readonly isFounded: boolean
   /** Users and services that had certificates when the backup was made. */
@@ -25,7 +25,7 @@ export async function trustIn(
   file: string,
   crypto: Crypto,
   other: (key: Uint8Array, value: Uint8Array) => void,
-): Promise<KeptTrust> {
+): Promise<BackupTrust> {
   let isFounded = false
   const holders: string[] = []
   const seals = new Map<string, Uint8Array>()
@@ -47,7 +47,7 @@ export async function trustIn(
 }
 
 /** The cluster secret. `oldDir` is the data directory of any member of the old cluster. Throws `InvalidArgument`. */
-export async function secretOf({ seals }: KeptTrust, oldDir: string, files: Files): Promise<Uint8Array> {
+export async function secretOf({ seals }: BackupTrust, oldDir: string, files: Files): Promise<Uint8Array> {
   const old = await MemberKeys.read(files, oldDir)
   if (old === undefined)
     throw new NitroError('InvalidArgument', `${oldDir} has no keys: it is not a member's data directory`)
@@ -60,7 +60,7 @@ export async function secretOf({ seals }: KeptTrust, oldDir: string, files: File
 }
 
 /** Leaves the cluster secret in a new data directory, sealed for its member, which gives it to the others when the cluster has formed. */
-export async function keepSecret(
+export async function saveSecret(
   secret: Uint8Array,
   dataDir: string,
   { files, random = systemRandom }: { readonly files: Files; readonly random?: Random | undefined },

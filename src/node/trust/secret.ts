@@ -4,7 +4,7 @@
  * each member.
  */
 import { latin1, trustPurposes } from '../../../base/index.ts'
-import type { Certified, KeyPair, Keys } from '../../../base/index.ts'
+import type { CertificateWithKey, KeyPair, Keys } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 
 export const secretBytes = 32
@@ -40,7 +40,7 @@ export class ClusterSecret {
   }
 
   /** The authority with its private key; undefined if this secret is not its own. */
-  authority({ trust }: Machine): Certified | undefined {
+  authority({ trust }: Machine): CertificateWithKey | undefined {
     if (trust.authority === undefined) return undefined
     const key = this.keys.decrypt(this.derive(trustPurposes.authority), trust.authority.key)
     return key && { certificate: trust.authority.certificate, key }

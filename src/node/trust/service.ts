@@ -46,7 +46,7 @@ const takerBytes = 16
 const noAuthority = 'the cluster has no authority yet; the first "nitrostate invite" makes it'
 
 /** A new certificate, with everything else that its holder needs to connect. */
-export interface Issued {
+export interface IssuedCertificate {
   readonly holder: string
   readonly certificate: Uint8Array
   readonly authority: Uint8Array
@@ -67,26 +67,26 @@ export class TrustService {
   }
 
   /** Creates an invite. `by` is the caller's engine, so the state machine checks the caller's permission. */
-  async invite(by: Engine, wish: InviteOptions): Promise<{ readonly invite: string; readonly number: number }> {
+  async invite(by: Engine, request: InviteOptions): Promise<{ readonly invite: string; readonly number: number }> {
     const { authority, certificates, crypto, random } = this.options
-    const { user, service, role = '', learner = false } = wish
+    const { user, service, role = '', learner = false } = request
     if (user !== undefined && service !== undefined)
-      throw invalidWish('an invite is for a user or for a service, not both')
-    if (service !== undefined && !isServiceName(service)) throw invalidWish(`"${service}" is not NAMESPACE/NAME`)
+      throw invalidInvite('an invite is for a user or for a service, not both')
+    if (service !== undefined && !isServiceName(service)) throw invalidInvite(`"${service}" is not NAMESPACE/NAME`)
     if (service !== undefined && isRoleOfMany(service))
-      throw invalidWish(
+      throw invalidInvite(
         `"${service}" is the role of all ${service.split('/')[1]}s of that namespace: choose another name`,
       )
     if (user?.includes('/') === true)
-      throw invalidWish('a name with a slash is a service: use service in place of user')
+      throw invalidInvite('a name with a slash is a service: use service in place of user')
     // Check now: the state machine would create the invite and reject the name only later.
     if (utf8(user ?? '').length > authLimits.nameBytes)
-      throw invalidWish(`the name of a user has at most ${authLimits.nameBytes} bytes`)
+      throw invalidInvite(`the name of a user has at most ${authLimits.nameBytes} bytes`)
     const kind = user === undefined ? (service === undefined ? 'member' : 'service') : 'user'
     const endless = kind === 'service'
-    const { uses = endless ? 0 : 1 } = wish
-    const lastsMs = durationOf(wish, 'ttl') ?? (endless ? 0 : inviteTtlMs)
-    const given = requestOf(wish)
+    const { uses = endless ? 0 : 1 } = request
+    const lastsMs = durationOf(request, 'ttl') ?? (endless ? 0 : inviteTtlMs)
+    const given = requestOf(request)
     if (authority.machine().trust.authority === undefined) await this.found(given)
     const secret = random.bytes(secretBytes)
     const name = user ?? service ?? ''
@@ -182,7 +182,12 @@ export class TrustService {
   }
 
   /** Gives a user or service its first certificate. Throws `InviteInvalid`. */
-  async enter(number: number, secret: Uint8Array, publicKey: Uint8Array, options: RequestOptions): Promise<Issued> {
+  async enter(
+    number: number,
+    secret: Uint8Array,
+    publicKey: Uint8Array,
+    options: RequestOptions,
+  ): Promise<IssuedCertificate> {
     const { authority, crypto } = this.options
     await this.caughtUp(options)
     const invite = authority.machine().trust.invites.get(number)
@@ -197,7 +202,11 @@ export class TrustService {
   }
 
   /** Issues a new certificate to the holder of a valid one. Throws `CertificateRevoked`. */
-  async renew(by: CertifiedUser | undefined, publicKey: Uint8Array, options: RequestOptions): Promise<Issued> {
+  async renew(
+    by: CertifiedUser | undefined,
+    publicKey: Uint8Array,
+    options: RequestOptions,
+  ): Promise<IssuedCertificate> {
     if (by === undefined || by.holder === '') {
       throw new NitroError('CertificateInvalid', 'only the holder of a certificate of this cluster can renew it')
     }
@@ -207,7 +216,12 @@ export class TrustService {
     return this.issue(by.holder, publicKey, serial, endMs)
   }
 
-  private async issue(holder: string, publicKey: Uint8Array, serial: number, endMs: number): Promise<Issued> {
+  private async issue(
+    holder: string,
+    publicKey: Uint8Array,
+    serial: number,
+    endMs: number,
+  ): Promise<IssuedCertificate> {
     const { authority } = this.options
     const hosts = ['localhost', '127.0.0.1', '::1']
     const certificate = await authority.issue({ holder, publicKey, serial, endMs, hosts })
@@ -219,7 +233,7 @@ export class TrustService {
   async revoke(by: Engine, what: string | number, options: RequestOptions = {}): Promise<void> {
     if (typeof what === 'number') {
       const answer = by.command('nitro trust', 'revoke', encodeTrustArgs({ invite: what }), options)
-      return named(answer, `there is no invite ${what}`)
+      return explainNotFound(answer, `there is no invite ${what}`)
     }
     await by.command('nitro trust', 'revoke', encodeTrustArgs({ holder: `user/${what}` }), options)
     await this.caughtUp(options)
@@ -247,7 +261,10 @@ export class TrustService {
       const message = `linked in plain text with ${names}: first restart every member with --tls both`
       throw new NitroError('Conflict', message, { retryable: false })
     }
-    await named(by.command('nitro trust', 'require', encodeTrustArgs({ required: isRequired }), options), noAuthority)
+    await explainNotFound(
+      by.command('nitro trust', 'require', encodeTrustArgs({ required: isRequired }), options),
+      noAuthority,
+    )
   }
 
   async status(): Promise<TrustStatus> {
@@ -327,7 +344,7 @@ function requestOf({ timeoutMs, signal }: RequestOptions): RequestOptions {
 }
 
 /** Adds a message to `NotFound`, since the state machine returns only the code. */
-async function named(answer: Promise<unknown>, missing: string): Promise<void> {
+async function explainNotFound(answer: Promise<unknown>, missing: string): Promise<void> {
   try {
     await answer
   } catch (error) {
@@ -335,6 +352,6 @@ async function named(answer: Promise<unknown>, missing: string): Promise<void> {
   }
 }
 
-function invalidWish(why: string): NitroError {
+function invalidInvite(why: string): NitroError {
   return new NitroError('InvalidArgument', why)
 }

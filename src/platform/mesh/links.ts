@@ -13,14 +13,14 @@ export const idBytes = 8
 const timeoutMs = 5_000
 
 /** The parts of a mesh that differ between Node and browsers. */
-export interface MeshPlace {
+export interface MeshRuntime {
   readonly transport: Transport
   /** Whether this process is only a relay client, which dials no addresses but the configured ones. */
-  readonly isGuest: boolean
+  readonly isRelayClient: boolean
   /** Returns an error if the address must not be dialed. */
-  shuns?(address: string): NitroError | undefined
+  checkAddress?(address: string): NitroError | undefined
   /** Returns an error if the peer must not be admitted. */
-  judge?(link: Link): NitroError | undefined
+  verifyPeer?(link: Link): NitroError | undefined
   close?(): void
 }
 
@@ -28,7 +28,7 @@ export class MeshLinks {
   /** Why the last attempt at an address of `join` has failed. */
   readonly reasons = new Map<string, NitroError>()
   private readonly settings: MeshSettings
-  private readonly place: MeshPlace
+  private readonly runtime: MeshRuntime
   private readonly gossip: Gossip
   private readonly hello: Hello
   /** Functions that cancel the dials and handshakes in flight. */
@@ -36,9 +36,9 @@ export class MeshLinks {
   private readonly ends = new Set<Promise<unknown>>()
   private isClosed = false
 
-  constructor(settings: MeshSettings, place: MeshPlace, id: Uint8Array, gossip: Gossip) {
+  constructor(settings: MeshSettings, runtime: MeshRuntime, id: Uint8Array, gossip: Gossip) {
     this.settings = settings
-    this.place = place
+    this.runtime = runtime
     this.gossip = gossip
     this.hello = { ...clientHello('mesh', id), protocolMin: 2, role: 'device', extra: utf8(settings.name) }
   }
@@ -47,13 +47,13 @@ export class MeshLinks {
   async dial(address: string): Promise<void> {
     const { scheduler, join, logger } = this.settings
     try {
-      const shunned = this.place.shuns?.(address)
-      if (shunned !== undefined) throw shunned
+      const refusal = this.runtime.checkAddress?.(address)
+      if (refusal !== undefined) throw refusal
       const dialing = new AbortController()
-      const link = await this.attempt(this.place.transport.dial(address, { timeoutMs, signal: dialing.signal }), () =>
+      const link = await this.attempt(this.runtime.transport.dial(address, { timeoutMs, signal: dialing.signal }), () =>
         dialing.abort(),
       )
-      const verify = (theirs: Hello): NitroError | undefined => this.judge(theirs, link)
+      const verify = (theirs: Hello): NitroError | undefined => this.verifyPeer(theirs, link)
       const session = await this.attempt(connectSession(link, this.hello, { scheduler, timeoutMs, verify }), () =>
         link.close(),
       )
@@ -74,7 +74,7 @@ export class MeshLinks {
     const { scheduler, logger } = this.settings
     // The handshake itself reports the wrong role to clients and apps that dial a mesh by mistake.
     const answer = (theirs: Hello): Hello | NitroError =>
-      (theirs.role === 'device' ? this.judge(theirs, link) : undefined) ?? this.hello
+      (theirs.role === 'device' ? this.verifyPeer(theirs, link) : undefined) ?? this.hello
     try {
       this.adopt(await this.attempt(acceptSession(link, { scheduler, timeoutMs, answer }), () => link.close()))
     } catch (thrown) {
@@ -88,9 +88,9 @@ export class MeshLinks {
     return work.finally(() => this.attempts.delete(end))
   }
 
-  private judge({ extra, startId, formatMin, formatMax }: Hello, link: Link): NitroError | undefined {
-    const stranger = this.place.judge?.(link)
-    if (stranger !== undefined) return stranger
+  private verifyPeer({ extra, startId, formatMin, formatMax }: Hello, link: Link): NitroError | undefined {
+    const refusal = this.runtime.verifyPeer?.(link)
+    if (refusal !== undefined) return refusal
     if (!equalBytes(extra, this.hello.extra))
       return new NitroError('PermissionDenied', 'the two ends name different meshes')
     if (formatMin > this.hello.formatMax || formatMax < this.hello.formatMin || startId.length !== idBytes)
@@ -125,7 +125,7 @@ export class MeshLinks {
   async close(): Promise<void> {
     this.isClosed = true
     for (const end of this.attempts) end()
-    this.place.close?.()
+    this.runtime.close?.()
     await Promise.all(this.ends)
   }
 }

@@ -5,14 +5,14 @@
 import { NitroError, checkObject, checkTimeout, hex, messageOf, silentLogger, stackOf } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
-import type { GossipContext, GossipProtocol, Line, MeshMember } from '../../../net/gossip/index.ts'
+import type { GossipContext, GossipProtocol, RelayConnection, MeshMember } from '../../../net/gossip/index.ts'
 import { isPermanentRefusal, parseAddress } from '../../../net/index.ts'
 import type { Link, Listener } from '../../../net/index.ts'
 import { requestRules } from '../../api/codec.ts'
 import type { Presence, PresenceChange, RequestOptions } from '../../api/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import { MeshLinks, idBytes } from './links.ts'
-import type { MeshPlace } from './links.ts'
+import type { MeshRuntime } from './links.ts'
 import { invalid } from './options.ts'
 import type { MeshSettings } from './options.ts'
 
@@ -25,7 +25,7 @@ export interface Mesh {
   /** An ephemeral value for each member, which lasts as long as that member does. */
   readonly presence: Presence
   /** Internal: the relay connection that `connect` uses to share documents. */
-  readonly line: Line
+  readonly line: RelayConnection
   /**
    * Resolves when another member is known. Throws the refusal when all addresses of `join` have refused (`PermissionDenied`,
    * `EncryptionRequired` ...), and `Unavailable` with each one's reason after 10 s or `timeoutMs`. The mesh goes on trying.
@@ -55,21 +55,21 @@ export interface Mesh {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-const lookMs = 10
-const partingMs = 1_000
+const pollMs = 10
+const closeTimeoutMs = 1_000
 
-export async function openMeshAt(place: MeshPlace, settings: MeshSettings): Promise<Mesh> {
+export async function openMeshAt(runtime: MeshRuntime, settings: MeshSettings): Promise<Mesh> {
   let mesh: OpenMesh | undefined
   let listener: Listener | undefined
   // A peer that connects before the mesh exists will dial again.
   const accept = (link: Link): void => (mesh === undefined ? link.close() : void mesh.links.accept(link))
   try {
     if (settings.listen !== undefined)
-      listener = await place.transport.listen(settings.listen, accept, { exclusive: true })
-    mesh = new OpenMesh(place, settings, listener)
+      listener = await runtime.transport.listen(settings.listen, accept, { exclusive: true })
+    mesh = new OpenMesh(runtime, settings, listener)
     return mesh
   } catch (error) {
-    place.close?.()
+    runtime.close?.()
     await listener?.close()
     throw error
   }
@@ -79,7 +79,7 @@ class OpenMesh implements Mesh {
   readonly id: string
   readonly address: string
   readonly presence: Presence
-  readonly line: Line
+  readonly line: RelayConnection
   readonly links: MeshLinks
   private readonly settings: MeshSettings
   private readonly listener: Listener | undefined
@@ -88,27 +88,27 @@ class OpenMesh implements Mesh {
   private readonly topics = new Map<string, Set<(value: Value, from: string) => void>>()
   private closing: Promise<void> | undefined
 
-  constructor(place: MeshPlace, settings: MeshSettings, listener: Listener | undefined) {
+  constructor(runtime: MeshRuntime, settings: MeshSettings, listener: Listener | undefined) {
     const id = settings.random.bytes(idBytes)
     this.id = hex(id)
     this.address = listener?.address ?? ''
     this.settings = settings
     this.listener = listener
     const shown = new Map<string, Value>()
-    const onlookers = new Set<(change: PresenceChange) => void>()
+    const presenceListeners = new Set<(change: PresenceChange) => void>()
     const gossip = new Gossip({
       ...settings,
       id: this.id,
       address: settings.advertise ?? dialable(this.address),
-      isGuest: place.isGuest,
+      dialsJoinOnly: runtime.isRelayClient,
       dial: (address) => void this.links.dial(address),
       guard: (run) => this.guard(run),
-      memberChanged: (member) => this.tell(this.watchers, member),
-      published: (topic, value, from) => this.tell(this.topics.get(topic) ?? [], value, from),
+      memberChanged: (member) => this.notify(this.watchers, member),
+      published: (topic, value, from) => this.notify(this.topics.get(topic) ?? [], value, from),
       shown: (member, value) => {
         if (value === undefined) shown.delete(member)
         else shown.set(member, value)
-        this.tell(onlookers, { id: member, value })
+        this.notify(presenceListeners, { id: member, value })
       },
     })
     this.gossip = gossip
@@ -116,14 +116,14 @@ class OpenMesh implements Mesh {
       id: this.id,
       set: (value) => gossip.show(value),
       others: () => new Map(shown),
-      watch: (onlooker) => listen(onlookers, onlooker),
+      watch: (presenceListener) => listen(presenceListeners, presenceListener),
     }
-    this.line = gossip.relay.line('mesh')
-    this.links = new MeshLinks(settings, place, id, gossip)
+    this.line = gossip.relay.localConnection('mesh')
+    this.links = new MeshLinks(settings, runtime, id, gossip)
     gossip.start()
   }
 
-  private tell<Given extends unknown[]>(listeners: Iterable<(...given: Given) => void>, ...given: Given): void {
+  private notify<Given extends unknown[]>(listeners: Iterable<(...given: Given) => void>, ...given: Given): void {
     for (const listener of [...listeners]) this.guard(() => listener(...given))
   }
 
@@ -157,7 +157,7 @@ class OpenMesh implements Mesh {
         const lines = others.map((address, at) => `; ${address}: ${reasons[at]?.message ?? 'no answer yet'}`)
         throw new NitroError('Unavailable', `no other member of the mesh was reached${lines.join('')}`)
       }
-      await pause(scheduler, lookMs)
+      await pause(scheduler, pollMs)
     }
   }
 
@@ -201,7 +201,7 @@ class OpenMesh implements Mesh {
     // Deferred, because a handler may call this from within the gossip layer.
     this.closing ??= Promise.resolve().then(async () => {
       this.gossip.close()
-      await atMost(this.settings.scheduler, partingMs, this.links.close())
+      await atMost(this.settings.scheduler, closeTimeoutMs, this.links.close())
       await this.listener?.close()
     })
     return this.closing

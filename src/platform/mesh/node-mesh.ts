@@ -17,8 +17,11 @@ export async function openMesh(options: MeshOptions): Promise<Mesh> {
   const { identity, insecure, ports } = options
   const { scheduler, allowOrigins, listen, join } = settings
   const given = ports?.transport
-  const shuns = identity === undefined && insecure !== true && given === undefined ? beyondLoopback : () => undefined
-  const refusal = [...join, ...(listen === undefined ? [] : [listen])].map(shuns).find((one) => one !== undefined)
+  const checkAddress =
+    identity === undefined && insecure !== true && given === undefined ? beyondLoopback : () => undefined
+  const refusal = [...join, ...(listen === undefined ? [] : [listen])]
+    .map(checkAddress)
+    .find((one) => one !== undefined)
   if (refusal !== undefined) throw refusal
   const trust = identity === undefined ? undefined : await trustOf(identity, settings)
   const encryption = trust?.encryption
@@ -27,7 +30,13 @@ export async function openMesh(options: MeshOptions): Promise<Mesh> {
     given ??
     wsTransport({ scheduler, insecure, encryption, allowOrigins, linksPages: true })
   return openMeshAt(
-    { transport, shuns, isGuest: false, judge: (link) => trust?.judge(link), close: () => trust?.close() },
+    {
+      transport,
+      checkAddress,
+      isRelayClient: false,
+      verifyPeer: (link) => trust?.verifyPeer(link),
+      close: () => trust?.close(),
+    },
     settings,
   )
 }

@@ -123,15 +123,15 @@ export function checkMeshOptions(options: MeshOptions): MeshSettings {
     allowOrigins: new Set(
       texts(options.allowOrigin, 'allowOrigin', "['https://app.example']").map((one) => readOrigin(one)),
     ),
-    logger: having(options.logger ?? silentLogger, 'logger', ['debug', 'warn', 'error']),
-    metrics: having(options.metrics ?? silentMetrics, 'metrics', ['add', 'set']),
+    logger: checkMethods(options.logger ?? silentLogger, 'logger', ['debug', 'warn', 'error']),
+    metrics: checkMethods(options.metrics ?? silentMetrics, 'metrics', ['add', 'set']),
     clock: ports?.clock ?? systemClock,
     scheduler: ports?.scheduler ?? systemScheduler,
     random: ports?.random ?? systemRandom,
   }
 }
 
-function having<T>(given: T, what: string, methods: readonly (keyof T & string)[]): T {
+function checkMethods<T>(given: T, what: string, methods: readonly (keyof T & string)[]): T {
   if (methods.every((method) => typeof given[method] === 'function')) return given
   throw invalid(`${what} must be an object with the methods ${methods.join(', ')}`)
 }

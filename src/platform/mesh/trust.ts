@@ -40,7 +40,7 @@ export class MeshTrust {
     return this.shown
   }
 
-  judge({ security, page }: Link): NitroError | undefined {
+  verifyPeer({ security, page }: Link): NitroError | undefined {
     const { identity } = this
     // Ignore a browser's certificate: it may present it on behalf of any page.
     const certificate = page === undefined ? security?.certificates[0] : undefined

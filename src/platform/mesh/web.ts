@@ -21,5 +21,5 @@ export async function openMesh(options: MeshOptions): Promise<Mesh> {
       'a web page can neither listen nor have an identity: join a member that has its origin in allowOrigin',
     )
   const transport = options.ports?.transport ?? webTransport({ scheduler: settings.scheduler })
-  return openMeshAt({ transport, isGuest: true }, settings)
+  return openMeshAt({ transport, isRelayClient: true }, settings)
 }

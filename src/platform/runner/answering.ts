@@ -8,10 +8,10 @@ import { many, type } from '../service/index.ts'
 import type { Context, Many, Schema } from '../service/index.ts'
 import type { RunningHost } from './host/host.ts'
 import { isName } from './host/placements.ts'
-import { noReader } from './state/asking.ts'
-import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
+import { logsDenied } from './state/asking.ts'
+import type { InstanceStats, LogLine, LogsQuery } from './state/asking.ts'
 import { logsKey } from './state/keys.ts'
-import type { ServicePlace } from './state/model.ts'
+import type { ServiceId } from './state/model.ts'
 import type { SystemMachine } from './system/machine.ts'
 
 /** Limits concurrent log readers, because each holds an open file and a buffer for every instance. */
@@ -20,7 +20,7 @@ const readersMax = 32
 const allowedMs = 5_000
 
 /** `logs` must be declared as streaming, because only streaming calls may last indefinitely. */
-export const askedEndpoints: {
+export const queryEndpoints: {
   readonly logs: { readonly output: Many<Schema<readonly LogLine[]>> }
   readonly stats: object
 } = {
@@ -28,23 +28,23 @@ export const askedEndpoints: {
   stats: {},
 }
 
-export interface AnsweringOptions {
+export interface QueryHandlerOptions {
   readonly auth: Pick<Auth, 'allows'>
   readonly host: Pick<RunningHost, 'stats'>
   readonly machine: Pick<SystemMachine, 'readLogs'>
   readonly monotonicMs: () => number
 }
 
-export interface Answers {
+export interface QueryHandlers {
   readonly logs: (input: unknown, context: Context) => AsyncIterable<readonly LogLine[]>
   readonly stats: (input: unknown, context: Context) => Promise<readonly InstanceStats[]>
 }
 
-export function answersOf({ auth, host, machine, monotonicMs }: AnsweringOptions): Answers {
+export function queryHandlers({ auth, host, machine, monotonicMs }: QueryHandlerOptions): QueryHandlers {
   let readers = 0
-  const admit = async (service: ServicePlace, { user = '', signal }: Context): Promise<number> => {
+  const admit = async (service: ServiceId, { user = '', signal }: Context): Promise<number> => {
     if (await auth.allows(user, 'read', logsKey(service), { signal })) return monotonicMs() + allowedMs
-    throw noReader(user, service)
+    throw logsDenied(user, service)
   }
   return {
     async *logs(input, context) {
@@ -74,14 +74,14 @@ function wrong(member: string, what: string): NitroError {
   return new NitroError('InvalidArgument', `${member} must be ${what}`)
 }
 
-function serviceOf(input: unknown): ServicePlace {
+function serviceOf(input: unknown): ServiceId {
   const { namespace, name } = Object(input) as Record<string, unknown>
   if (typeof namespace !== 'string' || !isName(namespace)) throw wrong('namespace', 'the name of a namespace')
   if (typeof name !== 'string' || !isName(name)) throw wrong('name', 'the name of a service')
   return { namespace, name }
 }
 
-function questionOf(input: unknown): LogsQuestion {
+function questionOf(input: unknown): LogsQuery {
   const given = Object(input) as Record<string, unknown>
   const count = (member: string): number | undefined => {
     const value = given[member] ?? undefined

@@ -9,12 +9,12 @@ import type { App, CallOptions } from '../service/index.ts'
 import { pause } from '../../waiting/index.ts'
 import { valueOf } from './deploy/reading.ts'
 import { runnerService } from './state/asking.ts'
-import type { InstanceStats, LogLine, LogsQuestion } from './state/asking.ts'
+import type { InstanceStats, LogLine, LogsQuery } from './state/asking.ts'
 import { hostsPrefix } from './state/keys.ts'
-import type { ServicePlace } from './state/model.ts'
+import type { ServiceId } from './state/model.ts'
 import { readHost } from './state/values.ts'
 
-export interface Asker {
+export interface RunnerClient {
   /** An app of the namespace `nitro`. */
   readonly app: Pick<App, 'call' | 'callMany'>
   readonly store: Pick<Store, 'range'>
@@ -27,18 +27,18 @@ export interface Asker {
 export type OfHost<T> = T & { readonly host: string }
 
 /** A runner that gave no answer. */
-export interface Silence {
+export interface RunnerFailure {
   readonly host: string
   readonly error: unknown
 }
 
 /** The interval between checks for runners that are new or have returned. */
-const againMs = 1_000
+const retryMs = 1_000
 
 /** Runner addresses by host name. A dead runner's address remains until its lease expires. */
 type Addresses = Map<string, string>
 
-async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSignal): Promise<void> {
+async function readAddresses({ store }: RunnerClient, into: Addresses, signal?: AbortSignal): Promise<void> {
   const { entries } = await store.range({ prefix: hostsPrefix, consistency: 'committed', signal })
   into.clear()
   for (const entry of entries) {
@@ -51,22 +51,22 @@ async function readAddresses({ store }: Asker, into: Addresses, signal?: AbortSi
  * Selects a host's runner from the registry, which names the certificate to expect. A runner that was refused its host
  * name also has a registry entry, but no host key.
  */
-function to(host: string, addresses: Addresses, { headers }: Asker): CallOptions {
+function to(host: string, addresses: Addresses, { headers }: RunnerClient): CallOptions {
   return { headers, where: ({ address }) => address === addresses.get(host) }
 }
 
 /** Throws only if the runners can't be listed. */
-export async function askStats(
-  asker: Asker,
-  { namespace, name }: ServicePlace,
-): Promise<{ readonly stats: readonly OfHost<InstanceStats>[]; readonly silent: readonly Silence[] }> {
+export async function fetchStats(
+  client: RunnerClient,
+  { namespace, name }: ServiceId,
+): Promise<{ readonly stats: readonly OfHost<InstanceStats>[]; readonly silent: readonly RunnerFailure[] }> {
   const stats: OfHost<InstanceStats>[] = []
-  const silent: Silence[] = []
+  const silent: RunnerFailure[] = []
   const addresses: Addresses = new Map()
   const ask = async (host: string): Promise<void> => {
     try {
-      const options = { ...to(host, addresses, asker), timeoutMs: asker.timeoutMs, idempotent: true }
-      const answer = await asker.app.call<readonly InstanceStats[]>(
+      const options = { ...to(host, addresses, client), timeoutMs: client.timeoutMs, idempotent: true }
+      const answer = await client.app.call<readonly InstanceStats[]>(
         runnerService,
         'stats',
         { namespace, name },
@@ -77,19 +77,19 @@ export async function askStats(
       silent.push({ host, error })
     }
   }
-  await readAddresses(asker, addresses)
+  await readAddresses(client, addresses)
   await Promise.all([...addresses.keys()].map(ask))
   return { stats, silent }
 }
 
-export interface LogsAsker extends Asker {
+export interface LogsClient extends RunnerClient {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly scheduler: Scheduler
   readonly signal: AbortSignal
   /** Receives a batch of lines. The next batch is delivered after it resolves. */
   readonly take: (lines: readonly OfHost<LogLine>[]) => Promise<void>
   /** Called once each time that a runner stops answering. */
-  readonly silent: (silence: Silence) => void
+  readonly silent: (silence: RunnerFailure) => void
 }
 
 /**
@@ -97,28 +97,28 @@ export interface LogsAsker extends Asker {
  * and fetches the missed lines when a runner returns. Resolves with the number of runners queried. Throws if the caller
  * may not read the logs.
  */
-export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise<number> {
+export async function fetchLogs(client: LogsClient, question: LogsQuery): Promise<number> {
   const stop = new AbortController()
-  const signal = AbortSignal.any([asker.signal, stop.signal])
+  const signal = AbortSignal.any([client.signal, stop.signal])
   const feeds = new Map<string, Feed>()
   const addresses: Addresses = new Map()
   const added = (): readonly Feed[] =>
     [...addresses.keys()].flatMap((host) => {
       if (feeds.has(host)) return []
-      const feed = new Feed(host, to(host, addresses, asker), { ...asker, signal }, question)
+      const feed = new Feed(host, to(host, addresses, client), { ...client, signal }, question)
       feeds.set(host, feed)
       return feed
     })
   try {
-    await readAddresses(asker, addresses, signal)
+    await readAddresses(client, addresses, signal)
     const first = added()
-    await merge(first, asker.take)
+    await merge(first, client.take)
     const follow = (feed: Feed): void => void feed.follow().catch((error: unknown) => stop.abort(error))
     if (question.follow) first.forEach(follow)
     while (question.follow && !signal.aborted) {
-      await pause(asker.scheduler, againMs, signal)
+      await pause(client.scheduler, retryMs, signal)
       // Runners keep working while the cluster is unavailable, so keep reading from them.
-      await readAddresses(asker, addresses, signal).catch(() => undefined)
+      await readAddresses(client, addresses, signal).catch(() => undefined)
       added().forEach(follow)
     }
     stop.signal.throwIfAborted()
@@ -128,7 +128,7 @@ export async function askLogs(asker: LogsAsker, question: LogsQuestion): Promise
   }
 }
 
-async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<void> {
+async function merge(feeds: readonly Feed[], take: LogsClient['take']): Promise<void> {
   let heads = await Promise.all(feeds.map(async (feed) => ({ feed, lines: await feed.next() })))
   for (;;) {
     heads = heads.filter(({ lines }) => lines.length > 0)
@@ -151,10 +151,10 @@ async function merge(feeds: readonly Feed[], take: LogsAsker['take']): Promise<v
 class Feed {
   private readonly host: string
   private readonly options: CallOptions
-  private readonly asker: LogsAsker
+  private readonly client: LogsClient
   private readonly beganAt: number
   /** The query for the next call. */
-  private question: LogsQuestion
+  private question: LogsQuery
   private call: { readonly answers: AsyncIterator<readonly LogLine[]>; readonly stop: AbortController } | undefined
   /**
    * Per instance: how many lines with the timestamp `question.since` were delivered, and how many of them the current
@@ -168,26 +168,26 @@ class Feed {
   private wasCaughtUp = false
   private isSilent = false
 
-  constructor(host: string, options: CallOptions, asker: LogsAsker, question: LogsQuestion) {
+  constructor(host: string, options: CallOptions, client: LogsClient, question: LogsQuery) {
     this.host = host
     this.options = options
-    this.asker = asker
+    this.client = client
     this.question = question
-    this.beganAt = asker.clock.wallMs()
+    this.beganAt = client.clock.wallMs()
   }
 
   async follow(): Promise<void> {
-    const { scheduler, signal, take } = this.asker
+    const { scheduler, signal, take } = this.client
     while (!signal.aborted) {
       const lines = await this.next()
       if (lines.length > 0) await take(lines)
-      else if (this.call === undefined) await pause(scheduler, againMs, signal)
+      else if (this.call === undefined) await pause(scheduler, retryMs, signal)
     }
   }
 
   /** Returns the next batch; empty at the end of the existing lines, or if the runner does not answer. */
   async next(): Promise<readonly OfHost<LogLine>[]> {
-    const { host, asker } = this
+    const { host, client } = this
     try {
       const { done, value } = await this.answer()
       if (done === true) this.call = undefined
@@ -198,17 +198,17 @@ class Feed {
       }
       if (done !== true) this.caughtUp()
     } catch (error) {
-      if (asker.signal.aborted) return []
+      if (client.signal.aborted) return []
       if (isNitroError(error) && ['PermissionDenied', 'UserEmpty', 'InvalidAuthToken'].includes(error.code)) throw error
       this.call = undefined
-      if (!this.isSilent) asker.silent({ host, error })
+      if (!this.isSilent) client.silent({ host, error })
       this.isSilent = true
     }
     return []
   }
 
   private async answer(): Promise<IteratorResult<readonly LogLine[], unknown>> {
-    const { app, scheduler, timeoutMs, signal } = this.asker
+    const { app, scheduler, timeoutMs, signal } = this.client
     if (this.call === undefined) {
       const stop = new AbortController()
       const options = { ...this.options, signal: AbortSignal.any([signal, stop.signal]) }
@@ -224,7 +224,7 @@ class Feed {
   }
 
   private isNew({ at, instance }: LogLine): boolean {
-    if (!this.hasLines || at > (this.question.since ?? 0)) this.goOnAt(at)
+    if (!this.hasLines || at > (this.question.since ?? 0)) this.resumeAt(at)
     const left = this.repeated.get(instance) ?? 0
     if (left > 0) this.repeated.set(instance, left - 1)
     else if (at === this.question.since) this.given.set(instance, (this.given.get(instance) ?? 0) + 1)
@@ -237,12 +237,12 @@ class Feed {
    */
   private caughtUp(): void {
     const { since = 0 } = this.question
-    if (!this.wasCaughtUp) this.goOnAt(this.hasLines ? since + 1 : Math.max(since, Math.floor(this.beganAt)))
+    if (!this.wasCaughtUp) this.resumeAt(this.hasLines ? since + 1 : Math.max(since, Math.floor(this.beganAt)))
     this.isCaughtUp = true
     this.wasCaughtUp = true
   }
 
-  private goOnAt(since: number): void {
+  private resumeAt(since: number): void {
     this.question = { ...this.question, since, tail: Number.MAX_SAFE_INTEGER }
     this.given = new Map()
     this.repeated = new Map()

@@ -3,14 +3,14 @@
  * code.
  */
 export * from './codec.ts'
-export type { Preparation, Prepared, Preparer } from './host/preparing.ts'
+export type { Preparation, PreparedRelease, Preparer } from './host/preparing.ts'
 export { startHost } from './host/host.ts'
 export type { HostOptions, RunningHost } from './host/host.ts'
 export type * from './host/ports.ts'
 export { type PlannerOptions, runPlanner } from './plan/planner.ts'
 export { type PreparerOptions, createPreparer } from './prepare/preparer.ts'
-export { askLogs, askStats } from './asking.ts'
-export type { Asker, OfHost, Silence } from './asking.ts'
+export { fetchLogs, fetchStats } from './asking.ts'
+export type { RunnerClient, OfHost, RunnerFailure } from './asking.ts'
 export { startRunner } from './runner.ts'
 export type { Runner, RunnerOptions } from './runner.ts'
 export { openMachine } from './system/machine.ts'

@@ -10,7 +10,7 @@ import type { Client } from '../../client/index.ts'
 import { createApp, service } from '../service/index.ts'
 import type { App } from '../service/index.ts'
 import { unlessAborted } from '../../waiting/index.ts'
-import { answersOf, askedEndpoints } from './answering.ts'
+import { queryHandlers, queryEndpoints } from './answering.ts'
 import { startHost } from './host/host.ts'
 import type { RunningHost } from './host/host.ts'
 import { runPlanner } from './plan/planner.ts'
@@ -104,7 +104,7 @@ function appOf(options: RunnerOptions, advertise: string, host: () => RunningHos
   const { client, machine, name, listen, logger = silentLogger, metrics } = options
   // App settings in the runner's environment must not apply to the runner's own app.
   const alone = { environment: {}, logger, readFile: () => Promise.resolve(undefined), onEnd: () => () => undefined }
-  const { logs, stats } = answersOf({
+  const { logs, stats } = queryHandlers({
     auth: client.auth,
     machine,
     monotonicMs: () => systemClock.monotonicMs(),
@@ -123,5 +123,5 @@ function appOf(options: RunnerOptions, advertise: string, host: () => RunningHos
     metrics,
     limits: { callsMax },
     ports: { host: alone },
-  }).handle(service(runnerService, { ...askedEndpoints, relay: relayEndpoint }), { logs, stats, relay })
+  }).handle(service(runnerService, { ...queryEndpoints, relay: relayEndpoint }), { logs, stats, relay })
 }

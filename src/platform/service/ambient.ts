@@ -3,7 +3,7 @@ import { newAsyncContext } from '../../../base/index.ts'
 
 const context = newAsyncContext()
 
-export interface Ambient {
+export interface ParentCall {
   /** Aborts when the caller no longer waits for the parent call. */
   readonly signal: AbortSignal
   /** The parent call's deadline on the monotonic clock, or Infinity. */
@@ -13,11 +13,11 @@ export interface Ambient {
 }
 
 /** Runs a handler in an async context from which its outgoing calls inherit. */
-export function within<T>(ambient: Ambient, run: () => T): T {
-  return context.run(ambient, run)
+export function withParentCall<T>(parentCall: ParentCall, run: () => T): T {
+  return context.run(parentCall, run)
 }
 
 /** The call that is being handled here, if any. */
-export function ambient(): Ambient | undefined {
-  return context.get() as Ambient | undefined
+export function parentCall(): ParentCall | undefined {
+  return context.get() as ParentCall | undefined
 }

@@ -14,69 +14,69 @@ import { topicsService } from './broadcast/topic.ts'
 import { codecTable } from './codecs/table.ts'
 import type { Definition } from './definition/contract.ts'
 import type { Instance, Registration } from './discovery/discovery.ts'
-import { httpDoor } from './door/door.ts'
-import type { HttpDoor } from './door/door.ts'
-import { encrypted, isEverywhere, toldTo } from './ground.ts'
-import type { Ground, GroundPorts } from './ground.ts'
+import { createHttpListener } from './door/door.ts'
+import type { HttpListener } from './door/door.ts'
+import { injectedTransport, isWildcardAddress, absoluteAddress } from './ground.ts'
+import type { AppContext, AppPorts } from './ground.ts'
 import { addressesOf, firstFree, hostsIn } from './listening.ts'
-import { createOnce } from './once/create.ts'
-import type { ClosableOnce } from './once/create.ts'
+import { createIdempotency } from './once/create.ts'
+import type { ClosableIdempotency } from './once/create.ts'
 import type { AppSettings } from './options.ts'
-import { createRights } from './rights/create.ts'
-import type { ClusterRights } from './rights/create.ts'
-import type { Rights } from './rights/rights.ts'
-import { createServing } from './serve/create-serving.ts'
-import type { Serving } from './serve/serving.ts'
+import { createAuthorizer } from './rights/create.ts'
+import type { ClusterAuthorizer } from './rights/create.ts'
+import type { Authorizer } from './rights/rights.ts'
+import { createDispatcher } from './serve/create-serving.ts'
+import type { Dispatcher } from './serve/serving.ts'
 import type { State } from './state.ts'
-import { AcceptedCalls, linkLimitsOf, ownLine } from './wire/port.ts'
-import type { Line } from './wire/line.ts'
+import { AcceptedConnections, linkLimitsOf, inProcessConnection } from './wire/port.ts'
+import type { RpcConnection } from './wire/line.ts'
 
-export interface AnsweringOptions {
+export interface AppServerOptions {
   readonly settings: AppSettings
-  readonly ports: GroundPorts
-  readonly ground: Ground
+  readonly ports: AppPorts
+  readonly appContext: AppContext
   /** Returns the cluster, or an in-memory node that is opened on first use. */
   readonly state: () => Promise<State['value']>
-  readonly handlers: readonly Given[]
+  readonly handlers: readonly HandlerRegistration[]
   readonly subscriptions: readonly Subscription[]
 }
 
 /** The arguments of one `app.handle()` call. Without `service`, the handlers belong to the app's own service. */
-export interface Given {
+export interface HandlerRegistration {
   readonly service: Definition | undefined
   readonly handlers: Handlers
 }
 
 /** The placeholder address at which an app without a port calls itself. */
-export const nowhere = 'own'
+export const inProcessAddress = 'own'
 const idBytes = 8
 /** Extra time for callers to disconnect after their last call has ended. */
-const partingMs = 1_000
+const disconnectGraceMs = 1_000
 
-export class Answering {
-  readonly serving: Serving
+export class AppServer {
+  readonly dispatcher: Dispatcher
   /** The address that is listened on; undefined for an app that only calls itself. */
   address: string | undefined
-  private readonly options: AnsweringOptions
-  private readonly calls: AcceptedCalls
+  private readonly options: AppServerOptions
+  private readonly calls: AcceptedConnections
   private readonly subscriptions: Subscriptions
-  private readonly once: ClosableOnce
-  private readonly rights: Rights & Partial<ClusterRights>
-  private readonly door: HttpDoor
+  private readonly once: ClosableIdempotency
+  private readonly authorizer: Authorizer & Partial<ClusterAuthorizer>
+  private readonly httpListener: HttpListener
   private listener: Listener | undefined
   private registration: Registration | undefined
   private isDraining = false
 
-  constructor(options: AnsweringOptions) {
-    const { settings, ports, ground, state } = options
+  constructor(options: AppServerOptions) {
+    const { settings, ports, appContext, state } = options
     const { limits, logger, metrics, timeoutMs, version } = settings
     const { clock, scheduler, random } = ports
     this.options = options
-    this.rights = this.newRights()
-    this.once = createOnce({ clock, scheduler, state, namespace: ground.namespace, logger })
-    const around = settings.plugins.flatMap(({ handle }) => handle ?? [])
+    this.authorizer = this.newAuthorizer()
+    this.once = createIdempotency({ clock, scheduler, state, namespace: appContext.namespace, logger })
+    const interceptors = settings.plugins.flatMap(({ handle }) => handle ?? [])
     const engine = async (): Promise<Engine> => (await state()).engine
-    this.serving = createServing({
+    this.dispatcher = createDispatcher({
       clock,
       scheduler,
       limits,
@@ -86,23 +86,23 @@ export class Answering {
       metrics,
       once: this.once,
       codecs: settings.codecs,
-      rights: this.rights,
-      around,
+      authorizer: this.authorizer,
+      interceptors,
       engine,
     })
-    for (const { service, handlers } of options.handlers) this.serving.add(service ?? ground.name, handlers)
+    for (const { service, handlers } of options.handlers) this.dispatcher.add(service ?? appContext.name, handlers)
     this.subscriptions = new Subscriptions(options.subscriptions, {
       clock,
       scheduler,
       logger,
       metrics,
-      around,
+      interceptors,
       engine,
     })
-    if (options.subscriptions.length > 0) this.serving.add(topicsService, this.subscriptions.handlers, true)
-    const take = this.serving.take.bind(this.serving)
-    this.calls = new AcceptedCalls({ scheduler, random, limits, logger, take })
-    this.door = httpDoor({
+    if (options.subscriptions.length > 0) this.dispatcher.add(topicsService, this.subscriptions.handlers, true)
+    const take = this.dispatcher.take.bind(this.dispatcher)
+    this.calls = new AcceptedConnections({ scheduler, random, limits, logger, take })
+    this.httpListener = createHttpListener({
       take,
       limits,
       clock,
@@ -111,24 +111,24 @@ export class Answering {
       allowOrigin: [...settings.allowOrigins],
       hosts: hostsIn(settings.advertise, settings.listen),
       directory: {
-        own: ground.name,
-        services: () => this.serving.services,
-        describe: (service) => this.serving.describe(service),
+        own: appContext.name,
+        services: () => this.dispatcher.services,
+        describe: (service) => this.dispatcher.describe(service),
       },
       home: () => ({
-        name: ground.name,
+        name: appContext.name,
         version,
-        services: this.serving.services.map((one) => this.serving.describe(one)),
+        services: this.dispatcher.services.map((one) => this.dispatcher.describe(one)),
       }),
       isDraining: () => this.isDraining,
     })
   }
 
-  private newRights(): Rights & Partial<ClusterRights> {
-    const { ground, ports, settings } = this.options
-    if (ground.state === undefined) return { admit: () => undefined }
-    const { namespace, user, state } = ground
-    return createRights({ auth: state.value.auth, clock: ports.clock, logger: settings.logger, namespace, user })
+  private newAuthorizer(): Authorizer & Partial<ClusterAuthorizer> {
+    const { appContext, ports, settings } = this.options
+    if (appContext.state === undefined) return { admit: () => undefined }
+    const { namespace, user, state } = appContext
+    return createAuthorizer({ auth: state.value.auth, clock: ports.clock, logger: settings.logger, namespace, user })
   }
 
   /**
@@ -136,39 +136,41 @@ export class Answering {
    * `InvalidArgument`.
    */
   async open(closing: AbortSignal): Promise<void> {
-    await this.rights.check?.()
+    await this.authorizer.check?.()
     await this.listen()
     const registering = this.register()
     // Registration waits as long as the cluster is unreachable, which must not block shutdown. Closing the discovery
     // source stops the retries.
-    const givenUp = whenAborted(closing).then(() => atMost(this.options.ports.scheduler, partingMs, registering))
+    const givenUp = whenAborted(closing).then(() =>
+      atMost(this.options.ports.scheduler, disconnectGraceMs, registering),
+    )
     await Promise.race([registering, givenUp])
   }
 
   /** Serves one more call, and then calls `done`. */
   onlyOnce(done: () => void): void {
-    this.serving.onDone = () => {
-      this.serving.onDone = undefined
-      void this.serving.drain(0)
+    this.dispatcher.onDone = () => {
+      this.dispatcher.onDone = undefined
+      void this.dispatcher.drain(0)
       done()
     }
   }
 
   private async listen(): Promise<void> {
-    const { settings, ground, ports } = this.options
-    const { listen = ground.source === undefined ? undefined : 0 } = settings
+    const { settings, appContext, ports } = this.options
+    const { listen = appContext.source === undefined ? undefined : 0 } = settings
     if (listen === undefined) return
-    const { http, http2, webSocket, allowOrigins } = this.door
+    const { http, http2, webSocket, allowOrigins } = this.httpListener
     const addresses = addressesOf(listen)
     // Workers of node:cluster can share a port for calls, but a broadcast must reach each worker. A port range also
     // asks for an unshared port.
     const getsBroadcasts =
-      ground.source?.register !== undefined && this.options.subscriptions.some(({ queue }) => queue === '')
+      appContext.source?.register !== undefined && this.options.subscriptions.some(({ queue }) => queue === '')
     const exclusive = getsBroadcasts || addresses.length > 1
     this.listener = await firstFree(addresses, (address) => {
-      const encryption = ground.links.listening(address)
+      const encryption = appContext.tls.listening(address)
       const transport =
-        encrypted(ports, encryption) ??
+        injectedTransport(ports, encryption) ??
         socketTransport({
           ...ports,
           ...linkLimitsOf(settings.limits),
@@ -184,26 +186,26 @@ export class Answering {
   }
 
   private async register(): Promise<void> {
-    const { ground, settings, ports } = this.options
-    if (this.address === undefined || ground.source?.register === undefined) return
-    const address = this.advertised() ?? toldTo(this.address)
-    if (isEverywhere(address)) {
+    const { appContext, settings, ports } = this.options
+    if (this.address === undefined || appContext.source?.register === undefined) return
+    const address = this.advertised() ?? absoluteAddress(this.address)
+    if (isWildcardAddress(address)) {
       const message = `others can't reach ${address}: say with advertise by which address they can`
       throw new NitroError('InvalidArgument', message)
     }
     const { version, startId } = settings
     const id = `${startId === undefined ? '' : `${startId}-`}${hex(ports.random.bytes(idBytes))}`
     // An app without handlers registers as a subscriber with no topics, so that no call is routed to it.
-    const { services } = this.serving
+    const { services } = this.dispatcher
     const instances = (services.length > 0 ? services : [topicsService]).map((service): Instance => ({
       id,
       service,
       address,
-      user: ground.user,
+      user: appContext.user,
       version,
       metadata: this.metadataOf(service),
     }))
-    this.registration = await ground.source.register(instances)
+    this.registration = await appContext.source.register(instances)
   }
 
   /** Returns the `advertise` option, with port 0 replaced by the listening port. */
@@ -215,21 +217,23 @@ export class Answering {
 
   /** Returns the registry metadata of this app's instance of a service. */
   metadataOf(service: string): Readonly<Record<string, string>> {
-    return service === topicsService ? this.subscriptions.told : this.options.settings.metadata
+    return service === topicsService ? this.subscriptions.metadata : this.options.settings.metadata
   }
 
   /** Whether an instance at this address is this app. */
   isOwn(address: string): boolean {
     const advertise = this.advertised()
     return (
-      address === nowhere || address === advertise || (this.address !== undefined && address === toldTo(this.address))
+      address === inProcessAddress ||
+      address === advertise ||
+      (this.address !== undefined && address === absoluteAddress(this.address))
     )
   }
 
   /** Opens an in-process connection on which the app calls itself. */
-  ownLine(): Promise<Line> {
+  connectInProcess(): Promise<RpcConnection> {
     const { settings, ports } = this.options
-    return ownLine({ ...ports, limits: settings.limits, take: this.serving.take.bind(this.serving) })
+    return inProcessConnection({ ...ports, limits: settings.limits, take: this.dispatcher.take.bind(this.dispatcher) })
   }
 
   /** Deregisters the app, and waits until no call is running and no new call can arrive. */
@@ -239,20 +243,20 @@ export class Answering {
     const endMs = clock.monotonicMs() + settings.drainMs
     this.isDraining = true
     await this.registration?.close()
-    this.door.drain()
+    this.httpListener.drain()
     const leftMs = (): number => Math.max(0, endMs - clock.monotonicMs())
-    const parted = this.calls.drain(leftMs() + partingMs)
-    await atMost(scheduler, leftMs(), parted)
-    await this.serving.drain(leftMs())
+    const disconnected = this.calls.drain(leftMs() + disconnectGraceMs)
+    await atMost(scheduler, leftMs(), disconnected)
+    await this.dispatcher.drain(leftMs())
     await this.subscriptions.drain(leftMs())
-    await parted
+    await disconnected
   }
 
   async close(): Promise<void> {
     await this.listener?.close()
-    this.door.close()
+    this.httpListener.close()
     // If the cluster is unreachable, closing the session of the idempotency claims would take a full timeout. It
     // expires anyway.
-    await atMost(this.options.ports.scheduler, partingMs, this.once.close())
+    await atMost(this.options.ports.scheduler, disconnectGraceMs, this.once.close())
   }
 }

@@ -5,8 +5,8 @@
 import { NitroError, OptionRules, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Node } from '../../node/index.ts'
 import type { Client } from '../../client/index.ts'
-import { Answering } from './answering.ts'
-import type { Given } from './answering.ts'
+import { AppServer } from './answering.ts'
+import type { HandlerRegistration } from './answering.ts'
 import type {
   App,
   AppOptions,
@@ -21,25 +21,25 @@ import type { Subscription } from './broadcast/inbox.ts'
 import { subscriptionOf } from './broadcast/subscriptions.ts'
 import { topicOf } from './broadcast/topic.ts'
 import type { Topic } from './broadcast/topic.ts'
-import { createCalling } from './call/create.ts'
-import type { Calling } from './call/calling.ts'
+import { createCaller } from './call/create.ts'
+import type { Caller } from './call/calling.ts'
 import type { Config, ConfigOptions } from './config/api.ts'
 import { Configs } from './config/config.ts'
 import { env } from './config/env.ts'
 import type { ForwardedAnswer, ForwardedCall } from './call/forward.ts'
-import { check, inputRefused } from './definition/check.ts'
+import { check, invalidInput } from './definition/check.ts'
 import type { Definition, Endpoints } from './definition/contract.ts'
 import type { Description } from './definition/describe.ts'
 import type { ClientOf, HandlersOf } from './definition/inference.ts'
 import { serviceName } from './definition/names.ts'
 import type { Instances, ServiceSummary, Source } from './discovery/discovery.ts'
-import { Dials, layGround } from './ground.ts'
-import type { Ground, GroundPorts } from './ground.ts'
+import { TransportCache, openAppContext } from './ground.ts'
+import type { AppContext, AppPorts } from './ground.ts'
 import { systemHost } from './host.ts'
 import type { Host } from './host.ts'
 import { readOptions } from './options.ts'
 import type { AppSettings } from './options.ts'
-import { ownSource } from './own-source.ts'
+import { localSource } from './own-source.ts'
 import type { Records, RecordsOptions } from './records/api.ts'
 import { engineRecords } from './records/engine.ts'
 import { Tables } from './records/records.ts'
@@ -50,8 +50,8 @@ import { openState, untilReached } from './state.ts'
 import type { State } from './state.ts'
 import type { Stream, StreamOptions } from './streams/api.ts'
 import { Streams } from './streams/streams.ts'
-import { dialLine, linkLimitsOf } from './wire/port.ts'
-import type { Line } from './wire/line.ts'
+import { dialApp, linkLimitsOf } from './wire/port.ts'
+import type { RpcConnection } from './wire/line.ts'
 
 const subscribeRules = new OptionRules<{ queue: string }>({ queue: 'string' })
 const runRules = new OptionRules<{ once: boolean; signal: AbortSignal }>({ once: 'truthy', signal: 'signal' })
@@ -68,9 +68,9 @@ export function createApp(options: AppOptions = {}): App {
 class ServiceApp implements App {
   private readonly options: AppSettings
   private readonly host: Host
-  private readonly ports: GroundPorts
-  private readonly dials: Dials
-  private readonly calling: Calling
+  private readonly ports: AppPorts
+  private readonly transports: TransportCache
+  private readonly caller: Caller
   private readonly configs: Configs
   private readonly tables: Tables
   private readonly streams: Streams
@@ -78,18 +78,18 @@ class ServiceApp implements App {
   private readonly known: { namespace: string | undefined; state: Node | Client | undefined }
   /** Used only to validate handlers as soon as they are registered. */
   private readonly checked: EndpointTable
-  private readonly given: Given[] = []
+  private readonly given: HandlerRegistration[] = []
   private readonly subscriptions: Subscription[] = []
   private readonly closing = new AbortController()
   private ownName: string | undefined
-  private ground: Promise<Ground> | undefined
-  private leaveIdentity: (() => void) | undefined
+  private appContext: Promise<AppContext> | undefined
+  private stopWatchingIdentity: (() => void) | undefined
   private stored: Promise<State> | undefined
-  private answering: Answering | undefined
+  private server: AppServer | undefined
   private starting: Promise<void> | undefined
   private ending: Promise<void> | undefined
   /** Set when draining has finished. Until then, handlers can still write and make calls. */
-  private isOver = false
+  private isStopped = false
   /** Callbacks that resolve pending `run()` calls after shutdown. */
   private readonly runs: (() => void)[] = []
 
@@ -98,25 +98,25 @@ class ServiceApp implements App {
     this.options = settings
     this.host = host
     this.ports = { clock: systemClock, scheduler: systemScheduler, random: systemRandom, ...settings.ports }
-    this.dials = new Dials(this.ports, linkLimitsOf(limits))
+    this.transports = new TransportCache(this.ports, linkLimitsOf(limits))
     this.checked = new EndpointTable(version)
     this.ownName = settings.name
-    this.calling = createCalling({
+    this.caller = createCaller({
       ...this.ports,
       limits,
       timeoutMs,
       codecs,
       logger,
       metrics,
-      around: plugins.flatMap(({ call }) => call ?? []),
+      interceptors: plugins.flatMap(({ call }) => call ?? []),
       source: () => this.source(),
       dial: (to, options) => this.dial(to, options),
     })
     this.tables = new Tables({
       ...this.ports,
       logger,
-      place: async () => ({
-        namespace: (await this.standing()).namespace,
+      backend: async () => ({
+        namespace: (await this.getContext()).namespace,
         store: settings.records ?? engineRecords((await this.state()).store),
       }),
     })
@@ -124,8 +124,8 @@ class ServiceApp implements App {
       ...this.ports,
       host,
       logger,
-      store: async () => (await this.reached(() => this.state())).store,
-      usual: () => [this.settings(), env()],
+      store: async () => (await this.whenReachable(() => this.state())).store,
+      defaultSources: () => [this.settings(), env()],
     })
     this.known = { namespace: settings.namespace, state: undefined }
     this.streams = new Streams({
@@ -135,13 +135,13 @@ class ServiceApp implements App {
       timeoutMs,
       drainMs: settings.drainMs,
       known: this.known,
-      around: plugins.flatMap(({ handle }) => handle ?? []),
-      site: async () => ({ state: await this.state(), namespace: (await this.standing()).namespace }),
+      interceptors: plugins.flatMap(({ handle }) => handle ?? []),
+      backend: async () => ({ state: await this.state(), namespace: (await this.getContext()).namespace }),
     })
   }
 
   get address(): string | undefined {
-    return this.isOver ? undefined : this.answering?.address
+    return this.isStopped ? undefined : this.server?.address
   }
 
   name(name: string): this {
@@ -152,7 +152,7 @@ class ServiceApp implements App {
 
   handle<E extends Endpoints>(first: Handlers | Definition<E>, second?: HandlersOf<E>): this {
     this.checkNotStarted('handle')
-    const given: Given =
+    const given: HandlerRegistration =
       second === undefined
         ? { service: undefined, handlers: first as Handlers }
         : { service: first as Definition, handlers: second }
@@ -184,36 +184,36 @@ class ServiceApp implements App {
   ): Promise<Delivery> {
     const { name, schema } = topicOf(topic)
     // Send the original message, not the schema's output. The subscriber applies the schema again.
-    if (schema !== undefined) await check(schema, message, inputRefused)
-    return this.calling.broadcast(name, message, options)
+    if (schema !== undefined) await check(schema, message, invalidInput)
+    return this.caller.broadcast(name, message, options)
   }
 
   call<T>(service: string, endpoint: string, input?: unknown, options: CallOptions = {}): Promise<T> {
-    return this.calling.call(service, endpoint, input, options) as Promise<T>
+    return this.caller.call(service, endpoint, input, options) as Promise<T>
   }
 
   callMany<T>(service: string, endpoint: string, input?: unknown, options: CallOptions = {}): AsyncIterable<T> {
-    return this.calling.callMany(service, endpoint, input, options) as AsyncIterable<T>
+    return this.caller.callMany(service, endpoint, input, options) as AsyncIterable<T>
   }
 
   client<E extends Endpoints>(definition: Definition<E>, options: CallOptions = {}): ClientOf<E> {
-    return this.calling.client(definition, options)
+    return this.caller.client(definition, options)
   }
 
   forward(call: ForwardedCall): Promise<ForwardedAnswer> {
-    return this.calling.forward(call)
+    return this.caller.forward(call)
   }
 
   services(): Promise<readonly ServiceSummary[]> {
-    return this.calling.services()
+    return this.caller.services()
   }
 
   describe(service: string): Promise<Description> {
-    return this.calling.describe(service)
+    return this.caller.describe(service)
   }
 
   instances(service: string): Promise<Instances> {
-    return this.calling.instances(service)
+    return this.caller.instances(service)
   }
 
   records<T = Uint8Array, In = T>(table: string, options?: RecordsOptions<T, In>): Records<T, In> {
@@ -226,7 +226,7 @@ class ServiceApp implements App {
   }
 
   settings(name?: string): Settings {
-    return new StoredSettings({ ...this.ports, state: () => this.state(), names: () => this.standing() }, name)
+    return new StoredSettings({ ...this.ports, state: () => this.state(), names: () => this.getContext() }, name)
   }
 
   stream<In, Out>(name: string, options: StreamOptions<In, Out> = {}): Stream<In, Out> {
@@ -234,7 +234,7 @@ class ServiceApp implements App {
   }
 
   async state(): Promise<Node | Client> {
-    const { state } = await this.standing()
+    const { state } = await this.getContext()
     if (state !== undefined) return state.value
     this.checkOpen()
     this.stored ??= openState(this.options, this.host.environment)
@@ -243,7 +243,7 @@ class ServiceApp implements App {
   }
 
   /** Retries `reach` while the cluster is unreachable. */
-  private reached<T>(reach: () => Promise<T>): Promise<T> {
+  private whenReachable<T>(reach: () => Promise<T>): Promise<T> {
     const { logger } = this.options
     return untilReached(reach, {
       scheduler: this.ports.scheduler,
@@ -252,41 +252,41 @@ class ServiceApp implements App {
     })
   }
 
-  private standing(): Promise<Ground> {
+  private getContext(): Promise<AppContext> {
     this.checkOpen()
-    this.ground ??= this.lay().catch((error: unknown) => {
+    this.appContext ??= this.openContext().catch((error: unknown) => {
       // The next call tries again.
-      this.ground = undefined
+      this.appContext = undefined
       throw error
     })
-    return this.ground
+    return this.appContext
   }
 
-  private async lay(): Promise<Ground> {
-    const ground = await layGround({ ...this.options, name: this.ownName }, this.host.environment, this.ports)
-    Object.assign(this.known, { namespace: ground.namespace, state: ground.state?.value })
-    this.leaveIdentity = ground.identity?.renewed(() => this.calling.renewed())
-    return ground
+  private async openContext(): Promise<AppContext> {
+    const appContext = await openAppContext({ ...this.options, name: this.ownName }, this.host.environment, this.ports)
+    Object.assign(this.known, { namespace: appContext.namespace, state: appContext.state?.value })
+    this.stopWatchingIdentity = appContext.identity?.renewed(() => this.caller.renewed())
+    return appContext
   }
 
   private checkOpen(): void {
-    if (this.isOver) throw closed()
+    if (this.isStopped) throw closed()
   }
 
   /** Calls made during startup wait for it to finish, because they may target the app itself. */
   private async source(): Promise<Source> {
     await this.starting
-    const { source } = await this.standing()
-    return source ?? ownSource(() => this.answering)
+    const { source } = await this.getContext()
+    return source ?? localSource(() => this.server)
   }
 
   private async dial(
     to: { readonly address: string; readonly user: string | undefined },
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
-  ): Promise<Line> {
-    if (this.answering?.isOwn(to.address) === true) return this.answering.ownLine()
-    const { links } = await this.standing()
-    return dialLine(this.dials.by(links.dialing(to)), to.address, {
+  ): Promise<RpcConnection> {
+    if (this.server?.isOwn(to.address) === true) return this.server.connectInProcess()
+    const { tls } = await this.getContext()
+    return dialApp(this.transports.by(tls.dialing(to)), to.address, {
       ...this.ports,
       ...options,
       limits: this.options.limits,
@@ -302,14 +302,14 @@ class ServiceApp implements App {
     if (this.ending !== undefined) throw closed()
     const { plugins } = this.options
     try {
-      const ground = await this.reached(() => this.standing())
+      const appContext = await this.whenReachable(() => this.getContext())
       // A runner considers an app ready once it has registered, so even an app that only consumes must register.
       const isAwaited = this.options.startId !== undefined && this.options.listen !== undefined
       if (isAwaited || this.given.length + this.subscriptions.length > 0) {
-        this.answering = new Answering({
+        this.server = new AppServer({
           settings: this.options,
           ports: this.ports,
-          ground,
+          appContext,
           handlers: this.given,
           subscriptions: this.subscriptions,
           state: () => this.state(),
@@ -317,7 +317,7 @@ class ServiceApp implements App {
       }
       for (const { start } of plugins) await start?.(this)
       await this.streams.ready()
-      await this.answering?.open(this.closing.signal)
+      await this.server?.open(this.closing.signal)
       for (const { ready } of plugins) await ready?.(this)
     } catch (error) {
       this.starting = undefined
@@ -330,7 +330,7 @@ class ServiceApp implements App {
   async run(options: { readonly once?: boolean; readonly signal?: AbortSignal } = {}): Promise<void> {
     runRules.check(options, 'run()')
     const { once = false, signal } = options
-    const isOver = new Promise<void>((resolve) => {
+    const isStopped = new Promise<void>((resolve) => {
       if (this.ending === undefined) this.runs.push(resolve)
       else resolve()
     })
@@ -339,9 +339,9 @@ class ServiceApp implements App {
     signal?.addEventListener('abort', end, { once: true })
     try {
       await this.start()
-      if (once) this.answering?.onlyOnce(end)
+      if (once) this.server?.onlyOnce(end)
       if (signal?.aborted === true) end()
-      await isOver
+      await isStopped
       await this.ending
     } finally {
       leave()
@@ -370,18 +370,18 @@ class ServiceApp implements App {
       }
     }
     for (const { drain } of last) if (drain !== undefined) await each(() => drain(this))
-    await each(() => this.answering?.drain())
+    await each(() => this.server?.drain())
     await consumed
     await this.streams.close()
     await each(() => this.tables.close())
-    this.isOver = true
+    this.isStopped = true
     this.configs.close()
-    await each(() => this.calling.close())
-    await each(() => this.answering?.close())
-    const ground = await this.ground?.catch(() => undefined)
-    this.leaveIdentity?.()
-    await each(() => ground?.source?.close())
-    await each(() => ground?.state?.close())
+    await each(() => this.caller.close())
+    await each(() => this.server?.close())
+    const appContext = await this.appContext?.catch(() => undefined)
+    this.stopWatchingIdentity?.()
+    await each(() => appContext?.source?.close())
+    await each(() => appContext?.state?.close())
     await each(async () => (await this.stored)?.close())
     for (const { stop } of last) if (stop !== undefined) await each(() => stop(this))
     for (const run of this.runs) run()

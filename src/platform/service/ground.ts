@@ -12,15 +12,14 @@ import type { Source } from './discovery/discovery.ts'
 import { serviceName } from './definition/names.ts'
 import type { Environment } from './host.ts'
 import type { AppSettings } from './options.ts'
-import { createLinks } from './rights/links.ts'
-import type { Links } from './rights/links.ts'
+import { createTlsPolicy } from './rights/links.ts'
+import type { TlsPolicy } from './rights/links.ts'
 import { hasCluster, openState } from './state.ts'
 import type { State } from './state.ts'
 
-export type GroundPorts = Pick<ServicePorts, 'clock' | 'scheduler' | 'random'> &
-  Pick<Partial<ServicePorts>, 'transport'>
+export type AppPorts = Pick<ServicePorts, 'clock' | 'scheduler' | 'random'> & Pick<Partial<ServicePorts>, 'transport'>
 
-export interface Ground {
+export interface AppContext {
   /** The name of the app's own service: from the options, else from the identity, else `app`. */
   readonly name: string
   readonly namespace: string
@@ -31,11 +30,15 @@ export interface Ground {
   readonly state: State | undefined
   /** Undefined if the app can only find its own services. */
   readonly source: Source | undefined
-  readonly links: Links
+  readonly tls: TlsPolicy
 }
 
 /** Connects to the cluster, if there is one. */
-export async function layGround(settings: AppSettings, environment: Environment, ports: GroundPorts): Promise<Ground> {
+export async function openAppContext(
+  settings: AppSettings,
+  environment: Environment,
+  ports: AppPorts,
+): Promise<AppContext> {
   const state = hasCluster(settings, environment) ? await openState(settings, environment) : undefined
   const identity = state !== undefined && 'identity' in state.value ? state.value.identity : undefined
   const user = identity?.user
@@ -49,17 +52,17 @@ export async function layGround(settings: AppSettings, environment: Environment,
     user,
     state,
     source: discovery?.open({ ...ports, logger: settings.logger, namespace }),
-    links: createLinks({ identity, namespace }),
+    tls: createTlsPolicy({ identity, namespace }),
   }
 }
 
 /** Caches the transports for outgoing calls, one per encryption configuration. */
-export class Dials {
-  private readonly ports: GroundPorts
+export class TransportCache {
+  private readonly ports: AppPorts
   private readonly limits: LinkLimits
   private readonly made = new Map<Encryption | undefined, Transport>()
 
-  constructor(ports: GroundPorts, limits: LinkLimits) {
+  constructor(ports: AppPorts, limits: LinkLimits) {
     this.ports = ports
     this.limits = limits
   }
@@ -67,7 +70,8 @@ export class Dials {
   by(encryption: Encryption | undefined): Transport {
     let transport = this.made.get(encryption)
     if (transport === undefined) {
-      transport = encrypted(this.ports, encryption) ?? socketTransport({ ...this.ports, ...this.limits, encryption })
+      transport =
+        injectedTransport(this.ports, encryption) ?? socketTransport({ ...this.ports, ...this.limits, encryption })
       this.made.set(encryption, transport)
     }
     return transport
@@ -75,17 +79,17 @@ export class Dials {
 }
 
 /** Returns the injected transport, configured for this encryption, or undefined if none was injected. */
-export function encrypted({ transport }: GroundPorts, encryption: Encryption | undefined): Transport | undefined {
+export function injectedTransport({ transport }: AppPorts, encryption: Encryption | undefined): Transport | undefined {
   return encryption === undefined ? transport : (transport?.encrypted?.(encryption) ?? transport)
 }
 
 /** Makes the path of a Unix socket absolute, so that processes in other directories can use it. */
-export function toldTo(others: string): string {
-  return others.startsWith('unix:') ? `unix:${resolve(others.slice('unix:'.length))}` : others
+export function absoluteAddress(address: string): string {
+  return address.startsWith('unix:') ? `unix:${resolve(address.slice('unix:'.length))}` : address
 }
 
 /** Whether this is a wildcard address, which can't be advertised to callers. */
-export function isEverywhere(address: string): boolean {
+export function isWildcardAddress(address: string): boolean {
   if (address.startsWith('unix:')) return false
   const { host } = parseAddress(address.replace(/^tcp:/, ''))
   return !isLoopback(host) && /^(0\.0\.0\.0|::)$/.test(host)

@@ -7,7 +7,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'
 
 /** Signals that ask a process to end. */
-const endings = ['SIGINT', 'SIGTERM'] as const
+const terminationSignals = ['SIGINT', 'SIGTERM'] as const
 /** A second signal within this time is ignored: one Ctrl-C may arrive twice, from the terminal and again from npm. */
 const echoMs = 100
 
@@ -33,7 +33,7 @@ export interface Host {
  * Prevents log injection by text that callers control. Indents continuation lines so that none looks like a new entry,
  * and escapes terminal control characters.
  */
-function harmless(text: string): string {
+function escapeForLog(text: string): string {
   return text
     .replaceAll(
       /[\0-\x08\v-\x1f\x7f-\x9f\u2028\u2029]/g,
@@ -51,7 +51,7 @@ function plainLogger(known: LogFields): Logger {
     )
     const why = stack ?? reason
     const lines = `${message}${where.length === 0 ? '' : ` (${where.join(', ')})`}${why === undefined ? '' : `: ${String(why)}`}`
-    process.stderr.write(`${harmless(lines)}\n`)
+    process.stderr.write(`${escapeForLog(lines)}\n`)
   }
   return { debug() {}, info() {}, warn: write, error: write, child: (fields) => plainLogger({ ...known, ...fields }) }
 }
@@ -74,7 +74,7 @@ export const systemHost: Host = {
   },
   onEnd(end) {
     let firstMs: number | undefined
-    const take = (signal: (typeof endings)[number]): void => {
+    const take = (signal: (typeof terminationSignals)[number]): void => {
       const nowMs = performance.now()
       if (firstMs === undefined) {
         firstMs = nowMs
@@ -84,8 +84,8 @@ export const systemHost: Host = {
       leave()
       process.kill(process.pid, signal)
     }
-    const leave = (): void => endings.forEach((signal) => void process.off(signal, take))
-    for (const signal of endings) process.on(signal, take)
+    const leave = (): void => terminationSignals.forEach((signal) => void process.off(signal, take))
+    for (const signal of terminationSignals) process.on(signal, take)
     return leave
   },
 }

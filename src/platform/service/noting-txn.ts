@@ -6,7 +6,7 @@ import type { Condition, Op, RequestOptions, StoreTxn, Txn, TxnResult } from '..
 import { txn } from '../../store/index.ts'
 
 /** Commits the transaction that a handler has built. */
-type Commit = (asked: Txn, options: RequestOptions | undefined) => Promise<TxnResult<[], []>>
+type Commit = (userTxn: Txn, options: RequestOptions | undefined) => Promise<TxnResult<[], []>>
 
 /** Begins a transaction as handlers build it. */
 export function handlerTxn(commit: Commit): StoreTxn {
@@ -14,9 +14,9 @@ export function handlerTxn(commit: Commit): StoreTxn {
 }
 
 /** Appends the marker to the `then` branch, and to the `else` branch if that writes. */
-export function withNote(asked: Txn, note: Op): Op<Outcome> {
-  const noted = asked.then(note)
-  return isDoneElse(asked) ? noted.else(note) : noted
+export function withMarker(userTxn: Txn, marker: Op): Op<Outcome> {
+  const marked = userTxn.then(marker)
+  return elseWrites(userTxn) ? marked.else(marker) : marked
 }
 
 interface Outcome {
@@ -25,17 +25,17 @@ interface Outcome {
 }
 
 /** Strips the marker's result from the outcome of {@link withMarker}, and reports whether the marker was written. */
-export function ownResult(
-  asked: Txn,
+export function handlerResult(
+  userTxn: Txn,
   { succeeded, results }: Outcome,
   revision: number,
 ): { readonly isNoted: boolean; readonly result: TxnResult<[], []> } {
-  const isNoted = succeeded || isDoneElse(asked)
+  const isNoted = succeeded || elseWrites(userTxn)
   const result = { succeeded, results: isNoted ? results.slice(0, -1) : results, revision }
   return { isNoted, result: result as unknown as TxnResult<[], []> }
 }
 
-function isDoneElse({ operation }: Txn): boolean {
+function elseWrites({ operation }: Txn): boolean {
   return operation.kind === 'txn' && operation.txn.failure.some(writes)
 }
 

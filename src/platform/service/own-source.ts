@@ -1,14 +1,14 @@
 /** The discovery source of an app without a cluster, which finds only the app's own services. */
-import type { Answering } from './answering.ts'
+import type { AppServer } from './answering.ts'
 import type { ServiceSummary, Source } from './discovery/discovery.ts'
-import { instanceAt, listed } from './discovery/fixed.ts'
-import { nowhere } from './answering.ts'
+import { instanceAt, staticSource } from './discovery/fixed.ts'
+import { inProcessAddress } from './answering.ts'
 
-export function ownSource(answering: () => Answering | undefined): Source {
-  const names = (): readonly string[] => answering()?.serving.services ?? []
-  const source = listed((service) => {
-    const metadata = names().includes(service) ? answering()?.metadataOf(service) : undefined
-    return metadata === undefined ? [] : [{ ...instanceAt(service, nowhere), metadata }]
+export function localSource(server: () => AppServer | undefined): Source {
+  const names = (): readonly string[] => server()?.dispatcher.services ?? []
+  const source = staticSource((service) => {
+    const metadata = names().includes(service) ? server()?.metadataOf(service) : undefined
+    return metadata === undefined ? [] : [{ ...instanceAt(service, inProcessAddress), metadata }]
   })
   const one = (name: string): ServiceSummary => ({ name, instances: 1, versions: [] })
   const remark = 'without the option cluster or discovery, an app finds only its own services'

@@ -63,13 +63,13 @@ export async function untilReached<T>(
   reach: () => Promise<T>,
   { scheduler, logger, isClosing }: ReachPorts,
 ): Promise<T> {
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     try {
       return await reach()
     } catch (error) {
-      const isAway = isNitroError(error, 'Unavailable') && error.retryable
-      if (!isAway || isClosing()) throw error
-      if (!isTold) logger.warn({ reason: error.message }, 'this app waits for its cluster')
+      const isUnreachable = isNitroError(error, 'Unavailable') && error.retryable
+      if (!isUnreachable || isClosing()) throw error
+      if (!hasWarned) logger.warn({ reason: error.message }, 'this app waits for its cluster')
       await pause(scheduler, pauseMs)
     }
   }

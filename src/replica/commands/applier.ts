@@ -34,7 +34,7 @@ export interface ApplierEvents {
 }
 
 const sliceMs = 5
-const commandsPerLook = 16
+const commandsPerClockCheck = 16
 
 export class Applier {
   machine: Machine | undefined
@@ -50,7 +50,7 @@ export class Applier {
   private scheduled = false
   private stopped = false
   /** The trust state of the last machine, while there is no machine. */
-  private trusted: Trust | undefined
+  private lastTrust: Trust | undefined
   /** The applied index at the last tick. */
   private tickedIndex = 0
   private readonly sink = (position: number, stored: Answer): void => {
@@ -110,10 +110,10 @@ export class Applier {
   tick(): boolean {
     const { machine } = this
     if (machine === undefined || !this.atBoundary || machine.damage !== undefined) return false
-    const rests = machine.appliedIndex === this.tickedIndex
+    const isIdle = machine.appliedIndex === this.tickedIndex
     this.tickedIndex = machine.appliedIndex
-    if (rests) machine.rest()
-    return rests
+    if (isIdle) machine.rest()
+    return isIdle
   }
 
   /** Resumes applying after `mustWait`, or after a machine was installed or a module became ready. */
@@ -124,7 +124,7 @@ export class Applier {
   /** Replaces the machine. Allowed only between entries. */
   exchange(machine: Machine | undefined): void {
     assert(this.open === undefined, 'the machine is exchanged between entries')
-    this.trusted = machine === undefined ? this.trust : undefined
+    this.lastTrust = machine === undefined ? this.trust : undefined
     this.machine = machine
   }
 
@@ -133,7 +133,7 @@ export class Applier {
    * revoked during a repair.
    */
   get trust(): Trust | undefined {
-    return this.machine?.trust ?? this.trusted
+    return this.machine?.trust ?? this.lastTrust
   }
 
   /** Abandons the entry that could not be applied. Its remaining commands fail with `executed: 'maybe'`. */
@@ -226,8 +226,8 @@ export class Applier {
       this.open = { batch, done: 0 }
     }
     const { modules } = machine
-    for (let sinceLook = 1; machine.step(this.sink); sinceLook++) {
-      if (sinceLook % commandsPerLook !== 0 && !modules.hasRun) continue
+    for (let sinceClockCheck = 1; machine.step(this.sink); sinceClockCheck++) {
+      if (sinceClockCheck % commandsPerClockCheck !== 0 && !modules.hasRun) continue
       modules.hasRun = false
       if (this.clock.monotonicMs() >= untilMs) return false
     }

@@ -17,7 +17,7 @@ import {
 import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
@@ -30,7 +30,7 @@ import type { BarrierWaiter, ReadBarrier } from './reads.ts'
 const firstExplainedFlag = streamsFlag
 
 export interface IntakeOptions {
-  readonly standing: Standing
+  readonly memberStatus: MemberStatus
   readonly proposals: Proposals
   readonly reads: ReadBarrier
   readonly ports: ReplicaPorts
@@ -95,10 +95,10 @@ export class Intake {
 
   /** Validates and queues a command. `owner` gets the outcome exactly once. */
   submit(command: Uint8Array, owner: CommandOwner, tag: number): void {
-    const { proposals, standing, wake } = this.options
-    if (standing.halted) return owner.failed(tag, stopping())
+    const { proposals, memberStatus, wake } = this.options
+    if (memberStatus.halted) return owner.failed(tag, stopping())
     if (!this.admit(command, owner, tag, false)) return
-    const uses = standing.machine?.sessionUses
+    const uses = memberStatus.machine?.sessionUses
     proposals.submit(uses === undefined ? command : datedOpen(command, uses), owner, tag)
     wake()
   }
@@ -108,11 +108,11 @@ export class Intake {
    * Validation is essential, because an entry that the machine cannot decode would halt every node. `isForwarded`:
    * another member has already admitted the command.
    */
-  admit(command: Uint8Array, owner: CommandOwner, tag: number, isPassedOn = true): boolean {
+  admit(command: Uint8Array, owner: CommandOwner, tag: number, isForwarded = true): boolean {
     try {
       const header = this.check(command)
       if (header.program === 0) return this.admitNamed(command, header, owner, tag)
-      if (isPassedOn) return true
+      if (isForwarded) return true
       const hooks = this.options.hooks[builtinCommand(header).program]
       return hooks?.takeCommand?.(header.method, command, owner, tag) !== true
     } catch (error) {
@@ -131,7 +131,7 @@ export class Intake {
     const row = header.program === 0 ? undefined : builtinCommand(header)
     if (row !== undefined) this.requireAvailable(row)
     // A command that names its caller has a format of its own.
-    if (header.callerAt >= 0) this.refuseUnflagged(authFlag, 'auth')
+    if (header.callerAt >= 0) this.requireFlag(authFlag, 'auth')
     if (row !== undefined)
       this.options.hooks[row.program]?.checkCommand?.(header.method, command.subarray(header.argsAt))
     return header
@@ -140,7 +140,7 @@ export class Intake {
   /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */
   requireAvailable({ bft, flag, program }: BuiltinMethod): void {
     if (this.options.isBft && !bft) throw notWithBft(program)
-    if (flag !== noFlag) this.refuseUnflagged(flag, program)
+    if (flag !== noFlag) this.requireFlag(flag, program)
   }
 
   /**
@@ -148,7 +148,7 @@ export class Intake {
    * activated in a moment, so "unknown program" would mislead.
    */
   private admitNamed(command: Uint8Array, header: CommandHeader, owner: CommandOwner, tag: number): boolean {
-    const { isLeader, machine } = this.options.standing
+    const { isLeader, machine } = this.options.memberStatus
     if (machine === undefined) throw repairing()
     const { activation, modules } = machine
     if (!activation.offersMore && modules.count === 0) return true
@@ -159,12 +159,12 @@ export class Intake {
   }
 
   /** Rejects a feature until its flag is on. Members of a release that lacks the flag would halt at such a command. */
-  private refuseUnflagged(flag: number, program: string): void {
-    if (this.options.standing.machine?.activation.flagOn(flag) !== true) throw this.unflagged(flag, program)
+  private requireFlag(flag: number, program: string): void {
+    if (this.options.memberStatus.machine?.activation.flagOn(flag) !== true) throw this.flagOffError(flag, program)
   }
 
   /** Returns the error for a flag that is off. It is retryable unless a member is known to lack the flag. */
-  private unflagged(flag: number, program: string): NitroError {
+  private flagOffError(flag: number, program: string): NitroError {
     const needs = `${featureName(program)} need flag ${flag}`
     if (flag < firstExplainedFlag || !this.options.isLacking(flag)) {
       const message = `${needs}, which is not in force yet; "nitrostate status" shows whether a member lacks it`
@@ -181,17 +181,18 @@ export class Intake {
     args: Uint8Array,
     consistency: Consistency,
     timeoutMs: number,
-    asker: CommandOwner,
+    requester: CommandOwner,
     tag: number,
     caller: Caller,
   ): void {
-    const { hooks, isBft, ports, reads, standing, wake } = this.options
-    if (standing.halted) return asker.failed(tag, stopping())
+    const { hooks, isBft, ports, reads, memberStatus, wake } = this.options
+    if (memberStatus.halted) return requester.failed(tag, stopping())
     const row = findBuiltinQuery(program, method)
-    let owner = asker
+    let owner = requester
     if (row !== undefined) {
-      if (isBft && !row.bft) return asker.failed(tag, notWithBft(row.program))
-      owner = hooks[row.program]?.interceptAnswer?.({ method, args, consistency, timeoutMs, caller }, asker) ?? asker
+      if (isBft && !row.bft) return requester.failed(tag, notWithBft(row.program))
+      owner =
+        hooks[row.program]?.interceptAnswer?.({ method, args, consistency, timeoutMs, caller }, requester) ?? requester
     }
     if (consistency === 'committed') return this.answer(program, method, args, owner, tag, caller)
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs
@@ -205,11 +206,11 @@ export class Intake {
       owner.whenRoom(() => this.answer(program, method, args, owner, tag, caller))
       return
     }
-    const { machine } = this.options.standing
+    const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
       if (row.flag >= firstExplainedFlag && machine?.activation.flagOn(row.flag) === false) {
-        return owner.failed(tag, this.unflagged(row.flag, row.program))
+        return owner.failed(tag, this.flagOffError(row.flag, row.program))
       }
       if (this.options.hooks[row.program]?.takeQuery?.(method, args, caller, owner, tag) === true) return
     } else if (machine?.modules.has(program) === true) {
@@ -230,7 +231,7 @@ export class Intake {
     tag: number,
     caller: Caller,
   ): void {
-    const { halted, machine } = this.options.standing
+    const { halted, machine } = this.options.memberStatus
     if (halted) return owner.failed(tag, stopping())
     if (machine === undefined) return owner.failed(tag, repairing())
     this.options.ports.metrics.add('nitrostate_server_reads_total')
@@ -246,8 +247,8 @@ export class Intake {
 
   /** Starts a read barrier if reads are waiting. Called once per turn. */
   turn(): void {
-    const { reads, standing } = this.options
-    if (reads.waiting && standing.leaderId !== 0) reads.start()
+    const { reads, memberStatus } = this.options
+    if (reads.waiting && memberStatus.leaderId !== 0) reads.start()
   }
 }
 

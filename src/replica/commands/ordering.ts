@@ -94,11 +94,11 @@ export interface Ordering {
    * Called after the machine was replaced. `repaired` is true if this member fetched the state itself, and false for a
    * snapshot delivered by the protocol.
    */
-  jumped(machine: Machine, repaired: boolean): void
+  stateReplaced(machine: Machine, repaired: boolean): void
   /** A snapshot for a peer was sent, or failed. */
   snapshotSent(to: number, ok: boolean): void
   /** A snapshot sent by the protocol has been received completely. */
-  snapshotHere(offer: Message): void
+  snapshotReceived(offer: Message): void
   /** Undefined if the members change without signatures. */
   readonly signed?: SignedMembers
   /** Makes one change of members, and resolves when it is in force. */
@@ -119,7 +119,7 @@ export interface OrderingEvents {
   turn(): void
   apply(run: CommittedRun): void
   /** Role, leader or term changed. */
-  standing(status: OrderingStatus): void
+  statusChanged(status: OrderingStatus): void
   readState(context: Uint8Array, index: number): void
   sendSnapshot(to: number): void
   /** This member lacks entries that its peers have compacted, and needs a snapshot at or above this index. */

@@ -14,7 +14,7 @@ import type { EntryBuilder } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 
 /** The waiting commands of an owner, from `at` on. */
-interface Waiting {
+interface OwnerQueue {
   readonly owner: CommandOwner
   readonly commands: Uint8Array[]
   readonly tags: number[]
@@ -34,12 +34,12 @@ export class Proposals {
    * The queue of each owner, kept for as long as the owner lives. In V8, a `Map` whose keys come and go all the time becomes a chain of
    * tables, each linked to the next. One table in old memory then keeps all later tables alive, with their commands and frames.
    */
-  private readonly queues = new WeakMap<CommandOwner, Waiting>()
+  private readonly queues = new WeakMap<CommandOwner, OwnerQueue>()
   /** The non-empty queues in round-robin order, from `rotationAt` on. */
-  private turns: Waiting[] = []
-  private turnsAt = 0
+  private rotation: OwnerQueue[] = []
+  private rotationAt = 0
   /** Caches the queue that was used last, because one frame often carries many commands of one owner. */
-  private latest: Waiting | undefined
+  private latest: OwnerQueue | undefined
   /**
    * Batches by index. An index has several when this node led, was deposed and leads again: the older batch was displaced here, but
    * another node may still hold that batch and make it win. Only the entry that is applied in the end decides between them.
@@ -69,14 +69,14 @@ export class Proposals {
       return
     }
     const queue = this.latest?.owner === owner ? this.latest : this.queueOf(owner)
-    if (queue.commands.length === 0) this.turns.push(queue)
+    if (queue.commands.length === 0) this.rotation.push(queue)
     queue.commands.push(command)
     queue.tags.push(tag)
     this.pending++
     this.queued++
   }
 
-  private queueOf(owner: CommandOwner): Waiting {
+  private queueOf(owner: CommandOwner): OwnerQueue {
     let queue = this.queues.get(owner)
     if (queue === undefined) {
       queue = { owner, commands: [], tags: [], at: 0 }
@@ -98,13 +98,13 @@ export class Proposals {
     const owners: CommandOwner[] = []
     const tags: number[] = []
     // An owner that has more commands goes to the back of the rotation.
-    while (this.turnsAt < this.turns.length) {
-      if (!this.takeRun(this.turns[this.turnsAt] as Waiting, builder, owners, tags)) break
-      this.turnsAt++
+    while (this.rotationAt < this.rotation.length) {
+      if (!this.takeRun(this.rotation[this.rotationAt] as OwnerQueue, builder, owners, tags)) break
+      this.rotationAt++
     }
-    if (2 * this.turnsAt >= this.turns.length) {
-      this.turns.splice(0, this.turnsAt)
-      this.turnsAt = 0
+    if (2 * this.rotationAt >= this.rotation.length) {
+      this.rotation.splice(0, this.rotationAt)
+      this.rotationAt = 0
     }
     return { term, owners, tags }
   }
@@ -113,7 +113,7 @@ export class Proposals {
    * Adds a run of one owner's commands to the entry, and requeues the owner if it has more. Returns false when the
    * entry is full.
    */
-  private takeRun(queue: Waiting, builder: EntryBuilder, owners: CommandOwner[], tags: number[]): boolean {
+  private takeRun(queue: OwnerQueue, builder: EntryBuilder, owners: CommandOwner[], tags: number[]): boolean {
     const { owner, commands } = queue
     const end = Math.min(queue.at + this.runCommands, commands.length)
     for (; queue.at < end; queue.at++) {
@@ -124,19 +124,19 @@ export class Proposals {
       tags.push(queue.tags[queue.at] as number)
       this.queued--
     }
-    if (queue.at < commands.length) this.turns.push(queue)
+    if (queue.at < commands.length) this.rotation.push(queue)
     else empty(queue)
     return true
   }
 
   /** Takes out every waiting command, to forward it to the leader or to fail it. */
   drain(each: (command: Uint8Array, owner: CommandOwner, tag: number) => void): void {
-    const all = this.turns.slice(this.turnsAt).map(({ owner, commands, tags, at }) => {
+    const all = this.rotation.slice(this.rotationAt).map(({ owner, commands, tags, at }) => {
       return { owner, commands: commands.slice(at), tags: tags.slice(at) }
     })
-    for (const queue of this.turns) empty(queue)
-    this.turns = []
-    this.turnsAt = 0
+    for (const queue of this.rotation) empty(queue)
+    this.rotation = []
+    this.rotationAt = 0
     this.pending -= this.queued
     this.queued = 0
     for (const { owner, commands, tags } of all) {
@@ -158,7 +158,7 @@ export class Proposals {
 
   /** The entry at `index` is about to be applied: returns this node's batch if the entry holds that batch. */
   applying(index: number, term: number): ProposedBatch | undefined {
-    if (term > this.appliedTerm) this.decideAfter(index, term)
+    if (term > this.appliedTerm) this.failOverwritten(index, term)
     const batches = this.proposed.get(index)
     if (batches === undefined) return undefined
     this.proposed.delete(index)
@@ -177,7 +177,7 @@ export class Proposals {
    * batches can never commit. Without this rule, the commands of a partitioned leader would wait until other entries
    * reach their index.
    */
-  private decideAfter(index: number, term: number): void {
+  private failOverwritten(index: number, term: number): void {
     this.appliedTerm = term
     for (const [at, batches] of this.proposed) {
       if (at <= index) continue
@@ -195,14 +195,14 @@ export class Proposals {
   }
 
   /** A snapshot up to `index`, whose last entry has this term, replaced the state: the outcome of commands up to there is unknown. */
-  jumpedTo(index: number, term: number): void {
+  snapshotInstalled(index: number, term: number): void {
     const lost = new NitroError('Unavailable', 'the outcome was lost in a snapshot', { executed: 'maybe' })
     for (const [at, batches] of this.proposed) {
       if (at > index) continue
       this.proposed.delete(at)
       for (const batch of batches) this.failBatch(batch, lost)
     }
-    if (term > this.appliedTerm) this.decideAfter(index, term)
+    if (term > this.appliedTerm) this.failOverwritten(index, term)
   }
 
   /** Fails the queued commands when there has been no leader for too long. */
@@ -236,7 +236,7 @@ export class Proposals {
   }
 }
 
-function empty(queue: Waiting): void {
+function empty(queue: OwnerQueue): void {
   queue.commands.length = 0
   queue.tags.length = 0
   queue.at = 0

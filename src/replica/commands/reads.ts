@@ -28,7 +28,7 @@ interface Attempt {
   readonly waiters: BarrierWaiter[]
 }
 
-interface Confirmed {
+interface ConfirmedReads {
   readonly index: number
   readonly waiters: BarrierWaiter[]
 }
@@ -36,7 +36,7 @@ interface Confirmed {
 const waitersMax = 100_000
 
 /** The timeout of an attempt grows to at most this multiple of `retryMs`. */
-const patienceMax = 8
+const timeoutFactorMax = 8
 
 export class ReadBarrier {
   private readonly core: BarrierCore
@@ -47,11 +47,11 @@ export class ReadBarrier {
    * The timeout of an attempt. It adapts to the round trip time: between distant members a fixed `retryMs` would let no
    * read succeed.
    */
-  private patienceMs: number
+  private timeoutMs: number
   private counter = 0
   private next: BarrierWaiter[] = []
   private attempt: Attempt | undefined
-  private confirmed: Confirmed[] = []
+  private confirmed: ConfirmedReads[] = []
   /** Attempts that were repeated with a new id. */
   retries = 0
 
@@ -60,7 +60,7 @@ export class ReadBarrier {
     this.clock = clock
     this.startId = startId
     this.retryMs = retryMs
-    this.patienceMs = retryMs
+    this.timeoutMs = retryMs
   }
 
   /** Whether reads are waiting and no attempt is in flight. */
@@ -96,20 +96,20 @@ export class ReadBarrier {
     const attempt = this.attempt
     if (attempt === undefined || !equalBytes(context, attempt.context)) return
     this.attempt = undefined
-    this.allow(2 * (this.clock.monotonicMs() - attempt.startedMs))
+    this.adjustTimeout(2 * (this.clock.monotonicMs() - attempt.startedMs))
     this.confirmed.push({ index, waiters: attempt.waiters })
     this.applied()
   }
 
-  private allow(ms: number): void {
-    this.patienceMs = Math.min(Math.max(ms, this.retryMs), patienceMax * this.retryMs)
+  private adjustTimeout(ms: number): void {
+    this.timeoutMs = Math.min(Math.max(ms, this.retryMs), timeoutFactorMax * this.retryMs)
   }
 
   /** The state machine has applied more: serves the reads whose index it has reached. */
   applied(): void {
     const reached = this.core.appliedIndex()
-    while (this.confirmed.length > 0 && (this.confirmed[0] as Confirmed).index <= reached) {
-      const { waiters } = this.confirmed.shift() as Confirmed
+    while (this.confirmed.length > 0 && (this.confirmed[0] as ConfirmedReads).index <= reached) {
+      const { waiters } = this.confirmed.shift() as ConfirmedReads
       for (const waiter of waiters) waiter.run()
     }
   }
@@ -126,17 +126,17 @@ export class ReadBarrier {
     const nowMs = this.clock.monotonicMs()
     this.next = this.expire(this.next, nowMs)
     for (let i = 0; i < this.confirmed.length; i++) {
-      const one = this.confirmed[i] as Confirmed
+      const one = this.confirmed[i] as ConfirmedReads
       this.confirmed[i] = { index: one.index, waiters: this.expire(one.waiters, nowMs) }
     }
-    if (this.attempt === undefined || nowMs - this.attempt.startedMs < this.patienceMs) return
+    if (this.attempt === undefined || nowMs - this.attempt.startedMs < this.timeoutMs) return
     const waiters = this.expire(this.attempt.waiters, nowMs)
     this.attempt = undefined
     waiters.push(...this.next)
     this.next = []
     if (waiters.length === 0) return
     this.retries++
-    this.allow(2 * this.patienceMs)
+    this.adjustTimeout(2 * this.timeoutMs)
     this.ask(waiters)
   }
 

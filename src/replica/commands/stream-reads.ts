@@ -29,17 +29,17 @@ export interface StreamReadsOptions {
 }
 
 /** A read that is parked until it runs again. */
-interface Waiting {
+interface ParkedRead {
   readonly isLinearizable: boolean
   readonly timer: Timer
-  again(): void
+  retry(): void
   fail(error: NitroError): void
 }
 
 export class StreamReads implements BuiltinHooks {
   private readonly options: StreamReadsOptions
   /** By the name of the stream. */
-  private readonly waiting = new Map<string, Set<Waiting>>()
+  private readonly waiting = new Map<string, Set<ParkedRead>>()
   private readonly changed = new Set<string>()
   private count = 0
 
@@ -51,7 +51,7 @@ export class StreamReads implements BuiltinHooks {
     const startedMs = this.options.clock.monotonicMs()
     const completedLent = (tag: number, bytes: Uint8Array): void => {
       const result = decodeResult(bytes)
-      if (result.ok && query.method === 'read' && this.keep(query, startedMs, result.payload, owner, tag)) return
+      if (result.ok && query.method === 'read' && this.park(query, startedMs, result.payload, owner, tag)) return
       if (owner.completedLent === undefined) owner.completed(tag, bytes.slice())
       else owner.completedLent(tag, bytes)
     }
@@ -67,7 +67,7 @@ export class StreamReads implements BuiltinHooks {
   }
 
   /** Parks a read with an empty result, if it may wait. Returns false if the caller should send the result. */
-  private keep(query: Query, startedMs: number, payload: Uint8Array, owner: CommandOwner, tag: number): boolean {
+  private park(query: Query, startedMs: number, payload: Uint8Array, owner: CommandOwner, tag: number): boolean {
     const { answer, clock, machine, scheduler } = this.options
     const { count, next, upTo, hasGap } = readStreamHead(new ByteReader(payload))
     if (count > 0 || upTo < next) return false
@@ -88,11 +88,11 @@ export class StreamReads implements BuiltinHooks {
     const rest = { ...read, stream: stream.slice(), partitions: partitions.slice(), from }
     const { caller, consistency } = query
     const name = latin1(stream)
-    const waiting: Waiting = {
+    const waiting: ParkedRead = {
       isLinearizable: consistency === 'linearizable',
-      timer: scheduler.after(leftMs(), () => waiting.again()),
-      again: () => {
-        this.forget(name, waiting)
+      timer: scheduler.after(leftMs(), () => waiting.retry()),
+      retry: () => {
+        this.unpark(name, waiting)
         const args = encodeStreamRead({ ...rest, waitMs: leftMs() })
         answer(
           'read',
@@ -103,18 +103,18 @@ export class StreamReads implements BuiltinHooks {
         )
       },
       fail: (error) => {
-        this.forget(name, waiting)
+        this.unpark(name, waiting)
         owner.failed(tag, error)
       },
     }
-    this.waiting.set(name, (this.waiting.get(name) ?? new Set<Waiting>()).add(waiting))
+    this.waiting.set(name, (this.waiting.get(name) ?? new Set<ParkedRead>()).add(waiting))
     this.count++
     const streams = machine()?.streams
     if (streams !== undefined) streams.changed = this.wake
     return true
   }
 
-  private forget(name: string, waiting: Waiting): void {
+  private unpark(name: string, waiting: ParkedRead): void {
     waiting.timer.cancel()
     const all = this.waiting.get(name)
     if (all?.delete(waiting) === true) this.count--
@@ -131,7 +131,7 @@ export class StreamReads implements BuiltinHooks {
   private answerChanged(): void {
     const names = [...this.changed]
     this.changed.clear()
-    for (const waiting of this.of(names)) waiting.again()
+    for (const waiting of this.of(names)) waiting.retry()
   }
 
   /** Reruns all parked reads, after the state was replaced. */
@@ -155,7 +155,7 @@ export class StreamReads implements BuiltinHooks {
   }
 
   /** Yields the reads that are parked on these streams now, skipping any that is removed during the iteration. */
-  private *of(names: Iterable<string>): Generator<Waiting> {
+  private *of(names: Iterable<string>): Generator<ParkedRead> {
     const all = [...names].map((name) => ({ name, reads: [...(this.waiting.get(name) ?? [])] }))
     for (const { name, reads } of all) {
       for (const waiting of reads) if (this.waiting.get(name)?.has(waiting) === true) yield waiting

@@ -44,7 +44,7 @@ export class Flusher {
   private timer: Timer | undefined
   private running: Promise<void> | undefined
   private paused = false
-  private readonly quiet: ((written: boolean) => void)[] = []
+  private readonly idleCallbacks: ((written: boolean) => void)[] = []
   private decoded: { readonly bytes: Uint8Array; readonly configuration: DurablePosition['configuration'] } | undefined
 
   constructor(
@@ -78,7 +78,7 @@ export class Flusher {
   }
 
   /** Whether the database may be copied: false while it is being repaired or replaced. */
-  get whole(): boolean {
+  get isIntact(): boolean {
     return this.machine !== undefined && !this.paused
   }
 
@@ -107,7 +107,7 @@ export class Flusher {
       this.failed(error)
       return
     }
-    if (flush === undefined) return this.runQuiet(true)
+    if (flush === undefined) return this.runIdleCallbacks(true)
     const position = this.positionOf(machine)
     const startedMs = this.clock.monotonicMs()
     this.running = this.state
@@ -117,7 +117,7 @@ export class Flusher {
         this.metrics.observe('nitrostate_disk_flush_duration_seconds', (this.clock.monotonicMs() - startedMs) / 1000)
         machine.flushed(flush)
         this.durable = position
-        this.runQuiet(true)
+        this.runIdleCallbacks(true)
         this.events.flushed()
         if (machine.overlayBytes > 0) this.noteApplied()
       })
@@ -130,18 +130,18 @@ export class Flusher {
   /** Stops flushing. A failed write can't be retried, so the state has to be replaced. */
   private failed(error: unknown): void {
     this.paused = true
-    this.runQuiet(false)
+    this.runIdleCallbacks(false)
     this.events.failed(error)
   }
 
-  private runQuiet(written: boolean): void {
-    for (const run of this.quiet.splice(0)) run(written)
+  private runIdleCallbacks(written: boolean): void {
+    for (const run of this.idleCallbacks.splice(0)) run(written)
   }
 
   /** The snapshot that the core may offer to a follower that needs one. */
   newestSnapshot(): Snapshot | 'snapshotTemporarilyUnavailable' {
     const { index, term, configuration } = this.durable
-    if (index === 0 || !this.whole) return 'snapshotTemporarilyUnavailable'
+    if (index === 0 || !this.isIntact) return 'snapshotTemporarilyUnavailable'
     return { meta: { index, term, confState: configuration.confState }, data: emptyBytes }
   }
 
@@ -156,7 +156,7 @@ export class Flusher {
         else reject(new NitroError('Unavailable', 'this node could not write its state'))
       }
       if (this.running === undefined) take(true)
-      else this.quiet.push(take)
+      else this.idleCallbacks.push(take)
     })
   }
 
@@ -166,12 +166,12 @@ export class Flusher {
    */
   async flushAll(): Promise<boolean> {
     const wanted = (this.machine?.appliedIndex ?? 0) + (this.events.atBoundary() ? 0 : 1)
-    while (this.whole && this.durable.index < wanted) {
+    while (this.isIntact && this.durable.index < wanted) {
       if (this.running !== undefined) await this.running
       else if (this.events.atBoundary()) this.start()
       else await nextTurn(this.scheduler)
     }
-    return this.whole
+    return this.isIntact
   }
 
   private async idle(): Promise<void> {

@@ -24,7 +24,7 @@ export async function seedDigest(ports: ReplicaPorts, directory: string): Promis
 }
 
 /** Loads the seed, if there is one, into a new machine and its database. Throws `SnapshotInvalid`. */
-export async function plantSeed(
+export async function loadSeed(
   ports: ReplicaPorts,
   directory: string,
   machine: Machine,

@@ -13,7 +13,7 @@ export interface StateView {
 
 export interface StateChecks {
   /** Returns how many Byzantine members a cluster of this size tolerates. */
-  liarsAmong(members: number): number
+  faultyAmong(members: number): number
   /**
    * Chooses the peer and index from which to fetch a state at `minIndex` or above. Returns undefined until the correct
    * digest is known.
@@ -23,7 +23,7 @@ export interface StateChecks {
    * Returns the expected size in bytes and the timeout in ms of the state requested from a peer; undefined if none was
    * requested.
    */
-  promiseOf(from: number): { readonly bytes: number; readonly patienceMs: number } | undefined
+  expectedFrom(from: number): { readonly bytes: number; readonly patienceMs: number } | undefined
   /** Throws `SnapshotInvalid` unless this is the state that the peer was asked for. */
   check(from: number, state: KvView): Promise<void>
   /** Reports that the state from this peer was rejected or did not arrive. */

@@ -15,7 +15,14 @@ import { NitroError, equalBytes, isNitroError, present } from '../../../base/ind
 import type { Kv } from '../../../base/index.ts'
 import { Machine, metadataKey } from '../../../execution/index.ts'
 import type { BlockReader } from '../../../execution/index.ts'
-import { lockDirectory, openAside, openLog, openState, readIdentity, writeIdentity } from '../../storage/index.ts'
+import {
+  lockDirectory,
+  openTemporaryState,
+  openLog,
+  openState,
+  readIdentity,
+  writeIdentity,
+} from '../../storage/index.ts'
 import type { DurableLog, Identity, StateDirectory, StateOptions } from '../../storage/index.ts'
 import {
   decodeConfiguration,
@@ -34,9 +41,9 @@ import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { checkProtocol, leaseGraceMs } from './protocol.ts'
-import { plantSeed, removeSeed, seedDigest } from './seed.ts'
+import { loadSeed, removeSeed, seedDigest } from './seed.ts'
 import { blockReader } from './state-reader.ts'
-import { makeVotes, votesFolder, votesPlace } from './votes.ts'
+import { createVoteLog, votesFolder, voteLogLocation } from './votes.ts'
 
 const incarnationBytes = 16
 /** The metadata is loaded first, so that records which it marks as obsolete take no memory. */
@@ -46,7 +53,7 @@ const restoredRevisionGap = 1_000_000_000
 const dataNames = ['log', 'state', 'membership', votesFolder]
 
 /** One open data directory. */
-export class Vault {
+export class DataDirectory {
   identity: Identity
   readonly options: ReplicaOptions
   readonly ports: ReplicaPorts
@@ -60,18 +67,18 @@ export class Vault {
    * Locks the directory, then reads or makes the identity. Throws `IdentityLost`, `InvalidArgument`, `DirectoryUnusable`,
    * `DirectoryLocked`, `DiskFull`.
    */
-  static async open(options: ReplicaOptions, ports: ReplicaPorts): Promise<Vault> {
+  static async open(options: ReplicaOptions, ports: ReplicaPorts): Promise<DataDirectory> {
     const { files, kv } = ports
     const { dataDir } = options
     await files.makeDirectory(dataDir)
     // Without the lock, a second process that forms or joins would remove the files that the first process has made.
     const lock = await lockDirectory(files, kv, dataDir)
     try {
-      const identity = await Vault.identify(options, ports)
+      const identity = await DataDirectory.identify(options, ports)
       if (identity.stage === 'member') await checkProtocol(options, ports.files)
       const keys = await MemberKeys.open(ports, dataDir)
       checkKeys(keys, identity, identity.bootstrap ?? [])
-      return new Vault(options, ports, identity, keys, lock)
+      return new DataDirectory(options, ports, identity, keys, lock)
     } catch (error) {
       await lock.close()
       throw error
@@ -182,7 +189,7 @@ export class Vault {
     })
     const { index, term } = parts.position
     await writeMembership(this.ports.files, this.options.dataDir, { index, term, configuration })
-    if (this.options.consensus === 'bft') await makeVotes(this.ports, votesPlace(this.options, this.identity))
+    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId, raftId })
     await removeSeed(this.ports.files, this.options.dataDir)
     return { ...parts, isFounded: true }
@@ -194,7 +201,7 @@ export class Vault {
       Promise.resolve({ index: 0, term: 0, revision: 0, configuration: { ...configuration, confState: noVoters } }),
     )
     await writeMembership(this.ports.files, this.options.dataDir, { index: 0, term: 0, configuration })
-    if (this.options.consensus === 'bft') await makeVotes(this.ports, votesPlace(this.options, this.identity))
+    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
     await this.save({ ...this.identity, stage: 'member', clusterId: configuration.clusterId, raftId })
     return parts
   }
@@ -209,7 +216,7 @@ export class Vault {
     await files.syncDirectory(dataDir)
     const state = await this.openState(false)
     const machine = this.newMachine(blockReader(() => state.kv))
-    await plantSeed(this.ports, this.options.dataDir, machine, state)
+    await loadSeed(this.ports, this.options.dataDir, machine, state)
     machine.finishLoad()
     const log = await this.openLog(true)
     const position = await fill(machine, state, log)
@@ -274,7 +281,9 @@ export class Vault {
       await log.write({ entries: [], snapshot: { index: machine.appliedIndex, term: machine.appliedTerm } })
     }
     const configuration =
-      machine.configuration.length > 0 ? decodeConfiguration(machine.configuration) : emptied(this.identity, copy)
+      machine.configuration.length > 0
+        ? decodeConfiguration(machine.configuration)
+        : configurationWithoutVoters(this.identity, copy)
     const position = {
       index: machine.appliedIndex,
       term: machine.appliedTerm,
@@ -337,7 +346,7 @@ export class Vault {
 
   /** The damaged state may be the only one left in the whole cluster, so its files stay until a peer has sent another state. */
   private async stateAside(): Promise<StateDirectory> {
-    this.state = await openAside({ ...this.stateOptions(), expected: true })
+    this.state = await openTemporaryState({ ...this.stateOptions(), expected: true })
     return this.state
   }
 
@@ -415,7 +424,7 @@ function checkKeys(keys: MemberKeys, { name, incarnation }: Identity, members: r
 
 const noVoters = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 
-function emptied(identity: Identity, copy: MembershipCopy | undefined): Configuration {
+function configurationWithoutVoters(identity: Identity, copy: MembershipCopy | undefined): Configuration {
   if (copy === undefined) return emptyConfiguration(present(identity.clusterId, 'the cluster id of a member'))
   return { ...copy.configuration, confState: noVoters }
 }

@@ -10,24 +10,24 @@ import type { ReplicaPorts } from '../ports/ports.ts'
 export const votesFolder = 'votes'
 
 /** The location of a vote log, and the incarnation that it belongs to. */
-export interface VotesPlace {
+export interface VoteLogLocation {
   readonly dataDir: string
   readonly incarnation: Uint8Array
   /** Size of a log file. */
   readonly segmentBytes: number
 }
 
-export function votesPlace(
+export function voteLogLocation(
   { dataDir, sizes }: Pick<ReplicaOptions, 'dataDir' | 'sizes'>,
-  { incarnation }: Pick<VotesPlace, 'incarnation'>,
-): VotesPlace {
+  { incarnation }: Pick<VoteLogLocation, 'incarnation'>,
+): VoteLogLocation {
   return { dataDir, incarnation, segmentBytes: sizes.logSegmentBytes }
 }
 
 /** Opens the vote log. Throws `LogDamaged`, unless `create` is set. */
-export async function openVotes(
+export async function openVoteLog(
   { clock, crypto, files, hooks, metrics, scheduler }: ReplicaPorts,
-  { dataDir, incarnation, segmentBytes }: VotesPlace,
+  { dataDir, incarnation, segmentBytes }: VoteLogLocation,
   create: boolean,
 ): Promise<DurableLog> {
   const directory = `${dataDir}/${votesFolder}`
@@ -37,7 +37,7 @@ export async function openVotes(
 }
 
 /** Creates the empty vote log of a new member. */
-export async function makeVotes(ports: ReplicaPorts, place: VotesPlace): Promise<void> {
-  const votes = await openVotes(ports, place, true)
+export async function createVoteLog(ports: ReplicaPorts, location: VoteLogLocation): Promise<void> {
+  const votes = await openVoteLog(ports, location, true)
   await votes.close()
 }

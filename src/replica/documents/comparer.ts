@@ -7,11 +7,11 @@ import { isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import { pause } from '../../waiting/index.ts'
 import type { Folding } from '../ports/folding.ts'
-import type { FoldAnswer, FoldAsk } from './fold-frames.ts'
-import { readWhole } from './reading.ts'
+import type { FoldResponse, FoldRequest } from './fold-frames.ts'
+import { readWholeDocument } from './reading.ts'
 import type { MachineDocuments } from './reading.ts'
 
-export interface ComparerOptions {
+export interface FoldVerifierOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly folding: Folding
@@ -21,14 +21,14 @@ export interface ComparerOptions {
 }
 
 /** How long this member waits for updates that the leader has applied already. The leader waits a little longer for the answer. */
-const behindMs = 2_000
-const lookAgainMs = 20
+const catchUpTimeoutMs = 2_000
+const pollIntervalMs = 20
 
-export class Comparer {
-  private readonly options: ComparerOptions
+export class FoldVerifier {
+  private readonly options: FoldVerifierOptions
   private busy = false
 
-  constructor(options: ComparerOptions) {
+  constructor(options: FoldVerifierOptions) {
     this.options = options
   }
 
@@ -36,12 +36,12 @@ export class Comparer {
    * Verifies one fold. Replies `unknown` while another is in progress, since a leader sends one request at a time.
    * Never rejects.
    */
-  async judge(ask: FoldAsk): Promise<FoldAnswer> {
-    const unknown = (reason: string): FoldAnswer => ({ id: ask.id, verdict: 'unknown', reason })
+  async verify(request: FoldRequest): Promise<FoldResponse> {
+    const unknown = (reason: string): FoldResponse => ({ id: request.id, verdict: 'unknown', reason })
     if (this.busy) return unknown('another document is being compared')
     this.busy = true
     try {
-      return await this.compare(ask, unknown)
+      return await this.compare(request, unknown)
     } catch (error) {
       if (isNitroError(error, 'StateDamaged')) this.options.damaged(error)
       return unknown(messageOf(error))
@@ -50,11 +50,11 @@ export class Comparer {
     }
   }
 
-  private async compare(ask: FoldAsk, unknown: (reason: string) => FoldAnswer): Promise<FoldAnswer> {
+  private async compare(request: FoldRequest, unknown: (reason: string) => FoldResponse): Promise<FoldResponse> {
     const { scheduler, folding, documents } = this.options
-    const { id, key, created, after, upTo, document } = ask
+    const { id, key, created, after, upTo, document } = request
     if (!(await this.reaches(upTo))) return unknown('this member is behind')
-    const own = await readWhole(documents, scheduler, latin1(key), upTo)
+    const own = await readWholeDocument(documents, scheduler, latin1(key), upTo)
     if (own?.created !== created || own.after !== after || own.upTo !== upTo)
       return unknown('the document is another one')
     const difference = await folding.compare(own, document)
@@ -64,10 +64,10 @@ export class Comparer {
   /** Resolves with true when this member has applied a revision, and with false if that takes too long. */
   private async reaches(revision: number): Promise<boolean> {
     const { clock, scheduler, documents } = this.options
-    const untilMs = clock.monotonicMs() + behindMs
+    const untilMs = clock.monotonicMs() + catchUpTimeoutMs
     while ((documents()?.revision ?? 0) < revision) {
       if (clock.monotonicMs() >= untilMs) return false
-      await pause(scheduler, lookAgainMs)
+      await pause(scheduler, pollIntervalMs)
     }
     return true
   }

@@ -16,14 +16,14 @@ export interface FoldTiming {
   readonly againMs: number
 }
 
-export const usualTiming: FoldTiming = { updateBytes: 32 << 10, quietMs: 60_000, againMs: 60_000 }
+export const defaultTiming: FoldTiming = { updateBytes: 32 << 10, quietMs: 60_000, againMs: 60_000 }
 
-export class DueDocuments {
+export class FoldSchedule {
   private readonly clock: Clock
   private readonly timing: FoldTiming
   /** By the document's create revision: its latest change, and when that change was first observed. */
   private seen = new Map<number, { readonly changed: number; readonly sinceMs: number }>()
-  private readonly resting = new Map<number, number>()
+  private readonly postponedUntilMs = new Map<number, number>()
 
   constructor(clock: Clock, timing: FoldTiming) {
     this.clock = clock
@@ -31,15 +31,15 @@ export class DueDocuments {
   }
 
   /** Postpones folding a document by `againMs`, or forever. */
-  rest(created: number, forEver: boolean): void {
-    this.resting.set(created, forEver ? Infinity : this.clock.monotonicMs() + this.timing.againMs)
+  postpone(created: number, forEver: boolean): void {
+    this.postponedUntilMs.set(created, forEver ? Infinity : this.clock.monotonicMs() + this.timing.againMs)
   }
 
   /** Whether a document must not be folded yet. */
-  rests(created: number): boolean {
-    const untilMs = this.resting.get(created)
+  isPostponed(created: number): boolean {
+    const untilMs = this.postponedUntilMs.get(created)
     if (untilMs === undefined || this.clock.monotonicMs() < untilMs) return untilMs !== undefined
-    this.resting.delete(created)
+    this.postponedUntilMs.delete(created)
     return false
   }
 
@@ -47,7 +47,7 @@ export class DueDocuments {
    * Returns the unfolded documents that are due. Documents with a hold come first, because writers are waiting; then
    * the ones with the most update bytes.
    */
-  among(documents: Iterable<UnfoldedDocument>): UnfoldedDocument[] {
+  selectDue(documents: Iterable<UnfoldedDocument>): UnfoldedDocument[] {
     const nowMs = this.clock.monotonicMs()
     const seen: typeof this.seen = new Map()
     const due: UnfoldedDocument[] = []
@@ -58,7 +58,7 @@ export class DueDocuments {
       seen.set(created, now)
       const isLong = (updateBytes >= this.timing.updateBytes && updateBytes >= baseBytes / 2) || isNearlyFull(document)
       const isQuiet = nowMs - now.sinceMs >= this.timing.quietMs
-      if (isHeld || ((isLong || isQuiet) && !this.rests(created))) due.push(document)
+      if (isHeld || ((isLong || isQuiet) && !this.isPostponed(created))) due.push(document)
     }
     this.seen = seen
     return due.sort((a, b) => Number(b.isHeld) - Number(a.isHeld) || b.updateBytes - a.updateBytes)

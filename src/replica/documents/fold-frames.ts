@@ -11,7 +11,7 @@ import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 /**
  * A new base and its inputs: the old base, which covers revisions up to `after`, and the updates from there to `upTo`.
  */
-export interface FoldAsk {
+export interface FoldRequest {
   readonly id: number
   readonly key: Uint8Array
   readonly created: number
@@ -23,7 +23,7 @@ export interface FoldAsk {
 /** `unknown`: the voter could not compare, because it has a different base, is busy, or can't open the document. */
 export type FoldVerdict = 'same' | 'differs' | 'unknown'
 
-export interface FoldAnswer {
+export interface FoldResponse {
   readonly id: number
   readonly verdict: FoldVerdict
   /** The difference, or why the voter could not compare. */
@@ -33,7 +33,7 @@ export interface FoldAnswer {
 const verdicts: readonly FoldVerdict[] = ['same', 'differs', 'unknown']
 const reasonCharacters = 500
 
-export function encodeFoldAsk({ id, key, created, after, upTo, document }: FoldAsk): Uint8Array {
+export function encodeFoldRequest({ id, key, created, after, upTo, document }: FoldRequest): Uint8Array {
   const writer = new ByteWriter(document.length + key.length + 64)
   writer.u8(0)
   writer.uint(id)
@@ -43,7 +43,7 @@ export function encodeFoldAsk({ id, key, created, after, upTo, document }: FoldA
   return writer.take()
 }
 
-export function encodeFoldAnswer({ id, verdict, reason }: FoldAnswer): Uint8Array {
+export function encodeFoldResponse({ id, verdict, reason }: FoldResponse): Uint8Array {
   const writer = new ByteWriter()
   writer.u8(1)
   writer.uint(id)
@@ -53,7 +53,9 @@ export function encodeFoldAnswer({ id, verdict, reason }: FoldAnswer): Uint8Arra
 }
 
 /** Decodes a request or a response. Throws `MalformedFrame`. */
-export function decodeFoldFrame(payload: Uint8Array): { readonly ask: FoldAsk } | { readonly answer: FoldAnswer } {
+export function decodeFoldFrame(
+  payload: Uint8Array,
+): { readonly ask: FoldRequest } | { readonly answer: FoldResponse } {
   const reader = new ByteReader(payload)
   const type = reader.u8()
   const id = reader.uint()

@@ -35,24 +35,24 @@
 import { NitroError, emptyBytes, fromLatin1, isNitroError, messageOf, text } from '../../../base/index.ts'
 import { documentLimits, encodeDocumentKey, encodeFoldArgs } from '../../../execution/index.ts'
 import type { UnfoldedDocument } from '../../../execution/index.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { Folded, Folding } from '../ports/folding.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { DueDocuments, usualTiming } from './due.ts'
+import { FoldSchedule, defaultTiming } from './due.ts'
 import type { FoldTiming } from './due.ts'
-import type { FoldAnswer, FoldAsk, FoldVerdict } from './fold-frames.ts'
-import { readWhole } from './reading.ts'
+import type { FoldResponse, FoldRequest, FoldVerdict } from './fold-frames.ts'
+import { readWholeDocument } from './reading.ts'
 import type { MachineDocuments, WholeDocument } from './reading.ts'
 
-export interface FolderOptions {
-  readonly standing: Standing
+export interface FoldLeaderOptions {
+  readonly memberStatus: MemberStatus
   readonly ports: Pick<ReplicaPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>
   readonly folding: Folding
   readonly documents: () => MachineDocuments | undefined
   /** Raft ids of all voters. */
   readonly voters: () => readonly number[]
   /** Sends a verification request to a member. Returns false if that is not possible now. */
-  readonly ask: (to: number, ask: FoldAsk) => boolean
+  readonly ask: (to: number, ask: FoldRequest) => boolean
   /**
    * Proposes an internal command of the leader. Returns its entry's index, or undefined if it can't be proposed now.
    */
@@ -64,57 +64,57 @@ export interface FolderOptions {
 
 /** If a fold leaves this much history, the leader puts a hold on the document and folds it again. */
 const historyBytesMax = 512 << 10
-const lookEveryMs = 1_000
-const answerMs = 5_000
+const scanEveryMs = 1_000
+const responseTimeoutMs = 5_000
 
 /** The state of one period of leadership. A fold that began in an earlier period is abandoned. */
-interface Leading {
-  readonly due: DueDocuments
+interface Leadership {
+  readonly schedule: FoldSchedule
   queue: UnfoldedDocument[]
-  lookAtMs: number
+  scanAtMs: number
 }
 
-export class Folder {
-  private readonly options: FolderOptions
-  private leading: Leading | undefined
+export class FoldLeader {
+  private readonly options: FoldLeaderOptions
+  private leadership: Leadership | undefined
   private busy = false
-  private asked:
-    | { readonly id: number; readonly from: number; readonly answer: (answer: FoldAnswer) => void }
+  private pendingRequest:
+    | { readonly id: number; readonly from: number; readonly answer: (answer: FoldResponse) => void }
     | undefined
-  private questions = 0
+  private requestCount = 0
   private lastVoter = 0
   /** Waits for the entry at an index to be applied. */
   private applying: { readonly index: number; readonly done: () => void } | undefined
 
-  constructor(options: FolderOptions) {
+  constructor(options: FoldLeaderOptions) {
     this.options = options
   }
 
   /** Called periodically. Starts folding the next document that is due. */
   tick(): void {
-    const { standing, ports, documents, timing = usualTiming } = this.options
+    const { memberStatus, ports, documents, timing = defaultTiming } = this.options
     const known = documents()
-    if (!standing.isLeader || standing.halted || known === undefined) {
-      this.leading = undefined
+    if (!memberStatus.isLeader || memberStatus.halted || known === undefined) {
+      this.leadership = undefined
       this.applying?.done()
       return
     }
     const nowMs = ports.clock.monotonicMs()
-    this.leading ??= { due: new DueDocuments(ports.clock, timing), queue: [], lookAtMs: nowMs }
-    const leading = this.leading
-    if (nowMs >= leading.lookAtMs) {
-      leading.lookAtMs = nowMs + lookEveryMs
-      leading.queue = leading.due.among(known.unfolded())
+    this.leadership ??= { schedule: new FoldSchedule(ports.clock, timing), queue: [], scanAtMs: nowMs }
+    const leadership = this.leadership
+    if (nowMs >= leadership.scanAtMs) {
+      leadership.scanAtMs = nowMs + scanEveryMs
+      leadership.queue = leadership.schedule.selectDue(known.unfolded())
     }
     this.next()
   }
 
   private next(): void {
-    const { leading } = this
-    const document = this.busy ? undefined : leading?.queue.shift()
-    if (leading === undefined || document === undefined) return
+    const { leadership } = this
+    const document = this.busy ? undefined : leadership?.queue.shift()
+    if (leadership === undefined || document === undefined) return
     this.busy = true
-    this.visit(leading, document)
+    this.visit(leadership, document)
       .catch((error: unknown) => this.options.ports.logger.error({ reason: messageOf(error) }, 'folding met an error'))
       .finally(() => {
         this.busy = false
@@ -123,28 +123,28 @@ export class Folder {
   }
 
   /** Folds a document, if it still needs that. If it can't be folded, its hold ends without a new base. */
-  private async visit(leading: Leading, { name, created }: UnfoldedDocument): Promise<void> {
+  private async visit(leadership: Leadership, { name, created }: UnfoldedDocument): Promise<void> {
     const { logger } = this.options.ports
     const document = this.options.documents()?.find(name)
     if (document?.created !== created) return
     let isFolded = false
     try {
-      isFolded = !leading.due.rests(created) && (await this.fold(leading, document))
+      isFolded = !leadership.schedule.isPostponed(created) && (await this.fold(leadership, document))
     } catch (error) {
-      leading.due.rest(created, false)
+      leadership.schedule.postpone(created, false)
       if (isNitroError(error, 'StateDamaged')) this.options.damaged(error)
-      logger.warn({ document: shown(name), reason: messageOf(error) }, 'a document could not be folded')
+      logger.warn({ document: displayName(name), reason: messageOf(error) }, 'a document could not be folded')
     }
     if (isFolded || !document.isHeld) return
     const args = encodeFoldArgs({ key: fromLatin1(name), created, upTo: 0, document: emptyBytes })
-    await this.propose(leading, 'fold', args)
+    await this.propose(leadership, 'fold', args)
   }
 
   /**
    * Reads, folds, verifies and proposes. Resolves with false if no entry results, and rejects if the fold should be
    * retried later.
    */
-  private async fold(leading: Leading, document: UnfoldedDocument): Promise<boolean> {
+  private async fold(leadership: Leadership, document: UnfoldedDocument): Promise<boolean> {
     const { name, created, isHeld } = document
     const key = fromLatin1(name)
     const { folding, documents, ports } = this.options
@@ -152,48 +152,48 @@ export class Folder {
     const startedMs = clock.monotonicMs()
     // The `fold` command carries this revision and does not release a later hold, which needs a fold of its own.
     const upTo = documents()?.revision ?? 0
-    const whole = await readWhole(documents, scheduler, name, upTo)
+    const whole = await readWholeDocument(documents, scheduler, name, upTo)
     if (whole?.created !== created) return false
     const folded = await folding.fold(whole, isHeld)
     const isLarge = folded.document.length > documentLimits.baseBytes
     // It may be small enough once all its history is dropped.
-    if (isLarge && !isHeld) return this.hold(leading, name)
-    const { verdict, reason } = await this.compare(leading, name, whole, folded)
-    if (this.leading !== leading) return false
+    if (isLarge && !isHeld) return this.hold(leadership, name)
+    const { verdict, reason } = await this.compare(leadership, name, whole, folded)
+    if (this.leadership !== leadership) return false
     if (verdict === 'unknown') throw new NitroError('Unavailable', reason)
     if (verdict === 'differs') {
-      leading.due.rest(created, true)
+      leadership.schedule.postpone(created, true)
       metrics.add('nitrostate_documents_folds_refused_total')
-      logger.error({ document: shown(name), difference: reason }, 'a folded document differs; it stays as it was')
+      logger.error({ document: displayName(name), difference: reason }, 'a folded document differs; it stays as it was')
       return false
     }
     const args = encodeFoldArgs({ key, created, upTo, document: folded.document })
-    if (!(await this.propose(leading, 'fold', args))) return false
+    if (!(await this.propose(leadership, 'fold', args))) return false
     const now = documents()?.find(name)
     if (now?.created === created && now.upTo === document.upTo && whole.updates.length > 0)
       throw new NitroError('Unavailable', 'the state machine rejected its new base')
     metrics.add('nitrostate_documents_folds_total')
     metrics.observe('nitrostate_documents_fold_duration_seconds', (clock.monotonicMs() - startedMs) / 1000)
-    return isHeld || folded.historyBytes < historyBytesMax || this.hold(leading, name)
+    return isHeld || folded.historyBytes < historyBytesMax || this.hold(leadership, name)
   }
 
   /** Blocks writes to a document, and queues it first for a fold that drops all its history. */
-  private async hold(leading: Leading, name: string): Promise<boolean> {
-    const isHeld = await this.propose(leading, 'hold', encodeDocumentKey(fromLatin1(name)))
+  private async hold(leadership: Leadership, name: string): Promise<boolean> {
+    const isHeld = await this.propose(leadership, 'hold', encodeDocumentKey(fromLatin1(name)))
     const document = this.options.documents()?.find(name)
     // Without this error the same fold would be retried in an endless loop.
     if (isHeld && document?.isHeld === false) throw new NitroError('Unavailable', 'the state machine rejected its hold')
-    if (document !== undefined) leading.queue.unshift(document)
+    if (document !== undefined) leadership.queue.unshift(document)
     return isHeld
   }
 
   /** Resolves with true when the command was applied, and with false if this member leads no longer. */
-  private async propose(leading: Leading, method: 'fold' | 'hold', args: Uint8Array): Promise<boolean> {
-    const index = this.leading === leading ? this.options.propose(method, args) : undefined
+  private async propose(leadership: Leadership, method: 'fold' | 'hold', args: Uint8Array): Promise<boolean> {
+    const index = this.leadership === leadership ? this.options.propose(method, args) : undefined
     if (index === undefined) return false
     await new Promise<void>((resolve) => (this.applying = { index, done: resolve }))
     this.applying = undefined
-    return this.leading === leading
+    return this.leadership === leadership
   }
 
   /** An entry was applied. */
@@ -208,56 +208,58 @@ export class Folder {
    * itself.
    */
   private async compare(
-    leading: Leading,
+    leadership: Leadership,
     name: string,
     whole: WholeDocument,
     { document }: Folded,
   ): Promise<{ readonly verdict: FoldVerdict; readonly reason: string }> {
-    const { standing, voters, folding, documents, ports } = this.options
+    const { memberStatus, voters, folding, documents, ports } = this.options
     const { created, after, upTo } = whole
-    const others = voters().filter((id) => id !== standing.selfId)
+    const others = voters().filter((id) => id !== memberStatus.selfId)
     if (others.length === 0) {
-      const again = await readWhole(documents, ports.scheduler, name, upTo)
+      const again = await readWholeDocument(documents, ports.scheduler, name, upTo)
       if (again?.created !== created || again.after !== after) return { verdict: 'unknown', reason: 'it has changed' }
       const difference = await folding.compare(again, document)
       return { verdict: difference === undefined ? 'same' : 'differs', reason: difference ?? '' }
     }
     const key = fromLatin1(name)
     let last = { verdict: 'unknown' as FoldVerdict, reason: 'no other voter is linked' }
-    const inTurn = [...others.filter((id) => id > this.lastVoter), ...others.filter((id) => id <= this.lastVoter)]
-    for (const voter of inTurn) {
-      if (this.leading !== leading) break
-      const answer = await this.ask(voter, { id: ++this.questions, key, created, after, upTo, document })
+    const rotation = [...others.filter((id) => id > this.lastVoter), ...others.filter((id) => id <= this.lastVoter)]
+    for (const voter of rotation) {
+      if (this.leadership !== leadership) break
+      const answer = await this.ask(voter, { id: ++this.requestCount, key, created, after, upTo, document })
       if (answer === 'unlinked') continue
       this.lastVoter = voter
-      if (answer === 'silent') return { verdict: 'unknown', reason: `a voter did not answer within ${answerMs} ms` }
+      if (answer === 'silent')
+        return { verdict: 'unknown', reason: `a voter did not answer within ${responseTimeoutMs} ms` }
       last = answer
       if (answer.verdict !== 'unknown') break
     }
     return last
   }
 
-  private ask(to: number, ask: FoldAsk): Promise<FoldAnswer | 'unlinked' | 'silent'> {
+  private ask(to: number, ask: FoldRequest): Promise<FoldResponse | 'unlinked' | 'silent'> {
     return new Promise((resolve) => {
-      const answer = (given: FoldAnswer | 'unlinked' | 'silent'): void => {
+      const answer = (given: FoldResponse | 'unlinked' | 'silent'): void => {
         timer.cancel()
-        this.asked = undefined
+        this.pendingRequest = undefined
         resolve(given)
       }
-      const timer = this.options.ports.scheduler.after(answerMs, () => answer('silent'))
-      this.asked = { id: ask.id, from: to, answer }
+      const timer = this.options.ports.scheduler.after(responseTimeoutMs, () => answer('silent'))
+      this.pendingRequest = { id: ask.id, from: to, answer }
       if (!this.options.ask(to, ask)) answer('unlinked')
     })
   }
 
   /** Handles a voter's response. */
-  answered(from: number, answer: FoldAnswer): void {
-    const { asked } = this
-    if (asked !== undefined && asked.id === answer.id && asked.from === from) asked.answer(answer)
+  answered(from: number, answer: FoldResponse): void {
+    const { pendingRequest } = this
+    if (pendingRequest !== undefined && pendingRequest.id === answer.id && pendingRequest.from === from)
+      pendingRequest.answer(answer)
   }
 }
 
 /** Decodes a document's name for log lines. */
-function shown(name: string): string {
+function displayName(name: string): string {
   return text(fromLatin1(name))
 }

@@ -3,25 +3,25 @@
  * otherwise, and updates the document metrics.
  */
 import type { MemberSender } from '../members/peers.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { Folding } from '../ports/folding.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { Comparer } from './comparer.ts'
+import { FoldVerifier } from './comparer.ts'
 import type { FoldTiming } from './due.ts'
-import { decodeFoldFrame, encodeFoldAnswer, encodeFoldAsk } from './fold-frames.ts'
-import { Folder } from './folder.ts'
-import type { FolderOptions } from './folder.ts'
+import { decodeFoldFrame, encodeFoldResponse, encodeFoldRequest } from './fold-frames.ts'
+import { FoldLeader } from './folder.ts'
+import type { FoldLeaderOptions } from './folder.ts'
 import type { MachineDocuments } from './reading.ts'
 
 export interface FoldsOptions {
-  readonly standing: Standing
+  readonly memberStatus: MemberStatus
   readonly ports: Pick<ReplicaPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>
   readonly folding: Folding
   readonly documents: () => MachineDocuments | undefined
   readonly voters: () => readonly number[]
   readonly send: (to: number, channel: Parameters<MemberSender>[1], payload: Uint8Array) => boolean
-  readonly propose: FolderOptions['propose']
-  readonly damaged: FolderOptions['damaged']
+  readonly propose: FoldLeaderOptions['propose']
+  readonly damaged: FoldLeaderOptions['damaged']
   readonly timing?: FoldTiming | undefined
 }
 
@@ -29,21 +29,21 @@ const measureEveryMs = 1_000
 
 export class Folds {
   private readonly options: FoldsOptions
-  private readonly folder: Folder
-  private readonly comparer: Comparer
+  private readonly leader: FoldLeader
+  private readonly verifier: FoldVerifier
   private measureAtMs = 0
 
   constructor(options: FoldsOptions) {
     this.options = options
     const { ports, folding, documents, damaged, send } = options
     const { clock, scheduler } = ports
-    this.folder = new Folder({ ...options, ask: (to, ask) => send(to, 'bulk', encodeFoldAsk(ask)) })
-    this.comparer = new Comparer({ clock, scheduler, folding, documents, damaged })
+    this.leader = new FoldLeader({ ...options, ask: (to, ask) => send(to, 'bulk', encodeFoldRequest(ask)) })
+    this.verifier = new FoldVerifier({ clock, scheduler, folding, documents, damaged })
   }
 
   /** Called periodically. */
   tick(): void {
-    this.folder.tick()
+    this.leader.tick()
     const { documents, ports } = this.options
     const nowMs = ports.clock.monotonicMs()
     const known = documents()
@@ -61,14 +61,16 @@ export class Folds {
   }
 
   applied(index: number): void {
-    this.folder.applied(index)
+    this.leader.applied(index)
   }
 
   /** Handles a peer's verification request or response. Throws `MalformedFrame`. */
   message(from: number, payload: Uint8Array): void {
     const frame = decodeFoldFrame(payload)
-    if ('answer' in frame) return this.folder.answered(from, frame.answer)
-    void this.comparer.judge(frame.ask).then((answer) => this.options.send(from, 'control', encodeFoldAnswer(answer)))
+    if ('answer' in frame) return this.leader.answered(from, frame.answer)
+    void this.verifier
+      .verify(frame.ask)
+      .then((answer) => this.options.send(from, 'control', encodeFoldResponse(answer)))
   }
 
   stop(): void {

@@ -7,16 +7,16 @@ import type { EventSource } from '../watch/types.ts'
 import type { MachineDocuments } from './reading.ts'
 
 /** One adapter is cached per machine, because watches ask for it constantly. */
-const made = new WeakMap<Machine, DocumentsOf>()
+const adapters = new WeakMap<Machine, DocumentsAdapter>()
 
-export function documentsOf(machine: Machine | undefined): DocumentsOf | undefined {
+export function documentsOf(machine: Machine | undefined): DocumentsAdapter | undefined {
   if (machine === undefined) return undefined
-  const known = made.get(machine) ?? new DocumentsOf(machine)
-  made.set(machine, known)
+  const known = adapters.get(machine) ?? new DocumentsAdapter(machine)
+  adapters.set(machine, known)
   return known
 }
 
-class DocumentsOf implements MachineDocuments, EventSource {
+class DocumentsAdapter implements MachineDocuments, EventSource {
   private readonly machine: Machine
 
   constructor(machine: Machine) {

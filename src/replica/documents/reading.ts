@@ -38,7 +38,7 @@ const turnBytes = 256 << 10
  * Reads a document with its updates up to a revision. Undefined if there is none, if it is of another kind, or if it was replaced or
  * folded meanwhile.
  */
-export async function readWhole(
+export async function readWholeDocument(
   documents: () => MachineDocuments | undefined,
   scheduler: Scheduler,
   name: string,

@@ -7,7 +7,7 @@ import { drawLimits } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Collector } from './collector.ts'
-import type { Seat } from './seat.ts'
+import type { DrawsContext } from './seat.ts'
 
 /** The most draws that may be pending on one member. */
 export const waitingMax = 10_000
@@ -23,21 +23,21 @@ const afterFailureMs = 200
 const settleMs = 2_000
 /** How long a holder gets for relayed names, before they are relayed to another holder. */
 const relayMs = 1_000
-const lookAgainMs = 20
+const pollIntervalMs = 20
 
 export class Batcher {
-  private readonly seat: Seat
+  private readonly context: DrawsContext
   private readonly collector: Collector
   /** The pending names in order of arrival, each with its deadline. */
   private readonly wanted = new Map<string, number>()
-  private readonly underWay = new Set<string>()
+  private readonly inFlight = new Set<string>()
   private batches = 0
-  private fitting = batchNames.first
+  private batchSize = batchNames.first
   private relays = 0
-  private isPlanned = false
+  private isScheduled = false
 
-  constructor(seat: Seat, collector: Collector) {
-    this.seat = seat
+  constructor(context: DrawsContext, collector: Collector) {
+    this.context = context
     this.collector = collector
   }
 
@@ -48,7 +48,7 @@ export class Batcher {
 
   /** The number of names in a full batch. */
   private get size(): number {
-    return this.seat.unable === '' ? this.fitting : drawLimits.batch
+    return this.context.unable === '' ? this.batchSize : drawLimits.batch
   }
 
   want(name: string, untilMs: number): void {
@@ -60,10 +60,10 @@ export class Batcher {
 
   /** Starts batches at the end of this turn, so that they include all names requested in it. */
   wake(): void {
-    if (this.isPlanned || this.wanted.size === 0) return
-    this.isPlanned = true
-    this.seat.ports.scheduler.endOfTurn(() => {
-      this.isPlanned = false
+    if (this.isScheduled || this.wanted.size === 0) return
+    this.isScheduled = true
+    this.context.ports.scheduler.endOfTurn(() => {
+      this.isScheduled = false
       this.begin()
     })
   }
@@ -71,7 +71,7 @@ export class Batcher {
   private begin(): void {
     while (this.batches < batchesMax) {
       const names = this.next()
-      const shared = this.seat.ceremony?.shared ?? undefined
+      const shared = this.context.ceremony?.shared ?? undefined
       // Each batch costs one signature verification, so a second one is started only when it is full.
       if (shared === undefined || names.length < (this.batches === 0 ? 1 : this.size)) return
       void this.run(shared, names)
@@ -80,61 +80,62 @@ export class Batcher {
 
   /** Returns the oldest pending names that are not in flight. */
   private next(): readonly string[] {
-    const { seat } = this
-    const { nowMs } = seat
+    const { context } = this
+    const { nowMs } = context
     const names: string[] = []
     for (const [name, untilMs] of this.wanted) {
-      if (this.underWay.has(name)) continue
-      if (untilMs <= nowMs || seat.read((draws) => draws.waits(name)) !== true) this.wanted.delete(name)
+      if (this.inFlight.has(name)) continue
+      if (untilMs <= nowMs || context.read((draws) => draws.waits(name)) !== true) this.wanted.delete(name)
       else if (names.push(name) === this.size) break
     }
     return names
   }
 
   private async run(shared: Shared, names: readonly string[]): Promise<void> {
-    const { seat } = this
-    const { logger, scheduler } = seat.ports
+    const { context } = this
+    const { logger, scheduler } = context.ports
     this.batches++
-    for (const name of names) this.underWay.add(name)
+    for (const name of names) this.inFlight.add(name)
     const bytes = names.map(fromLatin1)
-    const startedMs = seat.nowMs
+    const startedMs = context.nowMs
     const signatures = await this.sign(shared, bytes).catch((error: unknown) => {
       logger.debug({ reason: messageOf(error) }, 'draws were not signed')
     })
-    const tookMs = seat.nowMs - startedMs
-    if (tookMs > batchMs || (signatures !== undefined && names.length >= this.fitting)) this.fit(names.length, tookMs)
-    if (signatures === undefined) await this.rest(names)
+    const tookMs = context.nowMs - startedMs
+    if (tookMs > batchMs || (signatures !== undefined && names.length >= this.batchSize))
+      this.resizeBatch(names.length, tookMs)
+    if (signatures === undefined) await this.backOff(names)
     this.batches--
     this.wake()
     if (signatures !== undefined) {
       const drawn = signatures.map((signature, at) => ({ name: bytes[at] as Uint8Array, signature }))
-      if (await atMost(scheduler, settleMs, seat.say('settle', { key: shared.key, drawn }))) {
-        seat.ports.metrics.add('nitrostate_draws_signed_total', names.length)
+      if (await atMost(scheduler, settleMs, context.submit('settle', { key: shared.key, drawn }))) {
+        context.ports.metrics.add('nitrostate_draws_signed_total', names.length)
         for (const name of names) this.wanted.delete(name)
       }
     }
-    for (const name of names) this.underWay.delete(name)
+    for (const name of names) this.inFlight.delete(name)
   }
 
-  private fit(count: number, tookMs: number): void {
-    this.fitting = Math.min(drawLimits.batch, Math.max(batchNames.least, Math.floor((count * batchMs) / tookMs)))
+  private resizeBatch(count: number, tookMs: number): void {
+    this.batchSize = Math.min(drawLimits.batch, Math.max(batchNames.least, Math.floor((count * batchMs) / tookMs)))
   }
 
   /** Waits after a failure, or for the holder to which the names were relayed. */
-  private async rest(names: readonly string[]): Promise<void> {
-    const { seat } = this
-    const untilMs = seat.nowMs + (seat.unable === '' ? afterFailureMs : relayMs)
-    while (seat.nowMs < untilMs && seat.read((draws) => names.some((name) => draws.waits(name))) === true) {
-      await pause(seat.ports.scheduler, lookAgainMs, seat.life.signal)
+  private async backOff(names: readonly string[]): Promise<void> {
+    const { context } = this
+    const untilMs = context.nowMs + (context.unable === '' ? afterFailureMs : relayMs)
+    while (context.nowMs < untilMs && context.read((draws) => names.some((name) => draws.waits(name))) === true) {
+      await pause(context.ports.scheduler, pollIntervalMs, context.life.signal)
     }
   }
 
   private async sign(shared: Shared, names: readonly Uint8Array[]): Promise<readonly Uint8Array[] | undefined> {
-    const { seat } = this
-    if (await seat.isAble()) return this.collector.signatures(shared, names)
-    const holders = seat.holdersOf(shared).filter((id) => id !== seat.self && seat.isNear(id))
+    const { context } = this
+    if (await context.isAble()) return this.collector.signatures(shared, names)
+    const holders = context.holdersOf(shared).filter((id) => id !== context.self && context.isReachable(id))
     const holder = holders[this.relays++ % holders.length]
-    if (holder !== undefined) seat.send(holder, { kind: 'relay', names })
+    if (holder !== undefined) context.send(holder, { kind: 'relay', names })
     return undefined
   }
 }

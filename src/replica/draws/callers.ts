@@ -10,7 +10,7 @@ import { waitingMax } from './batcher.ts'
 import type { Batcher } from './batcher.ts'
 import { blockingInabilities, isHopeless, whyNoDraw } from './reasons.ts'
 import { stopping } from './seat.ts'
-import type { Seat } from './seat.ts'
+import type { DrawsContext } from './seat.ts'
 
 /**
  * A query is answered after at most this time, and the caller then retries. So a caller that has gone leaves no work
@@ -22,9 +22,9 @@ const waitShare = 0.9
 /** A name keeps its position in the queue this much longer, so that a retry finds it there. */
 const graceMs = 1_000
 /** The name under which queries for the public key wait. No draw has this name. */
-const theKey = ''
+const publicKeyName = ''
 
-interface Caller {
+interface PendingQuery {
   /** The number of key generation rounds that had started when the query arrived. */
   readonly rounds: number
   readonly timer: Timer
@@ -32,14 +32,14 @@ interface Caller {
   readonly reject: (error: NitroError) => void
 }
 
-export class Callers {
-  private readonly seat: Seat
+export class PendingQueries {
+  private readonly context: DrawsContext
   private readonly batcher: Batcher
-  private readonly waiting = new Map<string, Set<Caller>>()
+  private readonly waiting = new Map<string, Set<PendingQuery>>()
   private count = 0
 
-  constructor(seat: Seat, batcher: Batcher) {
-    this.seat = seat
+  constructor(context: DrawsContext, batcher: Batcher) {
+    this.context = context
     this.batcher = batcher
   }
 
@@ -52,35 +52,35 @@ export class Callers {
    * `Closed`.
    */
   async wait(bytes: Uint8Array | undefined, startedMs: number, timeoutMs: number): Promise<Uint8Array> {
-    const { seat } = this
-    if (seat.halted) throw stopping()
-    const name = bytes === undefined ? theKey : latin1(bytes)
+    const { context } = this
+    if (context.halted) throw stopping()
+    const name = bytes === undefined ? publicKeyName : latin1(bytes)
     const known = this.answerFor(name)
     if (known !== undefined) return okResult(encodeValue(known))
     if (this.count >= waitingMax) throw new NitroError('Overloaded', `${waitingMax} draws are already waiting`)
     const untilMs = startedMs + Math.min(waitMsMax, waitShare * timeoutMs)
-    if (name !== theKey) this.batcher.want(name, untilMs + graceMs)
+    if (name !== publicKeyName) this.batcher.want(name, untilMs + graceMs)
     return new Promise((resolve, reject) => {
-      const late = (): void => this.tell(name, caller, this.answerFor(name) ?? this.refusal(false))
-      const timer = seat.ports.scheduler.after(Math.max(0, untilMs - seat.nowMs), late)
-      const caller: Caller = { rounds: seat.ceremony?.rounds ?? Infinity, timer, resolve, reject }
-      this.waiting.set(name, (this.waiting.get(name) ?? new Set<Caller>()).add(caller))
+      const late = (): void => this.respond(name, caller, this.answerFor(name) ?? this.refusal(false))
+      const timer = context.ports.scheduler.after(Math.max(0, untilMs - context.nowMs), late)
+      const caller: PendingQuery = { rounds: context.ceremony?.rounds ?? Infinity, timer, resolve, reject }
+      this.waiting.set(name, (this.waiting.get(name) ?? new Set<PendingQuery>()).add(caller))
       this.count++
     })
   }
 
   private refusal(isFinal: boolean): ValueMap {
-    return { why: whyNoDraw(this.seat, this.batcher.count), unable: blockingInabilities(this.seat), isFinal }
+    return { why: whyNoDraw(this.context, this.batcher.count), unable: blockingInabilities(this.context), isFinal }
   }
 
   private answerFor(name: string): ValueMap | undefined {
-    const { seat } = this
-    if (name === theKey) {
-      const shared = seat.ceremony?.shared ?? undefined
+    const { context } = this
+    if (name === publicKeyName) {
+      const shared = context.ceremony?.shared ?? undefined
       return shared && { key: hex(keyOf(shared)) }
     }
-    const proof = seat.read((draws) => draws.proofOf(name))
-    return proof && { value: seat.ports.crypto.sha256(proof.subarray(0, sharedSignatureBytes)), proof }
+    const proof = context.read((draws) => draws.proofOf(name))
+    return proof && { value: context.ports.crypto.sha256(proof.subarray(0, sharedSignatureBytes)), proof }
   }
 
   /** Answers the queries that wait for a name, if its signature is in the state. */
@@ -88,18 +88,18 @@ export class Callers {
     const callers = this.waiting.get(name)
     const answer = callers && this.answerFor(name)
     if (callers !== undefined && answer !== undefined)
-      for (const caller of [...callers]) this.tell(name, caller, answer)
+      for (const caller of [...callers]) this.respond(name, caller, answer)
   }
 
   /** Call when the ceremony has changed or the state was replaced. */
   review(): void {
-    const { seat } = this
+    const { context } = this
     for (const name of [...this.waiting.keys()]) this.settled(name)
-    const { ceremony } = seat
-    if (ceremony === undefined || !isHopeless(seat, ceremony)) return
+    const { ceremony } = context
+    if (ceremony === undefined || !isHopeless(context, ceremony)) return
     const refusal = this.refusal(true)
     // Only a round that started after the query counts: members that failed an earlier one may have been fixed since.
-    for (const [name, caller] of this.all()) if (caller.rounds < ceremony.rounds) this.tell(name, caller, refusal)
+    for (const [name, caller] of this.all()) if (caller.rounds < ceremony.rounds) this.respond(name, caller, refusal)
   }
 
   stop(): void {
@@ -109,16 +109,16 @@ export class Callers {
     }
   }
 
-  private all(): readonly (readonly [string, Caller])[] {
+  private all(): readonly (readonly [string, PendingQuery])[] {
     return [...this.waiting].flatMap(([name, callers]) => [...callers].map((caller) => [name, caller] as const))
   }
 
-  private tell(name: string, caller: Caller, answer: ValueMap): void {
+  private respond(name: string, caller: PendingQuery, answer: ValueMap): void {
     this.forget(name, caller)
     caller.resolve(okResult(encodeValue(answer)))
   }
 
-  private forget(name: string, caller: Caller): void {
+  private forget(name: string, caller: PendingQuery): void {
     caller.timer.cancel()
     const callers = this.waiting.get(name)
     if (callers?.delete(caller) === true) this.count--

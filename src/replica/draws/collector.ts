@@ -5,8 +5,8 @@
  */
 import { thresholdOf } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
-import { Bell } from '../../waiting/index.ts'
-import type { Seat } from './seat.ts'
+import { Wakeup } from '../../waiting/index.ts'
+import type { DrawsContext } from './seat.ts'
 import type { Signer } from './signer.ts'
 
 /**
@@ -14,31 +14,31 @@ import type { Signer } from './signer.ts'
  * name.
  */
 const slowMs = { fixed: 100, each: 25 }
-const lastMs = { fixed: 3_000, each: 100 }
+const timeoutMs = { fixed: 3_000, each: 100 }
 /** How long a holder is asked last after it was slow, and after it sent an invalid signature. */
-const slowShunMs = 10_000
-const liarShunMs = 600_000
+const slowPenaltyMs = 10_000
+const invalidPenaltyMs = 600_000
 
 interface Batch {
-  readonly bell: Bell
+  readonly bell: Wakeup
   readonly awaited: Set<number>
   readonly parts: Map<number, Uint8Array>
 }
 
 export class Collector {
-  private readonly seat: Seat
+  private readonly context: DrawsContext
   private readonly signer: Signer
   private readonly batches = new Map<number, Batch>()
   /** By member: until when it is asked last. */
-  private readonly shunned = new Map<number, number>()
+  private readonly penalizedUntilMs = new Map<number, number>()
   private nextId: number
 
-  constructor(seat: Seat, signer: Signer) {
-    this.seat = seat
+  constructor(context: DrawsContext, signer: Signer) {
+    this.context = context
     this.signer = signer
     // Ids start at random, so that a response meant for this member's previous process is not mistaken for an invalid
     // signature.
-    this.nextId = seat.ports.random.bytes(6).reduce((sum, byte) => sum * 256 + byte, 0)
+    this.nextId = context.ports.random.bytes(6).reduce((sum, byte) => sum * 256 + byte, 0)
   }
 
   /** Handles a holder's response. An empty one is a refusal. */
@@ -46,13 +46,13 @@ export class Collector {
     const batch = this.batches.get(id)
     if (batch?.awaited.delete(from) !== true) return
     if (parts.length > 0) batch.parts.set(from, parts)
-    batch.bell.ring()
+    batch.bell.notify()
   }
 
   /** Returns the verified signatures, or undefined if too few holders sent valid partial signatures in time. */
   async signatures(shared: Shared, names: readonly Uint8Array[]): Promise<readonly Uint8Array[] | undefined> {
     const id = this.nextId++
-    const batch: Batch = { bell: new Bell(this.seat.ports.scheduler), awaited: new Set(), parts: new Map() }
+    const batch: Batch = { bell: new Wakeup(this.context.ports.scheduler), awaited: new Set(), parts: new Map() }
     this.batches.set(id, batch)
     try {
       return await this.collect(id, batch, shared, names)
@@ -67,25 +67,25 @@ export class Collector {
     shared: Shared,
     names: readonly Uint8Array[],
   ): Promise<readonly Uint8Array[] | undefined> {
-    const { seat } = this
+    const { context } = this
     const { awaited, parts } = batch
     const threshold = thresholdOf(shared)
     const unasked = this.inOrder(shared, id)
-    const slowAtMs = seat.nowMs + slowMs.fixed + slowMs.each * names.length
-    const lastAtMs = seat.nowMs + lastMs.fixed + lastMs.each * names.length
-    while (!seat.halted && seat.nowMs < lastAtMs) {
+    const slowAtMs = context.nowMs + slowMs.fixed + slowMs.each * names.length
+    const deadlineMs = context.nowMs + timeoutMs.fixed + timeoutMs.each * names.length
+    while (!context.halted && context.nowMs < deadlineMs) {
       if (parts.size >= threshold) {
-        const signatures = await this.combined(shared, names, parts)
+        const signatures = await this.combine(shared, names, parts)
         if (signatures !== undefined) return signatures
         continue
       }
-      const isSlow = seat.nowMs >= slowAtMs
-      if (isSlow && unasked.length > 0) for (const member of awaited) this.shun(member, slowShunMs)
+      const isSlow = context.nowMs >= slowAtMs
+      if (isSlow && unasked.length > 0) for (const member of awaited) this.penalize(member, slowPenaltyMs)
       while (unasked.length > 0 && (isSlow || awaited.size + parts.size < threshold)) {
         this.ask(unasked.shift() as number, id, batch, { round: shared.round, names })
       }
       if (awaited.size + parts.size < threshold) break
-      await batch.bell.sleep((isSlow ? lastAtMs : slowAtMs) - seat.nowMs, seat.life.signal)
+      await batch.bell.sleep((isSlow ? deadlineMs : slowAtMs) - context.nowMs, context.life.signal)
     }
     return undefined
   }
@@ -94,33 +94,33 @@ export class Collector {
    * Orders the holders: this member first, since it has to hash the names anyway, then the others round-robin, and
    * penalized ones last.
    */
-  private inOrder(shared: Shared, turn: number): number[] {
-    const { seat } = this
-    const holders = seat.holdersOf(shared).filter((id) => seat.isNear(id))
-    const others = holders.filter((id) => id !== seat.self)
-    const at = turn % Math.max(1, others.length)
-    const { nowMs } = seat
-    const shunnedMs = (id: number): number => Math.max(nowMs, this.shunned.get(id) ?? 0)
-    const turned = [...holders.filter((id) => id === seat.self), ...others.slice(at), ...others.slice(0, at)]
-    return turned.toSorted((a, b) => shunnedMs(a) - shunnedMs(b))
+  private inOrder(shared: Shared, offset: number): number[] {
+    const { context } = this
+    const holders = context.holdersOf(shared).filter((id) => context.isReachable(id))
+    const others = holders.filter((id) => id !== context.self)
+    const at = offset % Math.max(1, others.length)
+    const { nowMs } = context
+    const penaltyEndMs = (id: number): number => Math.max(nowMs, this.penalizedUntilMs.get(id) ?? 0)
+    const rotated = [...holders.filter((id) => id === context.self), ...others.slice(at), ...others.slice(0, at)]
+    return rotated.toSorted((a, b) => penaltyEndMs(a) - penaltyEndMs(b))
   }
 
-  private ask(member: number, id: number, batch: Batch, wish: Parameters<Signer['partsOf']>[0]): void {
-    const { seat } = this
+  private ask(member: number, id: number, batch: Batch, request: Parameters<Signer['partsOf']>[0]): void {
+    const { context } = this
     batch.awaited.add(member)
-    if (member === seat.self) void this.signer.partsOf(wish).then((parts) => this.answered(member, id, parts))
-    else if (!seat.send(member, { kind: 'ask', id, ...wish })) batch.awaited.delete(member)
+    if (member === context.self) void this.signer.partsOf(request).then((parts) => this.answered(member, id, parts))
+    else if (!context.send(member, { kind: 'ask', id, ...request })) batch.awaited.delete(member)
   }
 
   /** Combines the partial signatures. If some are invalid, drops them and returns undefined. */
-  private async combined(
+  private async combine(
     shared: Shared,
     names: readonly Uint8Array[],
     parts: Map<number, Uint8Array>,
   ): Promise<readonly Uint8Array[] | undefined> {
     const { commitments, members } = shared
     const taken = [...parts].slice(0, thresholdOf(shared))
-    const outcome = await this.seat.sharing.combine({
+    const outcome = await this.context.sharing.combine({
       commitments,
       count: members.length,
       names,
@@ -130,14 +130,14 @@ export class Collector {
     for (const place of outcome.wrong) {
       const member = members[place - 1] ?? 0
       parts.delete(member)
-      this.shunned.set(member, this.seat.nowMs + liarShunMs)
-      this.seat.found(member, 'a holder of the key of draws has sent a false part')
+      this.penalizedUntilMs.set(member, this.context.nowMs + invalidPenaltyMs)
+      this.context.reportFault(member, 'a holder of the key of draws has sent a false part')
     }
     return undefined
   }
 
-  private shun(member: number, ms: number): void {
-    if (member !== this.seat.self)
-      this.shunned.set(member, Math.max(this.shunned.get(member) ?? 0, this.seat.nowMs + ms))
+  private penalize(member: number, ms: number): void {
+    if (member !== this.context.self)
+      this.penalizedUntilMs.set(member, Math.max(this.penalizedUntilMs.get(member) ?? 0, this.context.nowMs + ms))
   }
 }

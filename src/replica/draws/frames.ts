@@ -6,7 +6,7 @@ import { Fields, NitroError, decodeValue, encodeValue } from '../../../base/inde
 import { drawLimits } from '../../../execution/index.ts'
 
 /** Requests a holder's partial signatures of these names, made with its share from `round`. */
-export type Ask = {
+export type SignRequest = {
   readonly kind: 'ask'
   readonly id: number
   readonly round: number
@@ -14,7 +14,7 @@ export type Ask = {
 }
 
 export type DrawFrame =
-  | Ask
+  | SignRequest
   /** The response to a request; empty if the holder can't sign. */
   | { readonly kind: 'parts'; readonly id: number; readonly parts: Uint8Array }
   /** Sent by a member that can't run the cryptography. The receiver collects the signatures instead. */

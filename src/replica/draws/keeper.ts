@@ -6,62 +6,62 @@ import { Backoff, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
 import { awaitedIn } from '../../../execution/index.ts'
 import type { Ceremony, Round } from '../../../execution/index.ts'
-import { Bell, atMost } from '../../waiting/index.ts'
+import { Wakeup, atMost } from '../../waiting/index.ts'
 import type { OwnShares } from './own-shares.ts'
-import type { Seat } from './seat.ts'
-import { Turn } from './turn.ts'
+import type { DrawsContext } from './seat.ts'
+import { DkgPhase } from './turn.ts'
 
 /** A statement that has not appeared in the state after this time is submitted again. */
-const againMs = 500
+const resubmitMs = 500
 const afterFailureMs = 1_000
 /** The backoff between requests for a round, while rounds do not fix the problem. */
-const wishLeastMs = 500
-const wishMostMs = 60_000
+const backoffMinMs = 500
+const backoffMaxMs = 60_000
 
-export class Keeper {
+export class DkgParticipant {
   /** Resolves when the member has stopped, and nothing is written any more. */
   readonly ended: Promise<void>
-  private readonly seat: Seat
+  private readonly context: DrawsContext
   private readonly own: OwnShares
-  private readonly bell: Bell
+  private readonly bell: Wakeup
   /** Whether a query is waiting, and so needs a key. */
-  private readonly isAsked: () => boolean
+  private readonly isKeyNeeded: () => boolean
   private readonly pauses: Backoff
-  private spoken: { readonly when: string; readonly fields: ValueMap | undefined; atMs: number } | undefined
-  private wishAtMs = 0
-  private wishedMs = -Infinity
-  private company = ''
+  private statement: { readonly when: string; readonly fields: ValueMap | undefined; atMs: number } | undefined
+  private requestAtMs = 0
+  private requestedAtMs = -Infinity
+  private connectivity = ''
   private failure = ''
   private retryAtMs = 0
 
-  constructor(seat: Seat, own: OwnShares, isAsked: () => boolean) {
-    this.seat = seat
+  constructor(context: DrawsContext, own: OwnShares, isKeyNeeded: () => boolean) {
+    this.context = context
     this.own = own
-    this.isAsked = isAsked
-    this.bell = new Bell(seat.ports.scheduler)
-    this.pauses = new Backoff(seat.ports.random, wishLeastMs, wishMostMs)
+    this.isKeyNeeded = isKeyNeeded
+    this.bell = new Wakeup(context.ports.scheduler)
+    this.pauses = new Backoff(context.ports.random, backoffMinMs, backoffMaxMs)
     this.ended = this.run()
   }
 
   /** Re-examines the state. Call after each state change, once per tick, and when the member has stopped. */
   wake(): void {
-    this.bell.ring()
+    this.bell.notify()
   }
 
   private async run(): Promise<void> {
-    const { seat } = this
-    for (await this.bell.sleep(); !seat.halted; await this.bell.sleep()) {
-      if (seat.nowMs < this.retryAtMs) continue
+    const { context } = this
+    for (await this.bell.sleep(); !context.halted; await this.bell.sleep()) {
+      if (context.nowMs < this.retryAtMs) continue
       try {
         await this.step()
         this.failure = ''
       } catch (error) {
         const reason = messageOf(error)
-        if (reason !== this.failure && !seat.halted)
-          seat.ports.logger.warn({ reason }, 'this member could not maintain its share of the key of draws')
+        if (reason !== this.failure && !context.halted)
+          context.ports.logger.warn({ reason }, 'this member could not maintain its share of the key of draws')
         this.failure = reason
-        this.retryAtMs = seat.nowMs + afterFailureMs
-        await this.excuse()
+        this.retryAtMs = context.nowMs + afterFailureMs
+        await this.reportDiskFailure()
       }
     }
   }
@@ -70,70 +70,74 @@ export class Keeper {
    * Reports a disk failure in the `enter` phase, so that the round does not wait for this member and callers learn the
    * reason.
    */
-  private async excuse(): Promise<void> {
-    const { ceremony, diskFailure, self } = this.seat
+  private async reportDiskFailure(): Promise<void> {
+    const { ceremony, diskFailure, self } = this.context
     if (diskFailure === '' || ceremony?.round?.phase !== 'enter' || !awaitedIn(ceremony).includes(self)) return
     const entry = { keys: emptyBytes, deals: false, unable: diskFailure }
-    await this.say('speak', { ...entry, round: ceremony.rounds, phase: 'enter' })
+    await this.submit('speak', { ...entry, round: ceremony.rounds, phase: 'enter' })
   }
 
   private async step(): Promise<void> {
-    const { own, seat } = this
+    const { own, context } = this
     await own.open()
-    const { ceremony } = seat
+    const { ceremony } = context
     if (ceremony === undefined || own.isAheadOf(ceremony)) return
-    await own.tidy(ceremony)
-    if (ceremony.round === null) return this.wish(ceremony)
-    if (awaitedIn(ceremony).includes(seat.self) && seat.fits(ceremony.round.members))
+    await own.eraseObsolete(ceremony)
+    if (ceremony.round === null) return this.requestRound(ceremony)
+    if (awaitedIn(ceremony).includes(context.self) && context.fits(ceremony.round.members))
       await this.speak(ceremony, ceremony.round)
   }
 
   private async speak(ceremony: Ceremony, round: Round): Promise<void> {
-    const { seat } = this
+    const { context } = this
     const when = `${ceremony.rounds} ${round.phase}`
-    if (this.spoken?.when !== when) {
-      this.spoken = { when, fields: await new Turn(seat, this.own, ceremony, round).statement(), atMs: -Infinity }
+    if (this.statement?.when !== when) {
+      this.statement = {
+        when,
+        fields: await new DkgPhase(context, this.own, ceremony, round).statement(),
+        atMs: -Infinity,
+      }
     }
-    const { spoken } = this
-    if (spoken.fields === undefined || seat.nowMs < spoken.atMs + againMs) return
-    await this.say('speak', { ...spoken.fields, round: ceremony.rounds, phase: round.phase })
-    spoken.atMs = seat.nowMs
+    const { statement } = this
+    if (statement.fields === undefined || context.nowMs < statement.atMs + resubmitMs) return
+    await this.submit('speak', { ...statement.fields, round: ceremony.rounds, phase: round.phase })
+    statement.atMs = context.nowMs
   }
 
   /**
    * Asks the leader for a round if a query needs a key and there is none, if this voter has no share, or if the voters
    * have changed.
    */
-  private async wish({ cluster, isWanted, rounds, shared }: Ceremony): Promise<void> {
-    const { own, seat } = this
-    const isListed = shared?.holders.includes(seat.self) === true
+  private async requestRound({ cluster, isWanted, rounds, shared }: Ceremony): Promise<void> {
+    const { own, context } = this
+    const isListed = shared?.holders.includes(context.self) === true
     const lost = isListed && own.shareOf(shared.round) === undefined ? shared.round : 0
-    if (lost === 0 && (isWanted || !(shared === null ? this.isAsked() : await this.isDue(shared)))) return
-    if (seat.nowMs < this.wishedMs + wishLeastMs) return
-    this.wishedMs = seat.nowMs
-    await this.say('want', { cluster, rounds, lost })
+    if (lost === 0 && (isWanted || !(shared === null ? this.isKeyNeeded() : await this.isDue(shared)))) return
+    if (context.nowMs < this.requestedAtMs + backoffMinMs) return
+    this.requestedAtMs = context.nowMs
+    await this.submit('want', { cluster, rounds, lost })
   }
 
   private async isDue(shared: NonNullable<Ceremony['shared']>): Promise<boolean> {
-    const { seat } = this
-    const meant = seat.meant()
-    const isFine = shared.holders.includes(seat.self) && shared.members.join() === meant.join()
-    const company = `${meant.join()} ${meant.filter((id) => seat.isNear(id)).join()}`
-    if (isFine || company !== this.company) {
-      this.company = company
+    const { context } = this
+    const meant = context.intendedHolders()
+    const isFine = shared.holders.includes(context.self) && shared.members.join() === meant.join()
+    const connectivity = `${meant.join()} ${meant.filter((id) => context.isReachable(id)).join()}`
+    if (isFine || connectivity !== this.connectivity) {
+      this.connectivity = connectivity
       this.pauses.reset()
-      this.wishAtMs = 0
+      this.requestAtMs = 0
     }
     // A share that was reported lost and has reappeared may be the one needed to reach the threshold.
-    const isBack = !shared.holders.includes(seat.self) && this.own.shareOf(shared.round) !== undefined
-    if (isFine || !meant.includes(seat.self) || !(isBack || seat.reaches(shared))) return false
-    if (seat.nowMs < Math.max(this.wishAtMs, this.wishedMs + wishLeastMs)) return false
-    this.wishAtMs = seat.nowMs + this.pauses.nextMs()
-    return seat.isAble()
+    const isBack = !shared.holders.includes(context.self) && this.own.shareOf(shared.round) !== undefined
+    if (isFine || !meant.includes(context.self) || !(isBack || context.reachesThreshold(shared))) return false
+    if (context.nowMs < Math.max(this.requestAtMs, this.requestedAtMs + backoffMinMs)) return false
+    this.requestAtMs = context.nowMs + this.pauses.nextMs()
+    return context.isAble()
   }
 
   /** Submits a statement. The outcome is ignored, because the replicated state shows whether it was applied. */
-  private async say(method: 'speak' | 'want', fields: ValueMap): Promise<void> {
-    await atMost(this.seat.ports.scheduler, afterFailureMs, this.seat.say(method, fields))
+  private async submit(method: 'speak' | 'want', fields: ValueMap): Promise<void> {
+    await atMost(this.context.ports.scheduler, afterFailureMs, this.context.submit(method, fields))
   }
 }

@@ -7,36 +7,36 @@ import { decodeResult } from '../../../execution/index.ts'
 import type { DrawsStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks, Query } from '../commands/hooks.ts'
-import { Drawing } from './index.ts'
+import { DrawsRuntime } from './index.ts'
 import type { DrawsOptions } from './options.ts'
 import { checkStatement } from './statements.ts'
 
 export class MemberDraws implements BuiltinHooks {
   private readonly options: DrawsOptions
-  private loading: Promise<Drawing> | undefined
-  private drawing: Drawing | undefined
+  private loading: Promise<DrawsRuntime> | undefined
+  private runtime: DrawsRuntime | undefined
 
   constructor(options: DrawsOptions) {
     this.options = options
   }
 
   private get isBegun(): boolean {
-    return this.options.standing.machine?.draws.isBegun === true
+    return this.options.memberStatus.machine?.draws.isBegun === true
   }
 
-  private loaded(): Promise<Drawing> {
+  private loaded(): Promise<DrawsRuntime> {
     return (this.loading ??= this.load())
   }
 
-  private async load(): Promise<Drawing> {
+  private async load(): Promise<DrawsRuntime> {
     const { ports } = this.options
     try {
       if (ports.sharing === undefined)
         throw new NitroError('Unavailable', 'this node has no sharing port, which draws need')
-      const drawing = new Drawing(this.options, await ports.sharing())
-      this.drawing = drawing
-      drawing.tick()
-      return drawing
+      const runtime = new DrawsRuntime(this.options, await ports.sharing())
+      this.runtime = runtime
+      runtime.tick()
+      return runtime
     } catch (error) {
       ports.logger.warn({ reason: messageOf(error) }, 'this node takes no part in draws')
       throw error
@@ -45,13 +45,13 @@ export class MemberDraws implements BuiltinHooks {
 
   /** To be called once a tick. */
   tick(): void {
-    if (this.drawing !== undefined) this.drawing.tick()
+    if (this.runtime !== undefined) this.runtime.tick()
     else if (this.loading === undefined && this.isBegun) this.loaded().catch(() => undefined)
   }
 
   /** To be called after each entry. */
   applied(): void {
-    this.drawing?.applied()
+    this.runtime?.applied()
   }
 
   /**
@@ -59,14 +59,18 @@ export class MemberDraws implements BuiltinHooks {
    * its sender retries.
    */
   message(from: number, payload: Uint8Array): void {
-    this.drawing?.message(from, payload)
+    this.runtime?.message(from, payload)
   }
 
   checkCommand(method: number, args: Uint8Array): void {
-    const { home, peers, standing } = this.options
+    const { home, peers, memberStatus } = this.options
     const hasSigned = (id: number, text: Uint8Array, signature: Uint8Array): boolean =>
       home.hasSigned(peers.nameOf(id), text, signature)
-    checkStatement({ cluster: standing.configuration.clusterId, leaderId: standing.leaderId, hasSigned }, method, args)
+    checkStatement(
+      { cluster: memberStatus.configuration.clusterId, leaderId: memberStatus.leaderId, hasSigned },
+      method,
+      args,
+    )
   }
 
   /** Holds the query until the state has its result. */
@@ -77,7 +81,7 @@ export class MemberDraws implements BuiltinHooks {
       const result = decodeResult(bytes)
       if (!result.ok) return owner.failed(tag, result.error)
       this.loaded()
-        .then((drawing) => drawing.answer(name, startedMs, timeoutMs))
+        .then((runtime) => runtime.answer(name, startedMs, timeoutMs))
         .then(
           (answer) => owner.completed(tag, answer),
           (error: unknown) => owner.failed(tag, asNitroError(error)),
@@ -90,8 +94,8 @@ export class MemberDraws implements BuiltinHooks {
    * On the leader: runs a change that removes a member, and preserves the key. Throws `UnsafeMembershipChange` if the
    * key would be lost.
    */
-  async without<T>(member: number | undefined, change: () => Promise<T>): Promise<T> {
-    return member === undefined || !this.isBegun ? change() : (await this.loaded()).without(member, change)
+  async removeMember<T>(member: number | undefined, change: () => Promise<T>): Promise<T> {
+    return member === undefined || !this.isBegun ? change() : (await this.loaded()).removeMember(member, change)
   }
 
   /** Makes a new key, as the leader. Throws `Unavailable`, `NotLeader`. */
@@ -101,12 +105,12 @@ export class MemberDraws implements BuiltinHooks {
 
   /** Undefined until the cluster has used draws. */
   status(): DrawsStatus | undefined {
-    return this.drawing?.status()
+    return this.runtime?.status()
   }
 
   /** To be called when the member has halted. Resolves when nothing is written any more. A member that was removed erases its share. */
   async stop(isRemoved: boolean): Promise<void> {
-    const drawing = await this.loading?.catch(() => undefined)
-    await drawing?.stop(isRemoved)
+    const runtime = await this.loading?.catch(() => undefined)
+    await runtime?.stop(isRemoved)
   }
 }

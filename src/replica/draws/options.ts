@@ -4,19 +4,19 @@ import type { CommandOwner } from '../../wire/index.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { Peers } from '../members/peers.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 /** A member's directory and keys. */
 export interface DrawsHome {
   readonly options: { readonly dataDir: string }
-  readonly vault: { readonly keys: { readonly pair: KeyPair } }
+  readonly dataDirectory: { readonly keys: { readonly pair: KeyPair } }
   /** Whether the member of this name has signed a message. */
   hasSigned(member: string, message: Uint8Array, signature: Uint8Array): boolean
 }
 
 export interface DrawsOptions {
-  readonly standing: Standing & { readonly configuration: Configuration }
+  readonly memberStatus: MemberStatus & { readonly configuration: Configuration }
   readonly ports: ReplicaPorts
   readonly peers: Pick<Peers, 'connected' | 'nameOf' | 'send'>
   readonly home: DrawsHome

@@ -4,21 +4,21 @@
  */
 import { asNitroError, hex } from '../../../base/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
-import type { Seat } from './seat.ts'
+import type { DrawsContext } from './seat.ts'
 import type { Secret, Secrets, ShareFile } from './share-file.ts'
 
 const seedBytes = 32
 
 export class OwnShares {
-  private readonly seat: Seat
+  private readonly context: DrawsContext
   private readonly file: ShareFile
   private secrets: Secrets
   private isRead = false
 
-  constructor(seat: Seat, file: ShareFile) {
-    this.seat = seat
+  constructor(context: DrawsContext, file: ShareFile) {
+    this.context = context
     this.file = file
-    this.secrets = { owner: `${hex(seat.cluster)} ${seat.self}`, shares: [], seeds: [] }
+    this.secrets = { owner: `${hex(context.cluster)} ${context.self}`, shares: [], seeds: [] }
   }
 
   /**
@@ -27,12 +27,12 @@ export class OwnShares {
    */
   async open(): Promise<void> {
     if (this.isRead) return
-    const found = await this.noted(this.file.read())
+    const found = await this.trackFailure(this.file.read())
     if (found !== undefined && found !== 'damaged' && found.owner === this.secrets.owner) this.secrets = found
     else if (found !== undefined) {
       const message = "the file shares is damaged or another member's: this member has no share until the next dealing"
-      this.seat.ports.logger.warn({}, message)
-      await this.keep({})
+      this.context.ports.logger.warn({}, message)
+      await this.save({})
     }
     this.isRead = true
   }
@@ -58,47 +58,47 @@ export class OwnShares {
   async enter(round: number): Promise<Uint8Array> {
     const known = this.seedOf(round)
     if (known !== undefined) return known
-    const bytes = this.seat.ports.random.bytes(seedBytes)
-    await this.keep({ seeds: [{ round, bytes }] })
+    const bytes = this.context.ports.random.bytes(seedBytes)
+    await this.save({ seeds: [{ round, bytes }] })
     return bytes
   }
 
   async hold(round: number, bytes: Uint8Array): Promise<void> {
-    await this.keep({ shares: [...this.secrets.shares.filter((one) => one.round !== round), { round, bytes }] })
+    await this.save({ shares: [...this.secrets.shares.filter((one) => one.round !== round), { round, bytes }] })
   }
 
   /**
    * Erases everything except the current share and the secrets of the running round. A threshold of old shares could
    * still sign any name.
    */
-  async tidy({ round, rounds, shared }: Ceremony): Promise<void> {
+  async eraseObsolete({ round, rounds, shared }: Ceremony): Promise<void> {
     const isOpen = (one: Secret): boolean => round !== null && one.round === rounds
     const isPresent = (one: Secret): boolean => one.round === shared?.round
     const seeds = this.secrets.seeds.filter(isOpen)
     const shares = this.secrets.shares.filter((one) => isOpen(one) || isPresent(one))
     const isTidy = seeds.length === this.secrets.seeds.length && shares.length === this.secrets.shares.length
-    if (!isTidy) await this.keep({ seeds, shares })
+    if (!isTidy) await this.save({ seeds, shares })
   }
 
   async erase(): Promise<void> {
-    await this.keep({ seeds: [], shares: [] })
+    await this.save({ seeds: [], shares: [] })
   }
 
-  private async keep(change: Partial<Secrets>): Promise<void> {
+  private async save(change: Partial<Secrets>): Promise<void> {
     const next = { ...this.secrets, ...change }
-    await this.noted(this.file.write(next))
+    await this.trackFailure(this.file.write(next))
     this.secrets = next
   }
 
   /** Records whether a file operation failed. Clients see the reason, so it contains no path. */
-  private async noted<T>(use: Promise<T>): Promise<T> {
+  private async trackFailure<T>(use: Promise<T>): Promise<T> {
     try {
       const outcome = await use
-      this.seat.diskFailure = ''
+      this.context.diskFailure = ''
       return outcome
     } catch (error) {
       const { code, details } = asNitroError(error)
-      this.seat.diskFailure = `the file shares can't be read or written (${String(details['errno'] ?? code)})`
+      this.context.diskFailure = `the file shares can't be read or written (${String(details['errno'] ?? code)})`
       throw error
     }
   }

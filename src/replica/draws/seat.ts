@@ -18,7 +18,7 @@ const barrierMs = 2_000
 /** How long to wait before trying again to load the cryptography. */
 const unableMs = 1_000
 
-export class Seat {
+export class DrawsContext {
   readonly ports: ReplicaPorts
   readonly sharing: Sharing
   /** Why this member could not run the cryptography at its last attempt; empty if it could, or has not tried. */
@@ -37,15 +37,15 @@ export class Seat {
   }
 
   get self(): number {
-    return this.options.standing.selfId
+    return this.options.memberStatus.selfId
   }
 
   get isLeader(): boolean {
-    return this.options.standing.isLeader
+    return this.options.memberStatus.isLeader
   }
 
   get halted(): boolean {
-    return this.options.standing.halted
+    return this.options.memberStatus.halted
   }
 
   get nowMs(): number {
@@ -53,15 +53,15 @@ export class Seat {
   }
 
   get cluster(): Uint8Array {
-    return this.options.standing.configuration.clusterId
+    return this.options.memberStatus.configuration.clusterId
   }
 
   get voters(): readonly number[] {
-    return this.options.standing.configuration.confState.voters
+    return this.options.memberStatus.configuration.confState.voters
   }
 
   /** Returns the voters that should hold a share, in share order, leaving out the member `without`. */
-  meant(without = 0): readonly number[] {
+  intendedHolders(without = 0): readonly number[] {
     return this.voters
       .filter((id) => id !== without)
       .toSorted((a, b) => a - b)
@@ -70,7 +70,7 @@ export class Seat {
 
   /** Whether a round may give shares to these members: to the voters, or to all of them but one that is about to leave. */
   fits(members: readonly number[]): boolean {
-    return [0, ...this.voters].some((without) => this.meant(without).join() === members.join())
+    return [0, ...this.voters].some((without) => this.intendedHolders(without).join() === members.join())
   }
 
   /** The holders that are still members. */
@@ -79,11 +79,11 @@ export class Seat {
   }
 
   /** Whether enough holders can be reached to sign, or to deal the key again. */
-  reaches(shared: Shared): boolean {
-    return this.holdersOf(shared).filter((id) => this.isNear(id)).length >= thresholdOf(shared)
+  reachesThreshold(shared: Shared): boolean {
+    return this.holdersOf(shared).filter((id) => this.isReachable(id)).length >= thresholdOf(shared)
   }
 
-  isNear(id: number): boolean {
+  isReachable(id: number): boolean {
     return id === this.self || this.options.peers.connected(id)
   }
 
@@ -93,7 +93,7 @@ export class Seat {
 
   /** Reads the draws state. Returns undefined while this member has no state or has halted. */
   read<T>(look: (draws: Machine['draws']) => T): T | undefined {
-    const { machine, halted } = this.options.standing
+    const { machine, halted } = this.options.memberStatus
     if (machine === undefined || halted) return undefined
     try {
       return look(machine.draws)
@@ -127,8 +127,8 @@ export class Seat {
    * Signs and submits a statement. Resolves when it is applied; rejects if it was not or may not have been. Statements
    * are idempotent.
    */
-  say(method: Statement, fields: ValueMap): Promise<void> {
-    const { pair } = this.options.home.vault.keys
+  submit(method: Statement, fields: ValueMap): Promise<void> {
+    const { pair } = this.options.home.dataDirectory.keys
     const args = signStatement(this.cluster, method, { ...fields, by: this.self }, (text) => pair.sign(text))
     const writer = new ByteWriter(args.length + 16)
     encodeCommand(writer, { program: 'nitro draws', method, args })
@@ -158,7 +158,7 @@ export class Seat {
   }
 
   /** Logs and counts an invalid share or signature received from a member. */
-  found(member: number, what: string): void {
+  reportFault(member: number, what: string): void {
     this.ports.metrics.add('nitrostate_draws_faults_total')
     this.ports.logger.warn({ member: this.nameOf(member) }, what)
   }

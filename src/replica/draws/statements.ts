@@ -10,7 +10,7 @@ import { drawMethods, statementFields, statementSignatureBytes } from '../../../
 export type Statement = Exclude<keyof typeof drawMethods, 'draw'>
 
 /** The data needed to verify the author of a statement. */
-export interface Speakers {
+export interface StatementVerifier {
   readonly cluster: Uint8Array
   readonly leaderId: number
   hasSigned(member: number, message: Uint8Array, signature: Uint8Array): boolean
@@ -32,20 +32,20 @@ export function signStatement(
 }
 
 /** Throws `InvalidArgument` unless a command of the draws program may enter the log. */
-export function checkStatement(speakers: Speakers, method: number, args: Uint8Array): void {
-  if (method === drawMethods.draw || isStatement(speakers, method, args)) return
+export function checkStatement(verifier: StatementVerifier, method: number, args: Uint8Array): void {
+  if (method === drawMethods.draw || isStatement(verifier, method, args)) return
   throw new NitroError('InvalidArgument', 'only members may submit commands of draws other than draw')
 }
 
-function isStatement(speakers: Speakers, method: number, args: Uint8Array): boolean {
-  const { cluster, leaderId } = speakers
+function isStatement(verifier: StatementVerifier, method: number, args: Uint8Array): boolean {
+  const { cluster, leaderId } = verifier
   try {
     const fields = statementFields(args)
     const by = fields.count('by')
     if ((method === drawMethods.begin || method === drawMethods.close) && by !== leaderId) return false
     if (fields.has('cluster') && !equalBytes(fields.bytes('cluster'), cluster)) return false
     const text = signedText(cluster, method, args.subarray(statementSignatureBytes))
-    return speakers.hasSigned(by, text, args.subarray(0, statementSignatureBytes))
+    return verifier.hasSigned(by, text, args.subarray(0, statementSignatureBytes))
   } catch (error) {
     if (isNitroError(error)) return false
     throw error

@@ -9,10 +9,10 @@ import { thresholdOf } from '../../../execution/index.ts'
 import type { Ceremony, Round, SealedDealing, Shared } from '../../../execution/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
 import type { OwnShares } from './own-shares.ts'
-import type { Seat } from './seat.ts'
+import type { DrawsContext } from './seat.ts'
 
-export class Turn {
-  private readonly seat: Seat
+export class DkgPhase {
+  private readonly context: DrawsContext
   private readonly own: OwnShares
   private readonly keys: Keys
   private readonly number: number
@@ -20,10 +20,10 @@ export class Turn {
   /** The existing sharing that this round reshares; undefined for a new key. */
   private readonly before: Shared | undefined
 
-  constructor(seat: Seat, own: OwnShares, { rounds, shared }: Ceremony, round: Round) {
-    this.seat = seat
+  constructor(context: DrawsContext, own: OwnShares, { rounds, shared }: Ceremony, round: Round) {
+    this.context = context
     this.own = own
-    this.keys = seat.ports.keys ?? nodeKeys
+    this.keys = context.ports.keys ?? nodeKeys
     this.number = rounds
     this.round = round
     this.before = round.isNew ? undefined : (shared ?? undefined)
@@ -35,13 +35,13 @@ export class Turn {
     if (phase === 'enter') return this.enter()
     const seed = this.own.seedOf(this.number)
     const pair = seed && this.pairOf(seed)
-    const entered = entries.find(({ by }) => by === this.seat.self)?.keys ?? emptyBytes
+    const entered = entries.find(({ by }) => by === this.context.self)?.keys ?? emptyBytes
     // A member that has lost its seed can't decrypt its shares. It stays silent, because accused dealers would publish
     // them.
     if (seed === undefined || pair === undefined || !equalBytes(pair.publicKeys, entered)) return undefined
     if (phase === 'deal') return this.deal(seed)
     if (phase === 'reveal') return this.reveal(seed)
-    return phase === 'hold' ? this.hold(pair) : this.judge(pair)
+    return phase === 'hold' ? this.hold(pair) : this.verifyDealings(pair)
   }
 
   private pairOf(seed: Uint8Array): KeyPair {
@@ -53,23 +53,23 @@ export class Turn {
   }
 
   private async enter(): Promise<ValueMap> {
-    const { before, own, seat } = this
-    if (!(await seat.isAble(true))) return { keys: emptyBytes, deals: false, unable: seat.unable }
+    const { before, own, context } = this
+    if (!(await context.isAble(true))) return { keys: emptyBytes, deals: false, unable: context.unable }
     const { publicKeys } = this.pairOf(await own.enter(this.number))
     return { keys: publicKeys, deals: before === undefined || own.shareOf(before.round) !== undefined, unable: '' }
   }
 
   /** Derives the dealing from the seed, so that it is the same on every call and after a restart. */
   private async dealing(seed: Uint8Array): Promise<Dealing | undefined> {
-    const { before, round, seat } = this
+    const { before, round, context } = this
     const share = before && this.own.shareOf(before.round)
     if (before !== undefined && share === undefined) return undefined
-    return seat.sharing.deal({
+    return context.sharing.deal({
       seed: this.keys.derive(seed, 'dealing'),
       share,
       threshold: thresholdOf(round),
       count: round.members.length,
-      context: seat.contextOf(this.number, seat.self),
+      context: context.contextOf(this.number, context.self),
     })
   }
 
@@ -96,7 +96,7 @@ export class Turn {
   private async reveal(seed: Uint8Array): Promise<ValueMap | undefined> {
     const dealing = await this.dealing(seed)
     const shareOf = (member: number): Uint8Array => dealing?.shares[this.placeOf(member) - 1] ?? emptyBytes
-    return dealing && { shares: this.accusersOf(this.seat.self).map(shareOf) }
+    return dealing && { shares: this.accusersOf(this.context.self).map(shareOf) }
   }
 
   private accusersOf(member: number): readonly number[] {
@@ -107,37 +107,37 @@ export class Turn {
   private sharesOf({ by, sealed }: SealedDealing, pair: KeyPair): readonly [PlacedShare, ...PlacedShare[]] {
     const shown = this.round.revealed.find((one) => one.by === by)?.shares ?? []
     const revealed = this.accusersOf(by).map((id, at) => ({ place: this.placeOf(id), share: shown[at] ?? emptyBytes }))
-    const place = this.placeOf(this.seat.self)
+    const place = this.placeOf(this.context.self)
     const own = revealed.find((one) => one.place === place)?.share ?? pair.open(sealed[place - 1] ?? emptyBytes)
     return [{ place, share: own ?? emptyBytes }, ...revealed.filter((one) => one.place !== place)]
   }
 
   private isGood(dealing: SealedDealing, pair: KeyPair): Promise<boolean> {
-    const { before, seat } = this
+    const { before, context } = this
     const { by, commitments, proof } = dealing
-    return seat.sharing.judge({
+    return context.sharing.judge({
       commitments,
       proof,
       threshold: thresholdOf(this.round),
-      context: seat.contextOf(this.number, by),
+      context: context.contextOf(this.number, by),
       before: before && { commitments: before.commitments, place: before.members.indexOf(by) + 1 },
       shares: this.sharesOf(dealing, pair),
     })
   }
 
-  private async judge(pair: KeyPair): Promise<ValueMap> {
+  private async verifyDealings(pair: KeyPair): Promise<ValueMap> {
     const good: number[] = []
     for (const dealing of this.round.dealings) {
       if (await this.isGood(dealing, pair)) good.push(dealing.by)
-      else this.seat.found(dealing.by, 'a dealer of the key of draws has given a wrong share')
+      else this.context.reportFault(dealing.by, 'a dealer of the key of draws has given a wrong share')
     }
     return { good }
   }
 
   private async hold(pair: KeyPair): Promise<ValueMap | undefined> {
-    const { before, round, seat } = this
+    const { before, round, context } = this
     // Other members may have accepted a dealer that this member has not verified, or has rejected.
-    const good = round.verdicts.find(({ by }) => by === seat.self)?.good ?? []
+    const good = round.verdicts.find(({ by }) => by === context.self)?.good ?? []
     for (const dealing of round.dealings) {
       if (!good.includes(dealing.by) && !(await this.isGood(dealing, pair))) return undefined
     }
@@ -146,7 +146,7 @@ export class Turn {
       share: this.sharesOf(dealing, pair)[0].share,
       place: (before ?? round).members.indexOf(dealing.by) + 1,
     }))
-    const { commitments, share } = await seat.sharing.join({ isNew: before === undefined, dealings })
+    const { commitments, share } = await context.sharing.join({ isNew: before === undefined, dealings })
     await this.own.hold(this.number, share)
     return { commitments }
   }

@@ -15,7 +15,7 @@ export interface MeasuredParts {
 }
 
 /** Totals as last added to the counters, so that a counter gets only the difference since then. */
-export interface ToldTotals {
+export interface ReportedTotals {
   commands: number
   failed: number
   sentBytes: number
@@ -25,27 +25,27 @@ export interface ToldTotals {
 }
 
 /** The totals at the start, when the counters have got nothing yet. */
-export function nothingTold(): ToldTotals {
+export function zeroTotals(): ReportedTotals {
   return { commands: 0, failed: 0, sentBytes: 0, receivedBytes: 0, watchEvents: 0, timesLeft: 0 }
 }
 
 /** Sets every gauge that follows from the group's state, and brings the counters up to date. */
-export function setGauges(parts: MeasuredParts, metrics: Metrics, told: ToldTotals): void {
+export function setGauges(parts: MeasuredParts, metrics: Metrics, reported: ReportedTotals): void {
   const { applier, links, ordering, proposals, watches } = parts
-  metrics.add('nitrostate_server_commands_total', applier.commands - told.commands)
-  metrics.add('nitrostate_server_proposals_failed_total', proposals.failed - told.failed)
-  metrics.add('nitrostate_network_peer_sent_bytes_total', links.sentBytes - told.sentBytes)
-  metrics.add('nitrostate_network_peer_received_bytes_total', links.receivedBytes - told.receivedBytes)
-  metrics.add('nitrostate_watch_events_total', watches.events - told.watchEvents)
-  metrics.add('nitrostate_watch_left_behind_total', watches.timesLeft - told.timesLeft)
+  metrics.add('nitrostate_server_commands_total', applier.commands - reported.commands)
+  metrics.add('nitrostate_server_proposals_failed_total', proposals.failed - reported.failed)
+  metrics.add('nitrostate_network_peer_sent_bytes_total', links.sentBytes - reported.sentBytes)
+  metrics.add('nitrostate_network_peer_received_bytes_total', links.receivedBytes - reported.receivedBytes)
+  metrics.add('nitrostate_watch_events_total', watches.events - reported.watchEvents)
+  metrics.add('nitrostate_watch_left_behind_total', watches.timesLeft - reported.timesLeft)
   metrics.set('nitrostate_watch_watchers', watches.watchers)
   metrics.set('nitrostate_watch_left_behind', watches.left)
-  told.watchEvents = watches.events
-  told.timesLeft = watches.timesLeft
-  told.commands = applier.commands
-  told.failed = proposals.failed
-  told.sentBytes = links.sentBytes
-  told.receivedBytes = links.receivedBytes
+  reported.watchEvents = watches.events
+  reported.timesLeft = watches.timesLeft
+  reported.commands = applier.commands
+  reported.failed = proposals.failed
+  reported.sentBytes = links.sentBytes
+  reported.receivedBytes = links.receivedBytes
   metrics.set('nitrostate_server_proposals_pending', proposals.pending + ordering.forwarded)
   metrics.set('nitrostate_network_peers', links.wantedCount)
   metrics.set('nitrostate_network_peers_connected', links.connectedCount)

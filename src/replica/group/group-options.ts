@@ -2,7 +2,7 @@
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { DrawsHome } from '../draws/options.ts'
-import type { Directory } from '../members/directory.ts'
+import type { AddressBook } from '../members/directory.ts'
 import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { LoadModules } from '../modules/member-modules.ts'
@@ -24,7 +24,7 @@ export interface GroupOptions {
   readonly keys: () => Uint8Array | undefined
   readonly home: DrawsHome
   /** Names and addresses, by the newest table known. */
-  readonly directory: Directory
+  readonly directory: AddressBook
   /** An empty machine that reads its blocks through the function given. */
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly events: GroupEvents

@@ -20,14 +20,14 @@ import { ChangeSignal } from '../ports/change-signal.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { Flusher } from '../data/flusher.ts'
-import { nothingTold, setGauges, setRoleGauges } from './gauges.ts'
+import { zeroTotals, setGauges, setRoleGauges } from './gauges.ts'
 import type { GroupParts } from '../data/group-parts.ts'
 import type { GroupOptions } from './group-options.ts'
 import { HashExchange, diverged, hashInterval } from '../snapshots/hash-check.ts'
 import { Intake } from '../commands/intake.ts'
 import type { PeerChannel } from '../members/links.ts'
-import { Lateness } from '../ports/lateness.ts'
-import { takePeerMessage } from './peer-messages.ts'
+import { EventLoopLag } from '../ports/lateness.ts'
+import { dispatchPeerMessage } from './peer-messages.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import { isLacking } from '../members/offers.ts'
@@ -37,13 +37,13 @@ import { ReadBarrier } from '../commands/reads.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import { StreamReads } from '../commands/stream-reads.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import { StoredState } from '../snapshots/stored-state.ts'
 import { Watches } from '../watch/watches.ts'
 
-export class Group implements Standing {
+export class Group implements MemberStatus {
   readonly ordering: Ordering
-  readonly lateness: Lateness
+  readonly lateness: EventLoopLag
   readonly intake: Intake
   readonly proposals: Proposals
   readonly reads: ReadBarrier
@@ -60,7 +60,7 @@ export class Group implements Standing {
   private readonly streamReads: StreamReads
   private readonly stored: StoredState
   private readonly signal = new ChangeSignal()
-  private readonly told = nothingTold()
+  private readonly reported = zeroTotals()
   private leader = 0
   private leaderlessSinceMs: number
   private stopped = false
@@ -74,7 +74,7 @@ export class Group implements Standing {
     const { machine } = parts
     const { clock, scheduler } = ports
     this.peers = new Peers(options.links, options.directory)
-    this.lateness = new Lateness(clock)
+    this.lateness = new EventLoopLag(clock)
     this.leaderlessSinceMs = clock.monotonicMs()
     this.proposals = new Proposals(sizes.pendingMax)
     this.applier = new Applier(clock, scheduler, this.proposals, {
@@ -93,7 +93,7 @@ export class Group implements Standing {
       timing,
       sizes,
       keys: options.keys,
-      standing: this,
+      memberStatus: this,
       peers: this.peers,
       proposals: this.proposals,
       admit: (command, owner, tag) => this.intake.admit(command, owner, tag),
@@ -105,7 +105,7 @@ export class Group implements Standing {
       events: {
         turn: () => this.intake.turn(),
         apply: (run) => this.applier.push(run),
-        standing: (status) => this.standing(status),
+        statusChanged: (status) => this.statusChanged(status),
         readState: (context, index) => this.reads.answered(context, index),
         sendSnapshot: (to) => this.snapshots.start(to),
         needState: (index) => this.snapshots.fetch(index),
@@ -141,12 +141,12 @@ export class Group implements Standing {
     this.hashes = new HashExchange({
       selfId: parts.raftId,
       members: () => this.configuration,
-      liarsAmong: (members) => this.ordering.states?.liarsAmong(members),
+      faultyAmong: (members) => this.ordering.states?.faultyAmong(members),
       send: (to, note) => this.peers.send(to, 'control', frameKinds.hash, note),
       diverged: (index) => this.fail(diverged(index)),
     })
     this.draws = new MemberDraws({
-      standing: this,
+      memberStatus: this,
       ports,
       peers: this.peers,
       home: options.home,
@@ -167,7 +167,7 @@ export class Group implements Standing {
         this.intake.answer('nitro streams', method, args, owner, tag, caller),
     })
     this.intake = new Intake({
-      standing: this,
+      memberStatus: this,
       proposals: this.proposals,
       reads: this.reads,
       ports,
@@ -193,7 +193,7 @@ export class Group implements Standing {
     this.folds =
       folding &&
       new Folds({
-        standing: this,
+        memberStatus: this,
         ports,
         folding,
         documents,
@@ -265,7 +265,7 @@ export class Group implements Standing {
 
   // ---- events from consensus
 
-  private standing(status: OrderingStatus): void {
+  private statusChanged(status: OrderingStatus): void {
     const { leaderId, role, term } = status
     const { metrics, logger, observer } = this.options.ports
     if (leaderId !== this.leader) {
@@ -300,7 +300,7 @@ export class Group implements Standing {
     if (isLeaderless) this.proposals.failLeaderless()
     this.streamReads.tick(isLeaderless)
     const { applier, ordering, proposals, watches } = this
-    setGauges({ applier, links, ordering, proposals, watches }, ports.metrics, this.told)
+    setGauges({ applier, links, ordering, proposals, watches }, ports.metrics, this.reported)
   }
 
   // ---- events from peers
@@ -308,7 +308,8 @@ export class Group implements Standing {
   /** A message from a linked peer. Throws `MalformedFrame`. */
   message(name: string, kind: number, payload: Uint8Array): void {
     const from = this.peers.idOf(name)
-    if (from !== undefined && !this.ordering.message(from, kind, payload)) takePeerMessage(this, from, kind, payload)
+    if (from !== undefined && !this.ordering.message(from, kind, payload))
+      dispatchPeerMessage(this, from, kind, payload)
   }
 
   /** Both links of a peer came up, or one of them went down. */
@@ -331,7 +332,7 @@ export class Group implements Standing {
   private applied(entry: Entry): void {
     const machine = this.applier.machine as Machine
     this.options.ports.observer?.applied(entry, machine)
-    if (entry.index % hashInterval === 0) this.hashes.tell(entry.index, hashBytes(machine.stateHash()))
+    if (entry.index % hashInterval === 0) this.hashes.broadcast(entry.index, hashBytes(machine.stateHash()))
     this.ordering.entryApplied(machine)
     this.flusher.noteApplied()
     this.reads.applied()
@@ -351,9 +352,9 @@ export class Group implements Standing {
   /** Adopts the configuration, position and log time of a machine that has replaced the previous one. */
   private exchanged(machine: Machine, repaired: boolean): void {
     const { appliedIndex: index, appliedTerm: term } = machine
-    this.ordering.jumped(machine, repaired)
+    this.ordering.stateReplaced(machine, repaired)
     this.options.ports.observer?.loaded(machine)
-    this.proposals.jumpedTo(index, term)
+    this.proposals.snapshotInstalled(index, term)
     this.modules.review()
     this.applier.resume()
     this.reads.applied()

@@ -6,7 +6,7 @@ import type { MemberDraws } from '../draws/member-draws.ts'
 import type { HashExchange } from '../snapshots/hash-check.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 
-export interface AddressedParts {
+export interface PeerMessageHandlers {
   readonly hashes: HashExchange
   readonly snapshots: Snapshots
   readonly folds: Folds | undefined
@@ -14,10 +14,10 @@ export interface AddressedParts {
 }
 
 /** Handles one message of member `from`. Throws `MalformedFrame`. */
-export function takePeerMessage(parts: AddressedParts, from: number, kind: number, payload: Uint8Array): void {
+export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, kind: number, payload: Uint8Array): void {
   switch (kind) {
     case frameKinds.hash:
-      parts.hashes.hear(from, payload)
+      parts.hashes.receive(from, payload)
       return
     case frameKinds.snapshotChunk:
       parts.snapshots.chunk(from, payload)

@@ -57,7 +57,7 @@ export function bootstrapStep(
   heard: ReadonlyMap<string, BootstrapFacts>,
 ): BootstrapStep {
   for (const [name, facts] of heard) {
-    const verdict = judge(mine, name, facts)
+    const verdict = identityConflict(mine, name, facts)
     if (verdict !== undefined) return { kind: 'lost', why: verdict }
   }
   const missing = names.filter((name) => name !== mine.name && !heard.has(name))
@@ -101,7 +101,7 @@ function foundersOf(all: readonly BootstrapFacts[]): readonly Founder[] {
 }
 
 /** Returns why a peer's `facts` show that this node has lost its identity, or undefined if they do not. */
-function judge(mine: BootstrapFacts, name: string, facts: BootstrapFacts): string | undefined {
+function identityConflict(mine: BootstrapFacts, name: string, facts: BootstrapFacts): string | undefined {
   if (facts.founders.length === 0) {
     return facts.stage === 'member'
       ? `${name} already is in a cluster that does not know this data directory`

@@ -2,9 +2,9 @@
 import { NitroError } from '../../../base/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
-const cutOffMs = 60_000
+const banMs = 60_000
 
-export class CutOff {
+export class PeerBans {
   private readonly ports: Pick<ReplicaPorts, 'clock' | 'logger' | 'metrics'>
   private readonly until = new Map<string, number>()
 
@@ -15,7 +15,7 @@ export class CutOff {
   add(peer: string): void {
     const { clock, logger, metrics } = this.ports
     if (this.refusal(peer) !== undefined) return
-    this.until.set(peer, clock.monotonicMs() + cutOffMs)
+    this.until.set(peer, clock.monotonicMs() + banMs)
     metrics.add('nitrostate_bft_peers_cut_off_total')
     logger.warn({ peer }, 'a peer has sent a wrong signature and is cut off for a minute')
   }

@@ -10,17 +10,17 @@ import { decodeConfiguration, encodeConfiguration, memberByName } from './config
 import type { Configuration } from './configuration.ts'
 
 /** A table with an applied index at which it was in force. */
-export interface DatedTable {
+export interface IndexedTable {
   readonly index: number
   readonly configuration: Configuration
 }
 
-export class Directory {
+export class AddressBook {
   private readonly name: string
   private readonly incarnation: Uint8Array
-  private newest: DatedTable
+  private newest: IndexedTable
 
-  constructor(name: string, incarnation: Uint8Array, table: DatedTable) {
+  constructor(name: string, incarnation: Uint8Array, table: IndexedTable) {
     this.name = name
     this.incarnation = incarnation
     this.newest = table
@@ -40,7 +40,7 @@ export class Directory {
    * Adopts a peer's table if it is newer, and returns whether it did. A table without this node is ignored: only the
    * log can remove it.
    */
-  heard(table: DatedTable): boolean {
+  adoptIfNewer(table: IndexedTable): boolean {
     const self = memberByName(table.configuration, this.name)
     if (table.index <= this.newest.index || self === undefined) return false
     if (!equalBytes(self.incarnation, this.incarnation)) return false
@@ -58,7 +58,7 @@ export class Directory {
 }
 
 /** The table in a hello; undefined when there is none. Throws `MalformedFrame`, `UnsupportedFormat`. */
-export function decodeTable(bytes: Uint8Array): DatedTable | undefined {
+export function decodeTable(bytes: Uint8Array): IndexedTable | undefined {
   if (bytes.length === 0) return undefined
   const reader = new ByteReader(bytes)
   const index = reader.u64()
@@ -77,7 +77,7 @@ export interface HelloExtra {
 }
 
 /** The `extra` part of a hello: bootstrap facts, the address book, if there is one, and what this node offers. */
-export function encodeExtra(facts: Uint8Array, directory: Directory | undefined, offer: Uint8Array): Uint8Array {
+export function encodeExtra(facts: Uint8Array, directory: AddressBook | undefined, offer: Uint8Array): Uint8Array {
   const writer = new ByteWriter()
   writer.blob(facts)
   writer.blob(directory?.encode() ?? new Uint8Array(0))

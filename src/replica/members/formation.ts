@@ -21,7 +21,7 @@ export class Bootstrap {
   private readonly names: readonly string[]
   private readonly logger: Logger
   private readonly saveIntent: (founders: readonly Founder[]) => Promise<void>
-  private readonly tell: (facts: BootstrapFacts) => void
+  private readonly broadcast: (facts: BootstrapFacts) => void
   private readonly heard = new Map<string, BootstrapFacts>()
   /** Public keys of peers, by name, from their last handshakes. */
   private readonly keys = new Map<string, Uint8Array | undefined>()
@@ -48,7 +48,7 @@ export class Bootstrap {
     /** Makes the founding list durable. */
     readonly saveIntent: (founders: readonly Founder[]) => Promise<void>
     /** Sends the facts to every connected peer. */
-    readonly tell: (facts: BootstrapFacts) => void
+    readonly broadcast: (facts: BootstrapFacts) => void
   }) {
     const stage = options.founders.length > 0 ? 'intent' : 'new'
     const { founders, keys, operator, seed, self } = options
@@ -57,7 +57,7 @@ export class Bootstrap {
     this.names = Object.keys(options.peers)
     this.logger = options.logger
     this.saveIntent = options.saveIntent
-    this.tell = options.tell
+    this.broadcast = options.broadcast
     this.done = new Promise((resolve, reject) => {
       this.resolve = resolve
       this.reject = reject
@@ -75,11 +75,11 @@ export class Bootstrap {
   }
 
   /** Records the keys from a peer's handshake; undefined if it has none for a founding list. */
-  met(name: string, keys: Uint8Array | undefined): void {
+  recordKeys(name: string, keys: Uint8Array | undefined): void {
     this.keys.set(name, keys)
   }
 
-  hear(facts: BootstrapFacts): void {
+  receive(facts: BootstrapFacts): void {
     this.heard.set(facts.name, { ...facts, keys: this.keys.get(facts.name) })
     this.decide()
   }
@@ -106,7 +106,7 @@ export class Bootstrap {
           () => {
             this.saving = false
             this.facts = { ...this.facts, stage: 'intent', founders: step.founders }
-            this.tell(this.facts)
+            this.broadcast(this.facts)
             this.decide()
           },
           (error: unknown) => this.fail(error),
@@ -172,9 +172,9 @@ export async function askToJoin(
   },
   stopped: () => boolean,
   /** Verifies an admission. If it throws, the next address is tried. */
-  proven: (admission: Admission) => Promise<Admission> = (given) => Promise.resolve(given),
+  verify: (admission: Admission) => Promise<Admission> = (given) => Promise.resolve(given),
 ): Promise<Admission> {
-  let told = ''
+  let loggedReason = ''
   const ask = (address: string, place: object): Promise<CallValue> =>
     callOnce({ ports, startId, address, timeoutMs: callTimeoutMs }, 'join', {
       ...request,
@@ -189,26 +189,26 @@ export async function askToJoin(
       try {
         const answer = await ask(address, {})
         const { place } = (answer ?? {}) as { place?: unknown }
-        return await proven(admission(typeof place === 'number' ? await ask(address, { place }) : answer, request.name))
+        return await verify(admission(typeof place === 'number' ? await ask(address, { place }) : answer, request.name))
       } catch (error) {
         // One such error is not final: a single address may be intercepted, or its member may have just started and
         // have no certificate yet.
-        if (isStranger(error)) strangers++
+        if (isOtherCluster(error)) strangers++
         const isFinal = error instanceof NitroError && permanent.has(error.code)
-        if (isFinal && (!isStranger(error) || strangers === addresses.length)) throw error
+        if (isFinal && (!isOtherCluster(error) || strangers === addresses.length)) throw error
         reasons.push(`${address}: ${messageOf(error)}`)
       }
     }
     // An address that fails is not worth a warning as long as another address admits this process.
     const reason = reasons.join('; ')
-    if (reason !== told) ports.logger.warn({ reason }, 'not admitted yet')
-    told = reason
+    if (reason !== loggedReason) ports.logger.warn({ reason }, 'not admitted yet')
+    loggedReason = reason
     await pause(ports.scheduler, roundPauseMs)
   }
 }
 
 /** Whether the node at an address failed to prove that it belongs to the invite's cluster. */
-function isStranger(error: unknown): boolean {
+function isOtherCluster(error: unknown): boolean {
   return isNitroError(error, 'InviteInvalid') && error.details['reason'] === 'of another cluster'
 }
 

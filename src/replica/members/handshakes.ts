@@ -19,13 +19,13 @@ import type { Hello, LinkSecurity, OtherEnd } from '../../../net/index.ts'
 import type { Identity } from '../../storage/index.ts'
 import { decodeFacts, encodeFacts } from './bootstrap.ts'
 import type { BootstrapFacts } from './bootstrap.ts'
-import type { CutOff } from './cut-off.ts'
+import type { PeerBans } from './cut-off.ts'
 import { decodeExtra, decodeTable, encodeExtra } from './directory.ts'
-import type { Directory } from './directory.ts'
+import type { AddressBook } from './directory.ts'
 import type { Bootstrap } from './formation.ts'
 import type { PeerChannel } from './links.ts'
 import { memberByName } from './configuration.ts'
-import { judgeMember } from './membership.ts'
+import { checkMember } from './membership.ts'
 import { offerOf } from './offers.ts'
 import type { OwnOffer } from './offers.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
@@ -52,7 +52,7 @@ export interface HandshakeOptions {
   readonly active: () => ProgramSet | undefined
   /** Called after a peer's newer member table was stored in the address book. */
   readonly tableHeard: () => void
-  readonly cutOff: CutOff
+  readonly bans: PeerBans
   readonly logger: Logger
 }
 
@@ -60,15 +60,15 @@ export class Handshakes {
   /** Set while the cluster is being founded. */
   bootstrap: Bootstrap | undefined
   /** The address book, from the moment at which this node is a member. */
-  directory: Directory | undefined
-  readonly cutOff: CutOff
+  directory: AddressBook | undefined
+  readonly bans: PeerBans
   private readonly options: HandshakeOptions
   /** Avoids logging the same refusal each time a joining node retries. */
   private lastRefusal = ''
 
   constructor(options: HandshakeOptions) {
     this.options = options
-    this.cutOff = options.cutOff
+    this.bans = options.bans
   }
 
   /** What this node knows of the founding of its cluster. */
@@ -117,28 +117,28 @@ export class Handshakes {
   }
 
   /** Decides whether to accept a link with a peer. Returns an error to refuse it. */
-  judge(other: OtherEnd): NitroError | undefined {
+  checkPeer(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
     const { name } = this.options.identity()
-    const wrong = verifyPeer(this.plainHello('control'), theirs) ?? this.cutOff.refusal(theirs.name)
+    const wrong = verifyPeer(this.plainHello('control'), theirs) ?? this.bans.refusal(theirs.name)
     if (wrong !== undefined) return wrong
     if (theirs.name === name) return new NitroError('DuplicateName', `two processes call themselves ${name}`)
     if (other.security === undefined && this.options.proofs.mustEncrypt()) {
       return new NitroError('EncryptionRequired', `${theirs.name} uses plain text, which ${name} does not take`)
     }
-    const unable = this.judgeOffer(theirs.name, theirs.flags, offerOf(theirs))
+    const unable = this.checkOffer(theirs.name, theirs.flags, offerOf(theirs))
     if (unable !== undefined) return unable
-    return this.directory === undefined ? this.judgeWhileForming(other) : this.judgeByTable(this.directory, other)
+    return this.directory === undefined ? this.checkWhileForming(other) : this.checkByTable(this.directory, other)
   }
 
-  private judgeByTable(directory: Directory, other: OtherEnd): NitroError | undefined {
+  private checkByTable(directory: AddressBook, other: OtherEnd): NitroError | undefined {
     const { hello: theirs, security } = other
     const known = memberByName(directory.configuration, theirs.name)?.keys
     const isProven = security !== undefined && known !== undefined && this.hasSigned(known, other)
     const mustProve = security !== undefined && (known !== undefined || this.options.proofs.mustEncrypt())
     // The table decides whom this node trusts, so it may come only from a peer that this node trusts already.
-    if (isProven || !mustProve) this.hearTable(directory, theirs)
-    const wrong = judgeMember(directory.configuration, theirs.name, theirs.incarnation, theirs.keys)
+    if (isProven || !mustProve) this.adoptTable(directory, theirs)
+    const wrong = checkMember(directory.configuration, theirs.name, theirs.incarnation, theirs.keys)
     if (wrong !== undefined || isProven || !mustProve) return wrong
     const why =
       'it lacks the keys that this cluster knows, or somebody stands between the two; compare its address in "nitrostate member list"'
@@ -153,7 +153,7 @@ export class Handshakes {
    * Verifies that a node which this one calls as a client is a member. Returns an error if it is not. Plain-text links
    * can't be verified, and pass.
    */
-  judgeAsked(other: OtherEnd): NitroError | undefined {
+  checkCallee(other: OtherEnd): NitroError | undefined {
     const known = this.directory && memberByName(this.directory.configuration, other.hello.name)?.keys
     if (other.security === undefined || (known === undefined && !this.options.proofs.mustEncrypt())) return undefined
     if (known !== undefined && this.hasSigned(known, other)) return undefined
@@ -172,7 +172,7 @@ export class Handshakes {
    * Whether a refusal was signed by a member, and not by an impostor at its address. A node without a member table
    * can't check, and returns true.
    */
-  believes({ code, details }: NitroError, security: LinkSecurity | undefined): boolean {
+  isAuthenticRefusal({ code, details }: NitroError, security: LinkSecurity | undefined): boolean {
     const { directory } = this
     if (security === undefined || directory === undefined) return true
     const proof = typeof details['proof'] === 'string' ? fromHex(details['proof']) : undefined
@@ -183,16 +183,16 @@ export class Handshakes {
   }
 
   /** Decides whether a process has the limits, programs and flags that a member needs at this moment; an error refuses it. */
-  judgeOffer(name: string, machines: readonly string[], offer: ProgramSet): NitroError | undefined {
-    return this.options.own.judge(name, machines, offer, this.options.active())
+  checkOffer(name: string, machines: readonly string[], offer: ProgramSet): NitroError | undefined {
+    return this.options.own.check(name, machines, offer, this.options.active())
   }
 
   /**
    * Like {@link checkOffer}, but logs the refusal, because a joining process may exit before it has a link that would
    * log it.
    */
-  judgeNewcomer(name: string, machines: readonly string[], offer: ProgramSet): NitroError | undefined {
-    const unable = this.judgeOffer(name, machines, offer)
+  checkNewcomer(name: string, machines: readonly string[], offer: ProgramSet): NitroError | undefined {
+    const unable = this.checkOffer(name, machines, offer)
     if (unable === undefined || unable.message === this.lastRefusal) return unable
     this.lastRefusal = unable.message
     this.options.logger.warn({ peer: name, code: unable.code, reason: unable.message }, 'refused a newcomer')
@@ -200,19 +200,19 @@ export class Handshakes {
   }
 
   /** Adopts the member table in a peer's hello, if it is newer. */
-  private hearTable(directory: Directory, theirs: Hello): void {
+  private adoptTable(directory: AddressBook, theirs: Hello): void {
     // With BFT, one peer's claim about the membership can't be trusted.
     if (this.options.settings.consensus === 'bft') return
     try {
       const table = decodeTable(decodeExtra(theirs.extra).table)
-      if (table !== undefined && directory.heard(table)) this.options.tableHeard()
+      if (table !== undefined && directory.adoptIfNewer(table)) this.options.tableHeard()
     } catch (error) {
       if (!isNitroError(error)) throw error
       this.options.logger.warn({ peer: theirs.name, code: error.code }, 'unreadable member table in a hello')
     }
   }
 
-  private judgeWhileForming(other: OtherEnd): NitroError | undefined {
+  private checkWhileForming(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
     const { join, name, peers } = this.options.settings
     // A founder that finished forming before this node no longer sends a founding proof. Its keys identify it instead.
@@ -226,8 +226,8 @@ export class Handshakes {
       return new NitroError('MemberUnknown', `${theirs.name} is not among the peers of ${name}`)
     }
     try {
-      this.bootstrap?.met(theirs.name, theirs.keys)
-      this.bootstrap?.hear(decodeFacts(decodeExtra(theirs.extra).facts))
+      this.bootstrap?.recordKeys(theirs.name, theirs.keys)
+      this.bootstrap?.receive(decodeFacts(decodeExtra(theirs.extra).facts))
       return undefined
     } catch (error) {
       return isNitroError(error) ? error : new NitroError('MalformedFrame', messageOf(error))

@@ -27,9 +27,9 @@ export interface LinkEvents {
   /** This node's own hello for a link that it has dialed. */
   hello(channel: PeerChannel, security: LinkSecurity | undefined): Hello
   /** Decides whether this node may talk to a peer; an error refuses the peer. */
-  judge(theirs: OtherEnd): NitroError | undefined
+  checkPeer(theirs: OtherEnd): NitroError | undefined
   /** Whether a refusal really comes from a member. */
-  believes(refusal: NitroError, security: LinkSecurity | undefined): boolean
+  isAuthenticRefusal(refusal: NitroError, security: LinkSecurity | undefined): boolean
   /**
    * `up`: both links of a peer are up. Otherwise a session with the peer has closed, and its messages in flight are
    * lost.
@@ -43,7 +43,7 @@ export interface LinkEvents {
 }
 
 /** A component outside the replica that handles one kind of peer message. */
-export interface Diversion {
+export interface MessageRoute {
   /** The links of a peer have come up, or one has ended. */
   changed(name: string): void
   message(name: string, payload: Uint8Array): void
@@ -68,7 +68,7 @@ export class Links {
   private readonly ports: ReplicaPorts
   private readonly events: LinkEvents
   private readonly peers = new Map<string, Peer>()
-  private diversion: (Diversion & { readonly kind: number }) | undefined
+  private route: (MessageRoute & { readonly kind: number }) | undefined
   private closed = false
   private probing: Timer | undefined
   /** Payload bytes sent to and received from peers since the start. */
@@ -83,8 +83,8 @@ export class Links {
   }
 
   /** Routes the messages of one kind to a handler, and notifies it of the existing peers. */
-  divert(kind: number, to: Diversion): void {
-    this.diversion = { ...to, kind }
+  setRoute(kind: number, to: MessageRoute): void {
+    this.route = { ...to, kind }
     for (const name of this.peers.keys()) to.changed(name)
   }
 
@@ -107,7 +107,7 @@ export class Links {
       .dial(peer.address, { timeoutMs: probeEveryMs })
       .then((link) => {
         const hello = { ...this.events.hello('control', link.security), channel: 'client' as const }
-        const believes = (refusal: NitroError): boolean => this.events.believes(refusal, link.security)
+        const believes = (refusal: NitroError): boolean => this.events.isAuthenticRefusal(refusal, link.security)
         return connectSession(link, hello, { scheduler, timeoutMs: probeEveryMs, verify: () => undefined, believes })
       })
       .then(
@@ -152,7 +152,7 @@ export class Links {
     const { transport, scheduler, random, logger } = this.ports
     // Our own reason to refuse the peer. The dialer reports it, too, but it must not be taken for the peer's refusal of us.
     let ours: NitroError | undefined
-    let told = ''
+    let loggedCode = ''
     const dialer = new Dialer({
       transport,
       scheduler,
@@ -161,24 +161,24 @@ export class Links {
       backoffMaxMs: 500,
       slowRetryMs: 1_000,
       hello: ({ security }) => this.events.hello(channel, security),
-      believes: (refusal, { security }) => this.events.believes(refusal, security),
+      believes: (refusal, { security }) => this.events.isAuthenticRefusal(refusal, security),
       verify: (theirs, { security }) => {
         ours =
           theirs.name === peer.name
-            ? this.events.judge({ hello: theirs, security, hasDialed: false })
+            ? this.events.checkPeer({ hello: theirs, security, hasDialed: false })
             : new NitroError('DuplicateName', `${peer.address} is ${theirs.name}, not ${peer.name}`)
         return ours
       },
       up: (session) => {
-        told = ''
+        loggedCode = ''
         this.adopt(session, channel)
       },
       down: (error) => logger.debug({ peer: peer.name, channel, error: error?.code }, 'link down'),
       refused: (error, permanent) => {
         if (error !== ours) {
           if (permanent) this.events.refused(peer.name, error)
-        } else if (error.code !== told) {
-          told = error.code
+        } else if (error.code !== loggedCode) {
+          loggedCode = error.code
           // A joining node listens before it has claimed its slot, so this refusal is expected.
           const level = error.details['isAwaited'] === true ? 'debug' : 'warn'
           logger[level]({ peer: peer.name, code: error.code, reason: error.message }, 'refused a peer')
@@ -199,7 +199,7 @@ export class Links {
     if (replaced.map((one) => this.discard(peer, one)).includes(true)) {
       this.lost(peer)
       // `lost` discarded the facts from this handshake, so the hello is processed again.
-      this.events.judge(session.otherEnd)
+      this.events.checkPeer(session.otherEnd)
     }
     peer.startId = theirs.startId
     peer.sessions[channel] = session
@@ -208,7 +208,7 @@ export class Links {
       message: (kind, payload) => {
         this.receivedBytes += payload.length
         if (peer.sessions[channel] !== session) return
-        if (kind === this.diversion?.kind) this.diversion.message(peer.name, payload)
+        if (kind === this.route?.kind) this.route.message(peer.name, payload)
         else this.events.message(peer.name, channel, kind, payload)
       },
       drain: () => this.events.drained(peer.name, channel),
@@ -223,7 +223,7 @@ export class Links {
     if (peer.up || channels.some((one) => peer.sessions[one] === undefined)) return
     peer.up = true
     this.events.changed(peer.name, true)
-    this.diversion?.changed(peer.name)
+    this.route?.changed(peer.name)
   }
 
   /** Closes the session of a channel, if there is one, without an event; returns whether there was one. */
@@ -246,7 +246,7 @@ export class Links {
   private lost(peer: Peer): void {
     peer.up = false
     this.events.changed(peer.name, false)
-    this.diversion?.changed(peer.name)
+    this.route?.changed(peer.name)
   }
 
   /** Sends one message at once; false when there is no link or its queue is full. */
@@ -304,7 +304,7 @@ export class Links {
   review(): void {
     for (const peer of this.peers.values()) {
       if (peer.end === undefined) continue
-      const error = this.events.judge(peer.end)
+      const error = this.events.checkPeer(peer.end)
       if (error === undefined) continue
       peer.end = undefined
       this.discardAll(peer, error)

@@ -34,7 +34,7 @@ export interface MembershipView {
 /** Entries a learner may be behind and still be promoted. */
 export const promotionLagMax = 1_000
 
-type Wisher = Pick<Founder, 'name' | 'address'>
+type Joiner = Pick<Founder, 'name' | 'address'>
 
 /** A new process's request to join. */
 export interface JoinRequest extends Founder {
@@ -47,14 +47,14 @@ export interface JoinRequest extends Founder {
  * Returns the slot reserved for a process: the one with its name, or an unclaimed one with its address. In the second
  * case the slot is renamed. Otherwise one address would have two slots, and one would never be claimed.
  */
-export function reservedPlace(configuration: Configuration, { name, address }: Wisher): Member | undefined {
+export function reservedSlot(configuration: Configuration, { name, address }: Joiner): Member | undefined {
   const atAddress = (member: Member): boolean => member.address === address && !isClaimed(member)
   return memberByName(configuration, name) ?? configuration.members.find(atAddress)
 }
 
 /** Returns the raft id that a process would get now: that of its reserved slot, or the next new id. */
-export function placeFor(configuration: Configuration, wisher: Wisher): number {
-  return reservedPlace(configuration, wisher)?.id ?? configuration.nextId
+export function slotFor(configuration: Configuration, joiner: Joiner): number {
+  return reservedSlot(configuration, joiner)?.id ?? configuration.nextId
 }
 
 function change(changes: readonly ConfChangeSingle[], upsert: readonly Member[]): ConfChangeV2 {
@@ -97,7 +97,7 @@ export function planJoin(view: MembershipView, request: JoinRequest): ConfChange
   if (wasRemoved(view.configuration, incarnation)) {
     throw removedError(view.configuration, name)
   }
-  const member = reservedPlace(view.configuration, request)
+  const member = reservedSlot(view.configuration, request)
   if (member !== undefined && equalBytes(member.incarnation, incarnation)) {
     if (member.address === address) return undefined
     return change([{ type: 'updateNode', nodeId: member.id }], [{ ...member, address }])
@@ -121,7 +121,7 @@ export function planPromote(view: MembershipView, name: string): ConfChangeV2 {
   if (memberRole(view.configuration, member.id) === 'voter') {
     throw new NitroError('InvalidArgument', `${name} is a voter already`)
   }
-  const ready = promotable(view, member)
+  const ready = promotionBlocker(view, member)
   if (ready !== undefined) throw new NitroError('LearnerNotReady', `${name} ${ready}`, { details: { name } })
   return change([{ type: 'addNode', nodeId: member.id }], [{ ...member, target: 'voter' }])
 }
@@ -136,7 +136,7 @@ export function planUpdate(view: MembershipView, name: string, address: string):
 }
 
 /** The reason why a learner can't be promoted yet; undefined when it can. */
-export function promotable(view: MembershipView, member: Member): string | undefined {
+export function promotionBlocker(view: MembershipView, member: Member): string | undefined {
   if (!isClaimed(member)) return 'has not joined yet'
   const progress = view.progress(member.id)
   if (progress === undefined || !progress.replicating) return 'is not receiving the log yet'
@@ -200,7 +200,7 @@ function requireQuorumWithout(view: MembershipView, member: Member): void {
 export function nextPromotion(view: MembershipView): ConfChangeV2 | undefined {
   for (const member of view.configuration.members) {
     if (member.target !== 'voter' || memberRole(view.configuration, member.id) !== 'learner') continue
-    if (promotable(view, member) === undefined) return change([{ type: 'addNode', nodeId: member.id }], [member])
+    if (promotionBlocker(view, member) === undefined) return change([{ type: 'addNode', nodeId: member.id }], [member])
   }
   return undefined
 }
@@ -224,7 +224,7 @@ export function nextKeys(view: MembershipView): ConfChangeV2 | undefined {
 }
 
 /** Decides whether a peer of this name, incarnation and keys may be linked with; an error refuses the peer. */
-export function judgeMember(
+export function checkMember(
   configuration: Configuration,
   name: string,
   incarnation: Uint8Array,

@@ -12,18 +12,18 @@ import { isClaimed } from './configuration.ts'
 import type { Configuration } from './configuration.ts'
 import { decodeExtra } from './directory.ts'
 import type { Peers } from './peers.ts'
-import type { Standing } from './standing.ts'
+import type { MemberStatus } from './standing.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 
 /** Caches decoded offers, because the leader compares them every turn while an activation is pending. */
-const read = new WeakMap<Hello, ProgramSet>()
+const offerCache = new WeakMap<Hello, ProgramSet>()
 
 /** Returns the offer in a hello; empty if it has none. */
 export function offerOf(hello: Hello): ProgramSet {
-  let offer = read.get(hello)
+  let offer = offerCache.get(hello)
   if (offer === undefined) {
     offer = readOffer(hello)
-    read.set(hello, offer)
+    offerCache.set(hello, offer)
   }
   return offer
 }
@@ -43,7 +43,7 @@ function readOffer(hello: Hello): ProgramSet {
  */
 export function offersOf(
   { members }: Configuration,
-  { selfId, machine }: Pick<Standing, 'selfId' | 'machine'>,
+  { selfId, machine }: Pick<MemberStatus, 'selfId' | 'machine'>,
   peers: Peers,
 ): readonly ProgramSet[] | undefined {
   const offers = [machine?.activation.offer]
@@ -60,7 +60,7 @@ export function offersOf(
 export function isLacking(
   flag: number,
   { members }: Configuration,
-  { machine }: Pick<Standing, 'machine'>,
+  { machine }: Pick<MemberStatus, 'machine'>,
   peers: Peers,
 ): boolean {
   const hellos = members.flatMap(({ id }) => peers.helloOf(id) ?? [])
@@ -102,7 +102,7 @@ export class OwnOffer {
    * The reason why a process can't be a member; undefined when it can. All members must apply the log alike: a member with other limits
    * would diverge, and a member that lacks a program or flag in force would halt.
    */
-  judge(
+  check(
     name: string,
     machines: readonly string[],
     offer: ProgramSet,

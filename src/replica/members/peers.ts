@@ -1,7 +1,7 @@
 /** Addresses a member's peers by raft id. Links are keyed by name, and the address book maps between the two. */
 import type { Hello } from '../../../net/index.ts'
 import { memberById, memberByName } from './configuration.ts'
-import type { DatedTable, Directory } from './directory.ts'
+import type { IndexedTable, AddressBook } from './directory.ts'
 import type { Links, PeerChannel } from './links.ts'
 
 /** Sends a frame to a member; false when the link is down or full. */
@@ -9,21 +9,21 @@ export type MemberSender = (to: number, channel: PeerChannel, kind: number, payl
 
 export class Peers {
   private readonly links: Links
-  private readonly directory: Directory
+  private readonly addressBook: AddressBook
 
-  constructor(links: Links, directory: Directory) {
+  constructor(links: Links, addressBook: AddressBook) {
     this.links = links
-    this.directory = directory
+    this.addressBook = addressBook
   }
 
   /** Returns a member's name, even while a pending change removes it; empty for an unknown id. */
   nameOf(id: number): string {
-    return memberById(this.directory.configuration, id)?.name ?? ''
+    return memberById(this.addressBook.configuration, id)?.name ?? ''
   }
 
   /** Raft id of a member; undefined for an unknown name. */
   idOf(name: string): number | undefined {
-    return memberByName(this.directory.configuration, name)?.id
+    return memberByName(this.addressBook.configuration, name)?.id
   }
 
   /** Whether both links of a peer are up. */
@@ -52,13 +52,13 @@ export class Peers {
   }
 
   /** Adopts a verified member table if it is newer. */
-  heard(table: DatedTable): void {
-    if (this.directory.heard(table)) this.relink()
+  adoptTable(table: IndexedTable): void {
+    if (this.addressBook.adoptIfNewer(table)) this.relink()
   }
 
   /** Updates the links after the address book changed. */
   relink(): void {
-    this.links.setPeers(this.directory.configuration.members)
+    this.links.setPeers(this.addressBook.configuration.members)
     this.links.review()
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Machine } from '../../../execution/index.ts'
 
-export interface Standing {
+export interface MemberStatus {
   readonly selfName: string
   /** This member's raft id. */
   readonly selfId: number

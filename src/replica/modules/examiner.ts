@@ -18,7 +18,7 @@ import type { Caller } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { ModulesOptions } from './options.ts'
 import { stopping } from './workshop.ts'
-import type { Workshop } from './workshop.ts'
+import type { WasmCompiler } from './workshop.ts'
 
 /** The most modules that may be queued. They are validated one at a time. */
 const waitingMax = 16
@@ -29,22 +29,22 @@ const waitingMax = 16
 const delayFactor = 5
 const delayMsLeast = 1_000
 
-type Examined = {
+type ValidatedModule = {
   readonly name: string
   readonly module: Uint8Array
   readonly methods: readonly string[]
   readonly delayMs: number
 }
 
-export class Examiner {
+export class DeployValidator {
   private readonly options: ModulesOptions
-  private readonly workshop: Workshop
+  private readonly compiler: WasmCompiler
   private last: Promise<unknown> = Promise.resolve()
   private waiting = 0
 
-  constructor(options: ModulesOptions, workshop: Workshop) {
+  constructor(options: ModulesOptions, compiler: WasmCompiler) {
     this.options = options
-    this.workshop = workshop
+    this.compiler = compiler
   }
 
   /**
@@ -65,9 +65,9 @@ export class Examiner {
     owner.completed(tag, okResult(encodeValue({ bytes: module.length, methods })))
   }
 
-  private async examined(args: Uint8Array, caller: Caller): Promise<Examined> {
-    const { members, ports, standing } = this.options
-    const { machine } = standing
+  private async examined(args: Uint8Array, caller: Caller): Promise<ValidatedModule> {
+    const { members, ports, memberStatus } = this.options
+    const { machine } = memberStatus
     if (machine === undefined) throw new NitroError('Unavailable', 'this node is repairing its state')
     const fields = moduleFields(args)
     const name = deployedName(fields.text('name'))
@@ -77,13 +77,13 @@ export class Examiner {
     this.waiting++
     const work = this.last.then(async () => {
       const startedMs = ports.clock.monotonicMs()
-      const found = await this.workshop.examined(fields.bytes('module'))
+      const found = await this.compiler.validate(fields.bytes('module'))
       const wantedMs = Math.max(delayMsLeast, Math.ceil(delayFactor * (ports.clock.monotonicMs() - startedMs)))
       return { ...found, name, delayMs: members().length === 1 ? 1 : Math.min(wantedMs, moduleLimits.delayMs) }
     })
     this.last = work.catch(() => undefined).then(() => this.waiting--)
     const examined = await work
-    if (standing.halted) throw stopping()
+    if (memberStatus.halted) throw stopping()
     return examined
   }
 }

@@ -10,15 +10,15 @@ import type { Applier } from '../commands/applier.ts'
 import type { BuiltinHooks, DeployedHooks } from '../commands/hooks.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { Proposals } from '../commands/proposals.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import type { Deployed } from './index.ts'
+import type { ModuleRuntime } from './index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
 
 export type LoadModules = () => Promise<typeof import('./index.ts')>
 
 /** The parts of a member that its modules work with. */
-interface Member extends Standing {
+interface Member extends MemberStatus {
   readonly applier: Applier
   readonly ordering: Ordering
   readonly proposals: Proposals
@@ -36,7 +36,7 @@ export function modulesOf(
   { changed, failed, load = () => import('./index.ts') }: ModulesParts,
 ): MemberModules {
   return new MemberModules(load, {
-    standing: member,
+    memberStatus: member,
     ports,
     failed,
     members: () => member.ordering.configuration.members.map(({ id }) => id),
@@ -56,8 +56,8 @@ export function modulesOf(
 export class MemberModules implements BuiltinHooks, DeployedHooks {
   private readonly loadCode: LoadModules
   private readonly options: ModulesOptions
-  private loading: Promise<Deployed> | undefined
-  private deployed: Deployed | undefined
+  private loading: Promise<ModuleRuntime> | undefined
+  private deployed: ModuleRuntime | undefined
 
   constructor(loadCode: LoadModules, options: ModulesOptions) {
     this.loadCode = loadCode
@@ -66,20 +66,20 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
 
   /** Whether the modules that the state needs now are compiled. False for a while after a restart or a snapshot. */
   get areReady(): boolean {
-    const { machine } = this.options.standing
+    const { machine } = this.options.memberStatus
     return machine === undefined || !machine.modules.lateFor(machine.logTime)
   }
 
-  private async load(): Promise<Deployed> {
-    const { Deployed } = await this.loadCode()
-    const deployed = new Deployed(this.options)
+  private async load(): Promise<ModuleRuntime> {
+    const { ModuleRuntime } = await this.loadCode()
+    const deployed = new ModuleRuntime(this.options)
     this.deployed = deployed
-    if (this.options.standing.halted) deployed.stop()
+    if (this.options.memberStatus.halted) deployed.stop()
     else deployed.review()
     return deployed
   }
 
-  private use(work: (deployed: Deployed) => void, failed: (error: unknown) => void): void {
+  private use(work: (deployed: ModuleRuntime) => void, failed: (error: unknown) => void): void {
     if (this.deployed !== undefined) return work(this.deployed)
     this.loading ??= this.load().finally(() => (this.loading = undefined))
     this.loading.then(work).catch(failed)
@@ -88,7 +88,7 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
   /** Call after each entry, and after the state was replaced. */
   review(): void {
     if (this.deployed !== undefined) this.deployed.review()
-    else if ((this.options.standing.machine?.modules.count ?? 0) > 0) this.use(() => undefined, this.options.failed)
+    else if ((this.options.memberStatus.machine?.modules.count ?? 0) > 0) this.use(() => undefined, this.options.failed)
   }
 
   tick(): void {
@@ -99,27 +99,27 @@ export class MemberModules implements BuiltinHooks, DeployedHooks {
   takeCommand(method: number, command: Uint8Array, owner: CommandOwner, tag: number): boolean {
     if (method !== moduleMethods.deploy) return false
     const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
-    this.use(({ examiner }) => void examiner.deploy(command, owner, tag).catch(failed), failed)
+    this.use(({ validator: examiner }) => void examiner.deploy(command, owner, tag).catch(failed), failed)
     return true
   }
 
   takeQuery(method: string, args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): boolean {
     if (method !== 'check') return false
     const failed = (error: unknown): void => owner.failed(tag, asNitroError(error))
-    this.use(({ examiner }) => void examiner.check(args, caller, owner, tag).catch(failed), failed)
+    this.use(({ validator: examiner }) => void examiner.check(args, caller, owner, tag).catch(failed), failed)
     return true
   }
 
   holds(name: string, command: Uint8Array, owner: CommandOwner, tag: number): boolean {
-    if (this.deployed === undefined || this.deployed.share.passes(name)) return false
+    if (this.deployed === undefined || this.deployed.throttle.tryAdmit(name)) return false
     const run = (): void => this.options.propose(command, owner, tag)
-    this.deployed.share.queue(name, 'calls', { run, fail: (error) => owner.failed(tag, error) })
+    this.deployed.throttle.queue(name, 'calls', { run, fail: (error) => owner.failed(tag, error) })
     return true
   }
 
   query(name: string, waiter: Waiter): void {
     this.use(
-      ({ share }) => share.query(name, waiter),
+      ({ throttle: share }) => share.query(name, waiter),
       (error) => waiter.fail(asNitroError(error)),
     )
   }

@@ -1,11 +1,11 @@
 /** The dependencies of the code that compiles and throttles deployed WebAssembly programs on a member. */
 import type { NitroError } from '../../../base/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 export interface ModulesOptions {
-  readonly standing: Standing
+  readonly memberStatus: MemberStatus
   readonly ports: ReplicaPorts
   /** The ids of all members. */
   readonly members: () => readonly number[]

@@ -14,12 +14,12 @@ import { NitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import { moduleLimits } from '../../../execution/index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
-import type { Tally } from './tally.ts'
+import type { ProgramMetrics } from './tally.ts'
 import { stopping } from './workshop.ts'
 
-const shares = { alone: 1 / 2, inCompany: 1 / 8 } as const
+const shares = { alone: 1 / 2, contended: 1 / 8 } as const
 /** The smaller share applies for this long after another command. */
-const companyMs = 500
+const contentionMs = 500
 /**
  * The cost of a small transaction, which is not charged. Low fuel alone makes a call free, or a simple counter would be
  * throttled while its code is cold.
@@ -34,7 +34,7 @@ const msPerFuel = { least: 0.1e-6, most: 20e-6 } as const
 const crashMs = 2
 const crashes: ReadonlySet<string | undefined> = new Set(['Trap', 'TooDeep', 'OutOfBounds'])
 /** The later cost of flushing a call's writes: a multiple of the call's time for its keys, and a rate for its bytes. */
-const later = { times: 2, msPerByte: 25e-6 } as const
+const flushCost = { times: 2, msPerByte: 25e-6 } as const
 const burstMs = 10
 /**
  * Calls that this member did not admit stop adding debt at this level. It may be slower than the leader, or be
@@ -59,14 +59,14 @@ class Account {
    * The calls that were admitted to the log and are not applied yet. `movedMs` is roughly when the first was admitted
    * or the last was applied.
    */
-  underWay = 0
+  inFlight = 0
   movedMs = 0
   /** Whether this member admitted the call that was applied last. */
   isOwn = false
   readonly waiting: Record<Kind, (Waiter & { readonly untilMs: number })[]> = { calls: [], queries: [] }
 
   get takesCall(): boolean {
-    const count = this.underWay + 1
+    const count = this.inFlight + 1
     if (count === 1) return this.debtMs < burstMs
     return this.debtMs + count * this.costMs <= burstMs && count * this.fuel <= moduleLimits.entryFuel
   }
@@ -76,20 +76,23 @@ class Account {
   }
 }
 
-export class Share {
-  private readonly options: Pick<ModulesOptions, 'ports' | 'standing'>
+export class Throttle {
+  private readonly options: Pick<ModulesOptions, 'ports' | 'memberStatus'>
   private readonly accounts = new Map<string, Account>()
-  private readonly tally: Pick<Tally, 'refused' | 'waits'>
+  private readonly programMetrics: Pick<ProgramMetrics, 'refused' | 'waits'>
   private paidMs: number
-  private companyUntilMs = 0
+  private contendedUntilMs = 0
   private timer: Timer | undefined
-  private isPlanned = false
+  private isScheduled = false
   /** The time spent on queries since {@link serve} last ran. */
   private queriesMs = 0
 
-  constructor(options: Pick<ModulesOptions, 'ports' | 'standing'>, tally: Pick<Tally, 'refused' | 'waits'>) {
+  constructor(
+    options: Pick<ModulesOptions, 'ports' | 'memberStatus'>,
+    programMetrics: Pick<ProgramMetrics, 'refused' | 'waits'>,
+  ) {
     this.options = options
-    this.tally = tally
+    this.programMetrics = programMetrics
     this.paidMs = this.nowMs
   }
 
@@ -107,14 +110,14 @@ export class Share {
   }
 
   /** Whether a call may enter the log now. If so, it is counted as in flight. */
-  passes(name: string): boolean {
+  tryAdmit(name: string): boolean {
     const account = this.accountOf(name)
-    return !account.isWaitedFor && this.letsIn(account)
+    return !account.isWaitedFor && this.admit(account)
   }
 
-  private letsIn(account: Account): boolean {
+  private admit(account: Account): boolean {
     if (!account.takesCall) return false
-    if (account.underWay++ === 0) account.movedMs = this.nowMs
+    if (account.inFlight++ === 0) account.movedMs = this.nowMs
     return true
   }
 
@@ -126,21 +129,21 @@ export class Share {
   }
 
   private takesQuery({ debtMs }: Account): boolean {
-    const { machine } = this.options.standing
+    const { machine } = this.options.memberStatus
     return debtMs < burstMs && this.queriesMs < sliceMs && machine?.modules.lateFor(machine.logTime) !== true
   }
 
   queue(name: string, kind: Kind, waiter: Waiter): void {
-    if (this.options.standing.halted) return waiter.fail(stopping())
+    if (this.options.memberStatus.halted) return waiter.fail(stopping())
     const waiting = this.accountOf(name).waiting[kind]
     if (waiting.length >= waitingMax) return this.refuse(name, waiter)
-    this.tally.waits(name)
+    this.programMetrics.waits(name)
     waiting.push({ ...waiter, untilMs: this.nowMs + waitMsMax })
     this.wake()
   }
 
   private refuse(name: string, waiter: Waiter): void {
-    this.tally.refused(name)
+    this.programMetrics.refused(name)
     const details = { program: name }
     waiter.fail(new NitroError('Overloaded', `${name} has used up its share of time`, { details }))
   }
@@ -148,19 +151,19 @@ export class Share {
   /** Records that a call is being applied. */
   seen(name: string): void {
     const account = this.accountOf(name)
-    account.isOwn = account.underWay > 0
-    if (account.isOwn) account.underWay--
+    account.isOwn = account.inFlight > 0
+    if (account.isOwn) account.inFlight--
     account.movedMs = this.paidMs
     if (account.isWaitedFor) this.wake()
   }
 
   /** Records that commands other than calls of deployed programs were applied. */
-  inCompany(): void {
-    this.companyUntilMs = this.nowMs + companyMs
+  contended(): void {
+    this.contendedUntilMs = this.nowMs + contentionMs
   }
 
   /** Charges a call or query that has run and written `bytes`. */
-  spent(
+  charge(
     name: string,
     tookMs: number,
     fuel: number,
@@ -171,7 +174,7 @@ export class Share {
     const account = this.accountOf(name)
     const countedMs = Math.max(tookMs, fuel * msPerFuel.least)
     const beyondMs = Math.max(0, Math.min(countedMs - free.ms, (fuel - free.fuel) * msPerFuel.most))
-    const laterMs = bytes > free.bytes ? later.times * beyondMs + (bytes - free.bytes) * later.msPerByte : 0
+    const laterMs = bytes > free.bytes ? flushCost.times * beyondMs + (bytes - free.bytes) * flushCost.msPerByte : 0
     const costMs = beyondMs + laterMs + (crashes.has(failure) ? crashMs : 0)
     if (isQuery || account.isOwn || account.debtMs < foreignDebtMs) account.debtMs += costMs
     if (isQuery) this.queriesMs += countedMs
@@ -187,7 +190,7 @@ export class Share {
   private payOff(): number {
     const { nowMs } = this
     const debtors = [...this.accounts.values()].filter(({ debtMs }) => debtMs > 0)
-    const part = (nowMs < this.companyUntilMs ? shares.inCompany : shares.alone) / Math.max(1, debtors.length)
+    const part = (nowMs < this.contendedUntilMs ? shares.contended : shares.alone) / Math.max(1, debtors.length)
     for (const account of debtors) account.debtMs = Math.max(0, account.debtMs - part * (nowMs - this.paidMs))
     this.paidMs = nowMs
     return part
@@ -195,10 +198,10 @@ export class Share {
 
   /** Serves the waiting calls and queries at the end of this turn. */
   wake(): void {
-    if (this.isPlanned) return
-    this.isPlanned = true
+    if (this.isScheduled) return
+    this.isScheduled = true
     this.options.ports.scheduler.endOfTurn(() => {
-      this.isPlanned = false
+      this.isScheduled = false
       this.serve()
     })
   }
@@ -229,7 +232,7 @@ export class Share {
       let served = 0
       for (const waiter of waiting) {
         if (waiter.untilMs <= nowMs) this.refuse(name, waiter)
-        else if (isPaid && (kind === 'calls' ? this.letsIn(account) : this.takesQuery(account))) waiter.run()
+        else if (isPaid && (kind === 'calls' ? this.admit(account) : this.takesQuery(account))) waiter.run()
         else break
         served++
       }
@@ -242,10 +245,10 @@ export class Share {
    * while.
    */
   tick(): void {
-    const { machine, isLeader } = this.options.standing
+    const { machine, isLeader } = this.options.memberStatus
     const { nowMs } = this
     for (const [name, account] of this.accounts) {
-      if (!isLeader || nowMs - account.movedMs > waitMsMax) account.underWay = 0
+      if (!isLeader || nowMs - account.movedMs > waitMsMax) account.inFlight = 0
       if (!account.isWaitedFor && machine?.modules.has(name) === false) this.accounts.delete(name)
     }
     this.serve()

@@ -21,7 +21,7 @@ interface Counts {
   refused: number
 }
 
-export class Tally {
+export class ProgramMetrics {
   private readonly counts = new Map<string, Counts>()
   private readonly names = new Set<string>()
 
@@ -52,7 +52,7 @@ export class Tally {
     this.of(name).refused++
   }
 
-  tell(metrics: Metrics): void {
+  report(metrics: Metrics): void {
     for (const [program, { fuel, ms, outcomes, refused, waits }] of this.counts) {
       for (const [outcome, count] of outcomes)
         metrics.add('nitrostate_program_calls_total', count, { program, outcome })

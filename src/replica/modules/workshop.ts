@@ -11,11 +11,11 @@ import type { ModulesOptions } from './options.ts'
 
 const sliceMs = 5
 
-export class Workshop {
+export class WasmCompiler {
   private readonly options: ModulesOptions
   private readonly types = new KnownTypes()
   /** Caches the module that was validated last, since it will most likely be the next one committed. */
-  private spare: { readonly module: Uint8Array; readonly runnable: Runnable } | undefined
+  private cached: { readonly module: Uint8Array; readonly runnable: Runnable } | undefined
 
   constructor(options: ModulesOptions) {
     this.options = options
@@ -25,25 +25,25 @@ export class Workshop {
    * Validates a module, and returns its bytes for storage and its methods. Throws like {@link compile}, and
    * `LimitExceeded`.
    */
-  async examined(bytes: Uint8Array): Promise<{ readonly module: Uint8Array; readonly methods: readonly string[] }> {
+  async validate(bytes: Uint8Array): Promise<{ readonly module: Uint8Array; readonly methods: readonly string[] }> {
     const found = await this.inSlices(checked(bytes))
     this.types.add(found)
-    const runnable = await this.running(found)
+    const runnable = await this.instantiate(found)
     const module = found.module.stripped()
-    this.spare = { module, runnable }
+    this.cached = { module, runnable }
     return { module, methods: found.methods }
   }
 
   /** Throws `InvalidModule`, `HostFailed`, `Closed`. */
-  async prepared(module: Uint8Array): Promise<Runnable> {
-    const { spare } = this
-    if (spare === undefined || !equalBytes(spare.module, module))
-      return this.running(await this.inSlices(checked(module)))
-    this.spare = undefined
-    return spare.runnable
+  async compile(module: Uint8Array): Promise<Runnable> {
+    const { cached } = this
+    if (cached === undefined || !equalBytes(cached.module, module))
+      return this.instantiate(await this.inSlices(checked(module)))
+    this.cached = undefined
+    return cached.runnable
   }
 
-  private async running(module: CheckedModule): Promise<Runnable> {
+  private async instantiate(module: CheckedModule): Promise<Runnable> {
     const wasm = this.options.ports.wasm ?? systemWasm()
     if (wasm === undefined) throw hostFailed('it has no WebAssembly')
     const compiled = await wasm.compile(module.code).catch((error: unknown) => Promise.reject(hostFailed(error)))
@@ -51,10 +51,10 @@ export class Workshop {
   }
 
   private async inSlices<Result>(work: Sliced<Result>): Promise<Result> {
-    const { ports, standing } = this.options
+    const { ports, memberStatus } = this.options
     for (;;) {
       await nextTurn(ports.scheduler)
-      if (standing.halted) throw stopping()
+      if (memberStatus.halted) throw stopping()
       const untilMs = ports.clock.monotonicMs() + sliceMs
       do {
         const step = work.next()

@@ -7,7 +7,7 @@ import type { Clock } from '../../../base/index.ts'
 const windowMs = 60_000
 
 /** Keeps the last and the worst lateness of about a minute. */
-export class Lateness {
+export class EventLoopLag {
   private readonly clock: Clock
   private windowStartMs: number
   private worstBeforeMs = 0

@@ -19,7 +19,7 @@ const busyWaitMs = 5
 const nextWaitMs = 2
 const steadyFrom = 16
 
-export class CommitNews {
+export class CommitNotifier {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly wake: () => void
@@ -28,7 +28,7 @@ export class CommitNews {
   /** Since when the oldest of the held messages waits. */
   private sinceMs = 0
   /** When the first notification since the last entries was produced; undefined once entries have followed it. */
-  private newsMs: number | undefined
+  private firstHeldAtMs: number | undefined
   /** Commits in a row that entries followed at once. */
   private followed = 0
   private armed = false
@@ -44,17 +44,17 @@ export class CommitNews {
    * Holds `message` if it is a commit notification, and returns whether it did. Any later append to the same peer
    * supersedes a held message.
    */
-  keeps(message: Message): boolean {
+  hold(message: Message): boolean {
     if (message.type !== 'MsgApp') return false
     if (message.entries.length > 0) {
       this.held.delete(message.to)
-      if (this.newsMs !== undefined) {
-        this.followed = this.clock.monotonicMs() - this.newsMs <= nextWaitMs ? this.followed + 1 : 0
-        this.newsMs = undefined
+      if (this.firstHeldAtMs !== undefined) {
+        this.followed = this.clock.monotonicMs() - this.firstHeldAtMs <= nextWaitMs ? this.followed + 1 : 0
+        this.firstHeldAtMs = undefined
       }
       return false
     }
-    this.newsMs ??= this.clock.monotonicMs()
+    this.firstHeldAtMs ??= this.clock.monotonicMs()
     if (this.held.size === 0) this.sinceMs = this.clock.monotonicMs()
     this.held.set(message.to, message)
     return true
@@ -69,7 +69,7 @@ export class CommitNews {
     const waitMs = isBusy ? busyWaitMs : isSteady ? nextWaitMs : 0
     const leftMs = this.sinceMs + waitMs - this.clock.monotonicMs()
     if (leftMs > 0) {
-      this.lookAgain(leftMs)
+      this.armTimer(leftMs)
       return []
     }
     if (!isBusy && isSteady) this.followed = 0
@@ -81,14 +81,14 @@ export class CommitNews {
    * Arms the single timer, which is armed again if the held messages are newer than it. A timer set while the leader
    * was busy can delay a later notification beyond `nextWaitMs`, but never beyond `busyWaitMs`.
    */
-  private lookAgain(leftMs: number): void {
+  private armTimer(leftMs: number): void {
     if (this.armed) return
     this.armed = true
     this.scheduler.after(leftMs, () => {
       this.armed = false
       if (this.held.size === 0) return
       const youngMs = this.sinceMs + nextWaitMs - this.clock.monotonicMs()
-      if (youngMs > 0) this.lookAgain(youngMs)
+      if (youngMs > 0) this.armTimer(youngMs)
       else this.wake()
     })
   }
@@ -96,7 +96,7 @@ export class CommitNews {
   /** Drops all held notifications when the role or the leader changes. */
   clear(): void {
     this.held.clear()
-    this.newsMs = undefined
+    this.firstHeldAtMs = undefined
     this.followed = 0
   }
 }

@@ -10,7 +10,7 @@
 import type { Clock, Logger, Scheduler } from '../../../base/index.ts'
 import { isVoteRequest, localAppendThread, localApplyThread } from '../../../consensus/index.ts'
 import type { Message, RawNode, SoftState } from '../../../consensus/index.ts'
-import { CommitNews } from './commit-news.ts'
+import { CommitNotifier } from './commit-news.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { Outbox } from './outbox.ts'
 import type { ReplicaObserver } from '../ports/ports.ts'
@@ -42,7 +42,7 @@ export interface DriverEvents {
  * A tick that is late by at most this fraction of a tick does not shift the next one, so that a busy node's clock does
  * not run slow.
  */
-const littleLate = 0.2
+const lagTolerance = 0.2
 
 export class Driver {
   readonly core: RawNode
@@ -56,7 +56,7 @@ export class Driver {
   private writer: LogWriter | undefined
   /** Committed entries of this turn. */
   private committed: Message[] = []
-  private readonly commitNews: CommitNews
+  private readonly commitNotifier: CommitNotifier
   private scheduled = false
   private stopped = false
   private tickDue = false
@@ -82,7 +82,7 @@ export class Driver {
     this.tickMs = tickMs
     this.outbox = outbox
     this.events = events
-    this.commitNews = new CommitNews(ports.clock, ports.scheduler, () => this.wake())
+    this.commitNotifier = new CommitNotifier(ports.clock, ports.scheduler, () => this.wake())
   }
 
   /** Begins ticking; `writer` makes durable what the core hands out for the disk. */
@@ -138,11 +138,11 @@ export class Driver {
   private turn(): void {
     if (this.tickDue) this.tick()
     this.events.beforeReady()
-    while (this.core.hasReady()) this.handOut()
-    const news = this.commitNews.due(this.events)
-    if (news.length > 0) {
+    while (this.core.hasReady()) this.processReady()
+    const notifications = this.commitNotifier.due(this.events)
+    if (notifications.length > 0) {
       const logTimeMs = this.events.logTimeMs()
-      for (const message of news) this.post(message, logTimeMs)
+      for (const message of notifications) this.post(message, logTimeMs)
     }
     this.outbox.flush()
     const { committed } = this
@@ -159,7 +159,7 @@ export class Driver {
     this.tickDue = false
     const nowMs = this.clock.monotonicMs()
     const lateMs = Math.max(nowMs - this.tickAtMs, 0)
-    this.tickAtMs = (lateMs <= littleLate * this.tickMs ? this.tickAtMs : nowMs) + this.tickMs
+    this.tickAtMs = (lateMs <= lagTolerance * this.tickMs ? this.tickAtMs : nowMs) + this.tickMs
     this.armTick()
     this.events.ticked(lateMs)
     this.core.tick()
@@ -173,12 +173,12 @@ export class Driver {
     this.logger.debug({ type: message.type, from: message.from, outcome }, 'message without effect')
   }
 
-  private handOut(): void {
+  private processReady(): void {
     const ready = this.core.ready()
     this.observer?.handsOut(ready)
     if (ready.snapshot !== undefined) this.events.restoring(ready.snapshot.meta.index)
     if (ready.softState !== undefined) {
-      this.commitNews.clear()
+      this.commitNotifier.clear()
       this.events.softState(ready.softState)
     }
     for (const state of ready.readStates) this.events.readState(state.context, state.index)
@@ -215,7 +215,7 @@ export class Driver {
   }
 
   private send(message: Message, logTimeMs: number): void {
-    if (!this.commitNews.keeps(message)) this.post(message, logTimeMs)
+    if (!this.commitNotifier.hold(message)) this.post(message, logTimeMs)
   }
 
   private post(message: Message, logTimeMs: number): void {

@@ -13,7 +13,7 @@ import { CommandBatchWriter, forEachCommand, frameKinds } from '../../wire/index
 import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberSender } from '../members/peers.ts'
 
-interface Forwarded {
+interface ForwardedCommand {
   readonly to: number
   readonly owner: CommandOwner
   readonly tag: number
@@ -24,7 +24,7 @@ const frameBytesMax = 1 << 20
 /** The sending half: on a follower. */
 export class Forwarder {
   private readonly send: MemberSender
-  private readonly underWay = new Map<number, Forwarded>()
+  private readonly inFlight = new Map<number, ForwardedCommand>()
   private nextTag = 1
   private batch = new CommandBatchWriter()
   private batchTags: number[] = []
@@ -36,7 +36,7 @@ export class Forwarder {
 
   /** Commands sent and not yet answered. */
   get pending(): number {
-    return this.underWay.size
+    return this.inFlight.size
   }
 
   /** Adds a command for the leader `to`. The command leaves with {@link flush}. */
@@ -44,7 +44,7 @@ export class Forwarder {
     if (this.to !== to || this.batch.sizeBytes >= frameBytesMax) this.flush()
     this.to = to
     const own = this.nextTag++
-    this.underWay.set(own, { to, owner, tag })
+    this.inFlight.set(own, { to, owner, tag })
     this.batchTags.push(own)
     this.batch.add(own, command)
   }
@@ -63,16 +63,16 @@ export class Forwarder {
   /** Takes an answer of the leader: the results of forwarded commands. */
   answered(payload: Uint8Array): void {
     forEachCommand(payload, (tag, bytes, start, end) => {
-      const one = this.underWay.get(tag)
+      const one = this.inFlight.get(tag)
       if (one === undefined) return
-      this.underWay.delete(tag)
+      this.inFlight.delete(tag)
       one.owner.completed(one.tag, bytes.slice(start, end))
     })
   }
 
   /** Fails the commands in flight to a member whose link broke. They may or may not have been executed. */
   lost(to: number): void {
-    for (const [tag, one] of this.underWay) {
+    for (const [tag, one] of this.inFlight) {
       if (one.to !== to) continue
       this.fail(tag, new NitroError('ConnectionClosed', 'the link to the leader broke', { executed: 'maybe' }))
     }
@@ -82,8 +82,8 @@ export class Forwarder {
    * After a leader change, fails the commands in flight to other members with `executed: 'maybe'`. Waiting for the old
    * leader is no option, because it may hang with its link open.
    */
-  leads(leader: number): void {
-    for (const [tag, one] of this.underWay) {
+  leaderChanged(leader: number): void {
+    for (const [tag, one] of this.inFlight) {
       if (one.to === leader) continue
       this.fail(tag, new NitroError('NotLeader', 'another node leads now', { executed: 'maybe' }))
     }
@@ -91,13 +91,13 @@ export class Forwarder {
 
   /** Fails all forwarded commands when the node stops. */
   failAll(error: NitroError): void {
-    for (const tag of [...this.underWay.keys()]) this.fail(tag, error)
+    for (const tag of [...this.inFlight.keys()]) this.fail(tag, error)
   }
 
   private fail(tag: number, error: NitroError): void {
-    const one = this.underWay.get(tag)
+    const one = this.inFlight.get(tag)
     if (one === undefined) return
-    this.underWay.delete(tag)
+    this.inFlight.delete(tag)
     one.owner.failed(one.tag, error)
   }
 }
@@ -116,7 +116,7 @@ export class ForwardedOwner implements CommandOwner {
   private results = new CommandBatchWriter()
   /** Batches of results that the link had no room for, oldest first. */
   private readonly unsent: Uint8Array[] = []
-  private over = false
+  private isClosed = false
 
   constructor(send: (payload: Uint8Array) => boolean, scheduler: Scheduler, sendsMessages: () => boolean) {
     this.send = send
@@ -129,7 +129,7 @@ export class ForwardedOwner implements CommandOwner {
   }
 
   completedWith(tag: number, answer: Answer): void {
-    if (this.over) return
+    if (this.isClosed) return
     if (this.results.count === 0) this.scheduler.endOfTurn(() => this.flush())
     const isError = typeof answer !== 'number' && answer[0] !== okStatus
     this.results.addAnswer(tag, isError && !this.sendsMessages() ? withoutMessage(answer) : answer)
@@ -145,18 +145,18 @@ export class ForwardedOwner implements CommandOwner {
    * tags.
    */
   end(): void {
-    this.over = true
+    this.isClosed = true
     this.unsent.length = 0
   }
 
   private flush(): void {
-    if (this.over || this.results.count === 0) return
+    if (this.isClosed || this.results.count === 0) return
     this.unsent.push(this.results.take())
     if (this.unsent.length === 1) this.sendUnsent()
   }
 
   private sendUnsent(): void {
-    while (!this.over && this.unsent.length > 0) {
+    while (!this.isClosed && this.unsent.length > 0) {
       if (!this.send(this.unsent[0] as Uint8Array)) {
         this.scheduler.after(fullPauseMs, () => this.sendUnsent())
         return

@@ -66,7 +66,7 @@ export class LogClock {
   }
 
   /** Call with the newest timestamp of a state that replaced this node's. A follower adopts it like a leader's time. */
-  jumped(stampMs: number, leads: boolean): void {
+  stateReplaced(stampMs: number, leads: boolean): void {
     this.applied(stampMs)
     if (!leads) this.set(stampMs)
   }

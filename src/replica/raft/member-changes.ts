@@ -21,10 +21,10 @@ import { nextKeys, nextPromotion } from '../members/membership.ts'
 import type { MembershipView } from '../members/membership.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaTiming } from '../ports/ports.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 
-export interface MembersOptions {
-  readonly standing: Standing
+export interface MemberChangesOptions {
+  readonly memberStatus: MemberStatus
   readonly core: RawNode
   readonly peers: Peers
   readonly ports: ReplicaPorts
@@ -54,10 +54,10 @@ interface ChangeWaiter {
 const promotionTicks = 10
 
 /** Makes the changes of members and leadership that an operator asks for. */
-export class Members {
+export class MemberChanges {
   /** The member table that this member has applied. */
   configuration: Configuration
-  private readonly options: MembersOptions
+  private readonly options: MemberChangesOptions
   private readonly waiters = new Map<number, ChangeWaiter>()
   /** The member table that matches the core's configuration, while the machine is ahead of the core's applied index. */
   private behind: Configuration | undefined
@@ -67,16 +67,16 @@ export class Members {
   /** When leadership may be handed over again. */
   private handOverAtMs = 0
 
-  constructor(options: MembersOptions) {
+  constructor(options: MemberChangesOptions) {
     this.options = options
     this.configuration = options.configuration
-    this.active = options.standing.machine?.activation.active
+    this.active = options.memberStatus.machine?.activation.active
   }
 
   /** Returns the current state of the group, for planning a membership change. */
   view(): MembershipView {
-    const { core, lastIndex, peers, standing } = this.options
-    const { selfId } = standing
+    const { core, lastIndex, peers, memberStatus } = this.options
+    const { selfId } = memberStatus
     const { progress } = core.status()
     return {
       configuration: this.configuration,
@@ -89,11 +89,11 @@ export class Members {
       },
       connected: (id) => id === selfId || peers.connected(id),
       keysOf: (id) => {
-        if (standing.machine?.activation.flagOn(flagNumbers.ground) !== true) return undefined
+        if (memberStatus.machine?.activation.flagOn(flagNumbers.ground) !== true) return undefined
         return id === selfId ? this.options.keys() : peers.helloOf(id)?.keys
       },
       hasSecret: ({ keys }) => {
-        const trust = standing.machine?.trust
+        const trust = memberStatus.machine?.trust
         return trust?.authority === undefined || (keys !== undefined && trust.seals.has(latin1(keys)))
       },
     }
@@ -101,15 +101,15 @@ export class Members {
 
   /** The programs and flags that each member supports; undefined while a member is disconnected. */
   offers(): readonly ProgramSet[] | undefined {
-    return offersOf(this.configuration, this.options.standing, this.options.peers)
+    return offersOf(this.configuration, this.options.memberStatus, this.options.peers)
   }
 
   /** The connected voter whose log is longest, not counting this node. */
   private furthestPeer(): number | undefined {
-    const { core, peers, standing } = this.options
+    const { core, peers, memberStatus } = this.options
     const { progress } = core.status()
     const candidates = this.configuration.confState.voters
-      .filter((id) => id !== standing.selfId && peers.connected(id))
+      .filter((id) => id !== memberStatus.selfId && peers.connected(id))
       .map((id) => ({ id, match: progress.get(id)?.match ?? 0 }))
       .toSorted((a, b) => b.match - a.match || a.id - b.id)
     return candidates[0]?.id
@@ -123,7 +123,7 @@ export class Members {
    * the leader before it committed, could refuse for good a member that was admitted long ago.
    */
   async change(plan: (view: MembershipView) => ConfChangeV2 | undefined): Promise<void> {
-    const { signal, standing } = this.options
+    const { signal, memberStatus } = this.options
     this.mustLead()
     await this.barrier()
     this.mustLead()
@@ -133,11 +133,11 @@ export class Members {
     const cc = plan(this.view())
     if (cc === undefined) return
     await this.propose(cc)
-    while (this.configuration.confState.votersOutgoing.length > 0 && !standing.halted) await signal.next()
+    while (this.configuration.confState.votersOutgoing.length > 0 && !memberStatus.halted) await signal.next()
   }
 
   private mustLead(): void {
-    const { isLeader, selfName } = this.options.standing
+    const { isLeader, selfName } = this.options.memberStatus
     if (!isLeader) throw new NitroError('NotLeader', `${selfName} does not lead`)
   }
 
@@ -182,7 +182,7 @@ export class Members {
 
   /** Reviews the links when programs or flags were switched: a peer that lacks one of them can't go on with this member. */
   private reviewActive(): void {
-    const active = this.options.standing.machine?.activation.active
+    const active = this.options.memberStatus.machine?.activation.active
     if (active === this.active) return
     const names = namesOf(active ?? emptyProgramSet)
     const isNew = names.join() !== namesOf(this.active ?? emptyProgramSet).join()
@@ -214,7 +214,7 @@ export class Members {
    * Call after the state was replaced by one at `index`. Pending changes up to there fail with an unknown outcome. A
    * leader's snapshot also moves the core to that index; a repair moves only the machine.
    */
-  jumpedTo(index: number, repaired: boolean): void {
+  stateReplaced(index: number, repaired: boolean): void {
     this.behind = repaired ? (this.behind ?? this.configuration) : undefined
     for (const [at, waiter] of this.waiters) {
       if (at > index) continue
@@ -254,14 +254,14 @@ export class Members {
    * `MemberUnknown`, `Unavailable` when that member did not take over within two election timeouts.
    */
   async transfer(name: string | undefined): Promise<string> {
-    const { core, peers, ports, signal, standing, timing, wake } = this.options
+    const { core, peers, ports, signal, memberStatus, timing, wake } = this.options
     this.mustLead()
     const to = name === undefined ? this.furthestPeer() : memberByName(this.configuration, name)?.id
     if (to === undefined) {
       if (name !== undefined) throw new NitroError('MemberUnknown', `no member is called ${name}`)
       throw new NitroError('Unavailable', 'no other voter is connected')
     }
-    if (to === standing.selfId) return standing.selfName
+    if (to === memberStatus.selfId) return memberStatus.selfName
     if (!this.configuration.confState.voters.includes(to)) {
       throw new NitroError('InvalidArgument', `${name ?? to} is not a voter`)
     }
@@ -273,9 +273,9 @@ export class Members {
     })
     core.transferLeadership(to)
     wake()
-    while (standing.leaderId !== to && !late && !standing.halted) await signal.next()
+    while (memberStatus.leaderId !== to && !late && !memberStatus.halted) await signal.next()
     timer.cancel()
-    if (standing.leaderId === to) return peers.nameOf(to)
+    if (memberStatus.leaderId === to) return peers.nameOf(to)
     throw new NitroError('Unavailable', `${peers.nameOf(to)} did not take over in time`, { executed: 'maybe' })
   }
 

@@ -14,7 +14,7 @@ import type { PeerChannel } from '../members/links.ts'
 export type FrameSender = (to: number, channel: PeerChannel, parts: readonly Uint8Array[]) => boolean
 
 /** The frame that is being filled for one channel of a peer. */
-class Pending {
+class PendingFrame {
   readonly to: number
   readonly channel: PeerChannel
   readonly writer = new ByteWriter(512)
@@ -64,7 +64,7 @@ class Pending {
 }
 
 export class Outbox {
-  private readonly pending = new Map<string, Pending>()
+  private readonly pending = new Map<string, PendingFrame>()
   private readonly send: FrameSender
   private readonly lost: (to: number) => void
   private readonly frameTargetBytes: number
@@ -87,7 +87,7 @@ export class Outbox {
     const key = `${message.to}${channel}`
     let pending = this.pending.get(key)
     if (pending === undefined) {
-      pending = new Pending(message.to, channel, this.asideBytesMin)
+      pending = new PendingFrame(message.to, channel, this.asideBytesMin)
       this.pending.set(key, pending)
     }
     const { writer } = pending
@@ -105,7 +105,7 @@ export class Outbox {
     for (const pending of this.pending.values()) if (pending.count > 0) this.emit(pending)
   }
 
-  private emit(pending: Pending): void {
+  private emit(pending: PendingFrame): void {
     if (!this.send(pending.to, pending.channel, pending.take())) this.lost(pending.to)
   }
 }

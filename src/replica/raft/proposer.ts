@@ -13,12 +13,12 @@ import type { Proposals } from '../commands/proposals.ts'
 import type { LogWriter } from './log-writer.ts'
 import { encodeOffer } from '../members/offers.ts'
 import type { Peers } from '../members/peers.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { LogClock } from './log-clock.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 export interface ProposerOptions {
-  readonly standing: Standing
+  readonly memberStatus: MemberStatus
   readonly core: RawNode
   readonly proposals: Proposals
   readonly ports: ReplicaPorts
@@ -62,8 +62,8 @@ export class Proposer {
 
   /** Whether this node leads, or has a link to the leader. */
   get reachesLeader(): boolean {
-    const { peers, standing } = this.options
-    return standing.isLeader || (standing.leaderId !== 0 && peers.connected(standing.leaderId))
+    const { peers, memberStatus } = this.options
+    return memberStatus.isLeader || (memberStatus.leaderId !== 0 && peers.connected(memberStatus.leaderId))
   }
 
   /**
@@ -72,9 +72,9 @@ export class Proposer {
    * might retry long after a new leader is elected.
    */
   turn(): void {
-    const { proposals, standing } = this.options
-    const { leaderId } = standing
-    if (standing.isLeader) {
+    const { proposals, memberStatus } = this.options
+    const { leaderId } = memberStatus
+    if (memberStatus.isLeader) {
       this.proposeActivation()
       this.proposeWaiting()
     } else if (proposals.queued > 0 && this.reachesLeader) {
@@ -86,7 +86,7 @@ export class Proposer {
   /** Makes entries of all waiting commands, once that is worth it. During a durable write, commands gather for the next entry. */
   private proposeWaiting(): void {
     const { core, proposals, writer } = this.options
-    if (proposals.queued === 0 || writer.writing || !this.isWorthIt()) return
+    if (proposals.queued === 0 || writer.writing || !this.shouldPropose()) return
     while (proposals.queued > 0) {
       this.builder.clear()
       const batch = proposals.fill(this.builder, core.term)
@@ -104,7 +104,7 @@ export class Proposer {
    * thousand. So while fewer commands are queued than in flight, the leader waits for those that clients send after the
    * next responses. Clients then settle into two alternating groups (ADR 0024).
    */
-  private isWorthIt(): boolean {
+  private shouldPropose(): boolean {
     const { ports, proposals, wake } = this.options
     const { queued, pending } = proposals
     const nowMs = ports.clock.monotonicMs()
@@ -137,8 +137,8 @@ export class Proposer {
 
   /** Proposes the programs and flags that every member offers and that are not in force yet. Waits for members that can't be asked. */
   private proposeActivation(): void {
-    const { offers, standing } = this.options
-    const { machine } = standing
+    const { offers, memberStatus } = this.options
+    const { machine } = memberStatus
     if (machine?.activation.offersMore !== true || this.activationEntry > machine.appliedIndex) return
     const known = offers()
     const changes = known === undefined ? undefined : nextActivation(machine.activation.active, known)
@@ -163,9 +163,9 @@ export class Proposer {
 
   /** Takes commands that a follower forwarded. Throws `MalformedFrame`. */
   forwarded(from: number, payload: Uint8Array): void {
-    const { admit, proposals, standing, wake } = this.options
+    const { admit, proposals, memberStatus, wake } = this.options
     const owner = this.ownerFor(from)
-    const { isLeader, selfName } = standing
+    const { isLeader, selfName } = memberStatus
     forEachCommand(payload, (tag, bytes, start, end) => {
       const command = bytes.subarray(start, end)
       if (isLeader) {
@@ -192,7 +192,7 @@ export class Proposer {
   }
 
   leaderChanged(leader: number): void {
-    this.forwarder.leads(leader)
+    this.forwarder.leaderChanged(leader)
     // The entries that this node proposed in an earlier term may have been truncated.
     this.activationEntry = 0
     this.timeEntry = 0

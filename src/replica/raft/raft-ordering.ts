@@ -17,10 +17,10 @@ import type { GroupParts } from '../data/group-parts.ts'
 import type { StateView } from '../data/state-checks.ts'
 import { decodeConfiguration } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
-import { Members } from './member-changes.ts'
+import { MemberChanges } from './member-changes.ts'
 import type { MembershipView } from '../members/membership.ts'
 import type { Peers } from '../members/peers.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { ChangeSignal } from '../ports/change-signal.ts'
 import { LogClock } from './log-clock.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
@@ -31,7 +31,7 @@ export interface RaftOptions {
   readonly ports: ReplicaPorts
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
-  readonly standing: Standing
+  readonly memberStatus: MemberStatus
   readonly peers: Peers
   readonly proposals: Proposals
   /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
@@ -59,15 +59,15 @@ export class RaftOrdering implements Ordering, InboxParts {
   private readonly driver: Driver
   private readonly writer: LogWriter
   readonly logClock: LogClock
-  private readonly members: Members
+  private readonly members: MemberChanges
   private readonly proposer: Proposer
   private leaderId = 0
   /** The remaining ticks in which this founder tries to start the cluster's first election. */
-  private openingTicks = 0
+  private firstElectionTicks = 0
 
   constructor(options: RaftOptions) {
     this.options = options
-    const { events, parts, peers, ports, proposals, standing, timing } = options
+    const { events, parts, peers, ports, proposals, memberStatus, timing } = options
     const { log, machine, position } = parts
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
@@ -98,8 +98,8 @@ export class RaftOrdering implements Ordering, InboxParts {
       written: (batch) => ports.observer?.written(batch),
       failed: (error) => events.failed(error),
     })
-    const common = { standing, core: this.core, peers, ports, wake: () => this.driver.wake() }
-    this.members = new Members({
+    const common = { memberStatus, core: this.core, peers, ports, wake: () => this.driver.wake() }
+    this.members = new MemberChanges({
       ...common,
       timing,
       configuration: position.configuration,
@@ -148,7 +148,7 @@ export class RaftOrdering implements Ordering, InboxParts {
   }
 
   status(): OrderingStatus {
-    return this.standing(this.core.basicStatus().role)
+    return this.statusAs(this.core.basicStatus().role)
   }
 
   view(): MembershipView {
@@ -170,7 +170,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     // A new cluster has no leader to wait for either. The cluster id selects one founder to campaign, which avoids
     // split votes.
     else if (parts.isFounded && voters[(clusterId[0] ?? 0) % voters.length] === raftId)
-      this.openingTicks = timing.electionTicks
+      this.firstElectionTicks = timing.electionTicks
   }
 
   stop(): void {
@@ -230,10 +230,10 @@ export class RaftOrdering implements Ordering, InboxParts {
     this.members.passed(entry)
   }
 
-  jumped(machine: Machine, repaired: boolean): void {
-    this.members.jumpedTo(machine.appliedIndex, repaired)
+  stateReplaced(machine: Machine, repaired: boolean): void {
+    this.members.stateReplaced(machine.appliedIndex, repaired)
     this.members.configuration = decodeConfiguration(machine.configuration)
-    this.logClock.jumped(machine.logTime, this.isLeader)
+    this.logClock.stateReplaced(machine.logTime, this.isLeader)
   }
 
   snapshotSent(to: number, ok: boolean): void {
@@ -241,7 +241,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     this.driver.wake()
   }
 
-  snapshotHere(offer: Message): void {
+  snapshotReceived(offer: Message): void {
     this.driver.receive(offer)
   }
 
@@ -265,7 +265,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     this.members.failAll(error)
   }
 
-  private standing(role: SoftState['role']): OrderingStatus {
+  private statusAs(role: SoftState['role']): OrderingStatus {
     const { leaderId, term } = this
     return { role: role === 'preCandidate' ? 'candidate' : role, leaderId, term }
   }
@@ -274,8 +274,8 @@ export class RaftOrdering implements Ordering, InboxParts {
     const isOther = state.lead !== this.leaderId
     this.leaderId = state.lead
     if (isOther && state.lead !== 0) this.proposer.leaderChanged(state.lead)
-    this.options.events.standing(this.standing(state.role))
-    if (state.role === 'leader' && this.options.standing.machine === undefined) this.members.handOver()
+    this.options.events.statusChanged(this.statusAs(state.role))
+    if (state.role === 'leader' && this.options.memberStatus.machine === undefined) this.members.handOver()
   }
 
   /**
@@ -283,19 +283,19 @@ export class RaftOrdering implements Ordering, InboxParts {
    * raise the term.
    */
   private openElection(): void {
-    this.openingTicks--
+    this.firstElectionTicks--
     if (this.term === this.options.parts.position.term) this.core.campaign()
   }
 
   private ticked(lateMs: number): void {
-    const { events, standing, timing } = this.options
+    const { events, memberStatus, timing } = this.options
     this.logClock.now()
     // A leader that was late by a whole election timeout may have been replaced meanwhile.
     if (lateMs >= timing.electionTicks * timing.tickMs) this.core.suspectLease()
     events.ticked(lateMs)
-    if (this.openingTicks > 0) this.openElection()
+    if (this.firstElectionTicks > 0) this.openElection()
     if (!this.isLeader) return
-    const { machine } = standing
+    const { machine } = memberStatus
     if (machine === undefined) return this.members.handOver()
     this.proposer.proposeTime(machine)
     this.members.tick()

@@ -12,11 +12,11 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { decodeOffer, encodeOffer, offersOf } from '../members/offers.ts'
 import type { Peers } from '../members/peers.ts'
-import type { Standing } from '../members/standing.ts'
+import type { MemberStatus } from '../members/standing.ts'
 import type { Verdict } from './batches.ts'
 
 export interface ActivationsOptions {
-  readonly standing: Standing
+  readonly memberStatus: MemberStatus
   readonly peers: Peers
   readonly configuration: () => Configuration
   /** Sends an entry as a batch, once. */
@@ -40,9 +40,9 @@ export class Activations {
 
   /** Called once a tick. */
   tick(): void {
-    const { clock, peers, standing, submit } = this.options
+    const { clock, peers, memberStatus, submit } = this.options
     const configuration = this.options.configuration()
-    const { machine, selfId } = standing
+    const { machine, selfId } = memberStatus
     const nowMs = clock.monotonicMs()
     if (machine?.activation.offersMore !== true) {
       this.sinceMs = undefined
@@ -51,8 +51,8 @@ export class Activations {
     this.sinceMs ??= nowMs
     if (nowMs - this.proposedAtMs < everyMs) return
     const linked = configuration.confState.voters.filter((id) => id === selfId || peers.connected(id))
-    const turn = Math.floor((nowMs - this.sinceMs) / everyMs) % linked.length
-    const offers = linked[turn] === selfId ? offersOf(configuration, standing, peers) : undefined
+    const proposerAt = Math.floor((nowMs - this.sinceMs) / everyMs) % linked.length
+    const offers = linked[proposerAt] === selfId ? offersOf(configuration, memberStatus, peers) : undefined
     const changes = offers && nextActivation(machine.activation.active, offers)
     if (changes === undefined) return
     this.proposedAtMs = nowMs
@@ -64,7 +64,7 @@ export class Activations {
   }
 
   /** Decides whether a command from another member may enter the log. */
-  judge(command: Uint8Array): Verdict {
+  validate(command: Uint8Array): Verdict {
     try {
       this.options.check(command)
       return 'yes'
@@ -81,11 +81,11 @@ export class Activations {
 
   /** Whether the hellos of all members offer everything that a change would switch on. A member that lacks a part of it would halt. */
   private isOfferedByAll(changes: ProgramSet): boolean {
-    const { configuration, peers, standing } = this.options
-    if (standing.machine === undefined) return false
-    const added = newIn(changes, standing.machine.activation.active)
+    const { configuration, peers, memberStatus } = this.options
+    if (memberStatus.machine === undefined) return false
+    const added = newIn(changes, memberStatus.machine.activation.active)
     if (added.programs.length + added.flags.length === 0) return true
-    const offers = offersOf(configuration(), standing, peers)
+    const offers = offersOf(configuration(), memberStatus, peers)
     return offers?.every((offer) => lacking(added, offer).length === 0) === true
   }
 }

@@ -4,7 +4,7 @@
  */
 import { NitroError, equalBytes, present } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
-import type { Vault } from '../data/vault.ts'
+import type { DataDirectory } from '../data/vault.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Admission } from '../members/formation.ts'
 import { Epochs } from './epochs.ts'
@@ -14,9 +14,9 @@ import { Epochs } from './epochs.ts'
  * Stores the proof in the data directory, and returns the admission with that table. Throws `Unavailable`,
  * `MalformedFrame`.
  */
-export async function provenBy({ id, proof }: Admission, vault: Vault): Promise<Admission> {
-  const { identity, keys, options, ports } = vault
-  if (proof === undefined) throw strangers('show no proof')
+export async function verifyAdmission({ id, proof }: Admission, dataDirectory: DataDirectory): Promise<Admission> {
+  const { identity, keys, options, ports } = dataDirectory
+  if (proof === undefined) throw untrustedError('show no proof')
   const signatures = ports.keys ?? nodeKeys
   const epochs = Epochs.read(proof, {
     crypto: ports.crypto,
@@ -26,14 +26,14 @@ export async function provenBy({ id, proof }: Admission, vault: Vault): Promise<
   const operator = present(options.operator, 'the public key of the operator')
   const own = memberById(table, id)
   if (epochs.operator === undefined || !equalBytes(epochs.operator.subarray(0, operator.length), operator))
-    throw strangers('have another operator')
+    throw untrustedError('have another operator')
   const isOwn = own !== undefined && equalBytes(own.incarnation, identity.incarnation)
   if (!isOwn || !equalBytes(own.keys ?? new Uint8Array(0), keys.pair.publicKeys))
-    throw strangers(`do not know ${identity.name} by its keys`)
+    throw untrustedError(`do not know ${identity.name} by its keys`)
   await epochs.save(ports.files, options.dataDir)
   return { id, proof, configuration: table }
 }
 
-function strangers(how: string): NitroError {
+function untrustedError(how: string): NitroError {
   return new NitroError('Unavailable', `the members that were asked to let this node in ${how}`)
 }

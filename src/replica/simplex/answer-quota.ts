@@ -1,7 +1,7 @@
 /** Rate-limits the bytes of blocks and batches that each BFT peer can request, with a token bucket per peer. */
 import type { Clock } from '../../../base/index.ts'
 
-export class AnswerQuota {
+export class ResponseQuota {
   private readonly clock: Clock
   private readonly bytesPerSecond: number
   /** When the bucket of each peer is full again. A bucket holds the bytes of one second. */

@@ -11,7 +11,7 @@
  */
 import { ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
-import type { Block, Content, Judgement } from '../../../consensus/simplex/index.ts'
+import type { Block, Content, Validity } from '../../../consensus/simplex/index.ts'
 import { EntryBuilder, forEachCommandOf, isWithinEntryLimits, readEntryHeader } from '../../../execution/index.ts'
 import { Marks } from './marks.ts'
 import type { MarkTiming } from './marks.ts'
@@ -25,7 +25,7 @@ export const batchesPerBlock = 64
 /**
  * The quota of pending batches per peer. An honest member has two of its own in flight, and relays others on request.
  */
-const heldDefault = { batches: 64, bytes: 16 << 20 }
+const defaultPeerQuota = { batches: 64, bytes: 16 << 20 }
 
 /**
  * Conditional batches share a block with others only in every third view, so that their rejection can't fail every
@@ -37,7 +37,7 @@ const conditionalEveryViews = 3
  * Whether a command may enter the log. `conditional`: yes for now, but other honest members may disagree. `wait`: not
  * according to this member's state or links, which may lag. `never`: no honest member sends it.
  */
-export type Verdict = Judgement | 'conditional'
+export type Verdict = Validity | 'conditional'
 const verdictsBestFirst: readonly Verdict[] = ['yes', 'conditional', 'wait', 'never']
 
 /** The progress of the block that refers to a missing batch. */
@@ -106,7 +106,7 @@ export class Batches implements Omit<Content, 'change'> {
   private readonly marks: Marks
   /** The limit on the total size of a block's batches. */
   private readonly blockBytes: number
-  private readonly held: typeof heldDefault
+  private readonly held: typeof defaultPeerQuota
 
   /** `admit` validates each command, because one that the machine cannot decode would halt all members. */
   constructor(
@@ -114,7 +114,7 @@ export class Batches implements Omit<Content, 'change'> {
     admit: (command: Uint8Array) => Verdict,
     timing: MarkTiming,
     blockBytes = 4 << 20,
-    held = heldDefault,
+    held = defaultPeerQuota,
   ) {
     this.held = held
     this.blockBytes = blockBytes
@@ -146,7 +146,7 @@ export class Batches implements Omit<Content, 'change'> {
    * Stores a batch received from a peer. Returns whether it was new and accepted. Throws `MalformedFrame` and similar
    * errors.
    */
-  hear(bytes: Uint8Array, from: number): boolean {
+  receive(bytes: Uint8Array, from: number): boolean {
     const batch = readBatch(bytes.slice(), from, this.crypto)
     const { id } = batch
     const stage = this.missing.get(id)
@@ -206,11 +206,11 @@ export class Batches implements Omit<Content, 'change'> {
   }
 
   next(view: number, taken: ReadonlySet<string>): readonly string[] {
-    if (view <= this.blindUntil) return []
+    if (view <= this.historyMissingUntil) return []
     const ids: string[] = []
     let bytes = 0
     let mayMark = this.marks.isDue && !this.bodiesOf(taken).some(({ isMark }) => isMark)
-    for (const batch of sendersInTurn(this.candidates(view, taken))) {
+    for (const batch of interleaveBySender(this.candidates(view, taken))) {
       if (batch.isMark && !mayMark) continue
       if (batch.isMark) mayMark = false
       bytes += batch.bytes.length
@@ -246,12 +246,12 @@ export class Batches implements Omit<Content, 'change'> {
     return [...ids].flatMap((id) => this.open.get(id) ?? [])
   }
 
-  judge(block: Block, taken: ReadonlySet<string>): Judgement {
+  judge(block: Block, taken: ReadonlySet<string>): Validity {
     const { batches, view } = block
     // The ancestors' batches must be available too. A certificate does not prove that any member still has them.
     if (this.lacks(taken)) return 'wait'
     if (batches.length === 0) return 'yes'
-    if (view <= this.blindUntil) return 'wait'
+    if (view <= this.historyMissingUntil) return 'wait'
     if (new Set(batches).size < batches.length || batches.some((id) => taken.has(id) || this.done.has(id)))
       return 'never'
     let bytes = 0
@@ -315,13 +315,13 @@ export class Batches implements Omit<Content, 'change'> {
   }
 
   /** Up to this view, this member can't detect duplicate batches, because it lacks the recent history. */
-  get blindUntil(): number {
+  get historyMissingUntil(): number {
     const view = this.done.get(unknownId)
     return view === undefined ? 0 : view + viewsAllowed
   }
 
   /** Records that the batches ordered up to this view are unknown. Undefined means that none are unknown. */
-  missed(view: number | undefined): void {
+  setUnknownUpTo(view: number | undefined): void {
     this.done.delete(unknownId)
     if (view !== undefined) this.done.set(unknownId, view)
   }
@@ -330,13 +330,13 @@ export class Batches implements Omit<Content, 'change'> {
    * Learns the ordered batch ids from consecutive final blocks that end at a known one. `areAll`: they go back to the
    * founding.
    */
-  recall(blocks: readonly Block[], areAll: boolean): void {
+  backfill(blocks: readonly Block[], areAll: boolean): void {
     const unknownUntil = this.done.get(unknownId)
     const first = blocks[0]
     const last = blocks.at(-1)
     if (unknownUntil === undefined || first === undefined || last === undefined) return
     if (first.parentView >= unknownUntil || last.view < unknownUntil) return
-    this.missed(areAll ? undefined : first.parentView)
+    this.setUnknownUpTo(areAll ? undefined : first.parentView)
     for (const { batches, view } of blocks) {
       for (const id of batches) {
         this.done.set(id, view)
@@ -351,13 +351,13 @@ export class Batches implements Omit<Content, 'change'> {
     return this.done
   }
 
-  remember(recent: ReadonlyMap<string, number>): void {
+  restoreRecent(recent: ReadonlyMap<string, number>): void {
     for (const [id, view] of recent) this.done.set(id, view)
   }
 }
 
 /** The first batch of each sender, then the second of each, and so on, so that no sender can crowd the others out of a block. */
-function sendersInTurn(batches: readonly Batch[]): readonly Batch[] {
+function interleaveBySender(batches: readonly Batch[]): readonly Batch[] {
   const counts = new Map<number, number>()
   const ranked = batches.map((batch) => {
     const rank = counts.get(batch.from) ?? 0

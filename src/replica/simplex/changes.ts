@@ -8,32 +8,32 @@ import type { Block, Content } from '../../../consensus/simplex/index.ts'
 import { isRefusal } from '../members/signed-change.ts'
 import type { Batches } from './batches.ts'
 import type { Epochs } from './epochs.ts'
-import type { Gathering } from './gathering.ts'
+import type { ProposalDelay } from './gathering.ts'
 
-interface Asked {
+interface ChangeRequest {
   readonly signed: Uint8Array
   resolve(): void
   reject(error: NitroError): void
 }
 
-export class Changes {
+export class PendingChange {
   /** A change that may end the present epoch. */
   waiting: Uint8Array | undefined
   private readonly epochs: () => Epochs
-  private asked: Asked[] = []
-  private toldAtMs = -Infinity
+  private requests: ChangeRequest[] = []
+  private sentAtMs = -Infinity
 
   constructor(epochs: () => Epochs) {
     this.epochs = epochs
   }
 
   /** Accepts a change from a client, and resolves when this member has applied it. Throws if it is not possible. */
-  async ask(signed: Uint8Array): Promise<void> {
+  async submit(signed: Uint8Array): Promise<void> {
     this.check(signed)
     if (this.waiting !== undefined && !equalBytes(this.waiting, signed))
       throw new NitroError('MembershipChangePending', 'another change of members is still in progress')
     this.waiting = signed
-    await new Promise<void>((resolve, reject) => this.asked.push({ signed, resolve, reject }))
+    await new Promise<void>((resolve, reject) => this.requests.push({ signed, resolve, reject }))
   }
 
   private check(signed: Uint8Array): void {
@@ -42,14 +42,14 @@ export class Changes {
   }
 
   /** Rebroadcasts a client's pending change every `afterMs`, since a disconnected member has missed it. */
-  late(nowMs: number, afterMs: number, tell: (signed: Uint8Array) => void): void {
-    if (this.waiting === undefined || this.asked.length === 0 || nowMs - this.toldAtMs < afterMs) return
-    this.toldAtMs = nowMs
-    tell(this.waiting)
+  retransmit(nowMs: number, afterMs: number, broadcast: (signed: Uint8Array) => void): void {
+    if (this.waiting === undefined || this.requests.length === 0 || nowMs - this.sentAtMs < afterMs) return
+    this.sentAtMs = nowMs
+    broadcast(this.waiting)
   }
 
   /** Accepts a change from a peer. Returns whether it is new and valid. */
-  hear(signed: Uint8Array): boolean {
+  receive(signed: Uint8Array): boolean {
     if (this.waiting !== undefined || !this.mayEnd(signed)) return false
     this.waiting = signed
     return true
@@ -72,21 +72,21 @@ export class Changes {
 
   /** Settles the clients' requests after a change was applied. */
   applied(signed: Uint8Array): void {
-    const { asked } = this
-    this.asked = []
-    for (const one of asked) {
+    const { requests } = this
+    this.requests = []
+    for (const one of requests) {
       if (equalBytes(one.signed, signed)) one.resolve()
       else one.reject(new NitroError('ProposalDropped', 'another change of members came first; sign this one again'))
     }
   }
 
   failAll(error: NitroError): void {
-    for (const one of this.asked) one.reject(error)
-    this.asked = []
+    for (const one of this.requests) one.reject(error)
+    this.requests = []
   }
 
   /** Returns the core's `Content`: the batches, subject to the proposal delay, and the pending change. */
-  with(batches: Batches, gathering: Gathering): Content {
+  asContent(batches: Batches, proposalDelay: ProposalDelay): Content {
     const waiting = (): Uint8Array | undefined => this.waiting
     return {
       get isWaiting() {
@@ -95,10 +95,10 @@ export class Changes {
       get change() {
         return waiting()
       },
-      next: (view, taken) => gathering.next(view, batches.next(view, taken)),
+      next: (view, taken) => proposalDelay.next(view, batches.next(view, taken)),
       judge: (block, taken) => {
         const judgement = this.mayBe(block) ? batches.judge(block, taken) : 'never'
-        if (judgement === 'yes') gathering.seen(block.view, block.batches)
+        if (judgement === 'yes') proposalDelay.seen(block.view, block.batches)
         return judgement
       },
       lacks: (ids) => batches.lacks(ids),

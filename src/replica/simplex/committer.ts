@@ -7,10 +7,10 @@ import { nextIndexOf } from '../../../consensus/simplex/index.ts'
 import type { FinalBlock } from '../../../consensus/simplex/index.ts'
 import type { CommittedRun } from '../commands/ordering.ts'
 import type { Batches } from './batches.ts'
-import { baseBehind } from './ends.ts'
+import { baseAfter } from './ends.ts'
 import { entriesOf } from './final-log.ts'
 import type { FinalLog } from './final-log.ts'
-import type { Standpoint } from './notes.ts'
+import type { RecoveryPoint } from './notes.ts'
 import type { OwnBatches } from './own-batches.ts'
 
 export interface CommitterOptions {
@@ -54,7 +54,7 @@ export class Committer {
   run(): boolean {
     const { apply, batches, finalLog, marked, own } = this.options
     const entries: Entry[] = []
-    let standpoint: Standpoint | undefined
+    let recoveryPoint: RecoveryPoint | undefined
     for (let final = this.waiting[0]; final !== undefined; final = this.waiting[0]) {
       const { block, certificate } = final
       const bodies = batches.take(block)
@@ -74,14 +74,14 @@ export class Committer {
       }
       entries.push(...entriesOf(final, bodies))
       if (certificate !== undefined) {
-        standpoint = { base: baseBehind(final), recent: new Map(batches.recent) }
+        recoveryPoint = { base: baseAfter(final), recent: new Map(batches.recent) }
       }
     }
     const fresh = entries.filter(({ index }) => index > this.index)
     const last = fresh.at(-1)
     if (last === undefined) return false
     this.index = last.index
-    finalLog.add(entries, standpoint)
+    finalLog.add(entries, recoveryPoint)
     apply({ entries: fresh, isOwn: true })
     return this.waiting.length === 0
   }

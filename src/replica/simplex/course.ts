@@ -11,43 +11,43 @@ import type { Base, FinalBlock, Message, Note, SimplexPorts } from '../../../con
 import type { ReplicaSizes } from '../ports/ports.ts'
 import type { Batches } from './batches.ts'
 import type { Committer } from './committer.ts'
-import type { Electorate } from './electorate.ts'
-import { baseBehind } from './ends.ts'
+import type { VoterSet } from './electorate.ts'
+import { baseAfter } from './ends.ts'
 import type { FinalLog } from './final-log.ts'
-import { Gathering } from './gathering.ts'
-import type { Jump } from './jump.ts'
+import { ProposalDelay } from './gathering.ts'
+import type { StateTransfer } from './jump.ts'
 
-export interface CourseOptions {
+export interface EpochInstanceOptions {
   readonly selfId: number
   readonly delayMs: number
   readonly sizes: Pick<ReplicaSizes, 'manyCommands'>
   readonly nowMs: () => number
   readonly ports: SimplexPorts
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   readonly batches: Batches
   readonly committer: Committer
   readonly finalLog: FinalLog
-  readonly jump: Jump
+  readonly stateTransfer: StateTransfer
   /** Whether this member has votes that are waiting for the disk. */
   readonly hasVotes: () => boolean
   /** Processes a core's output, after a write has completed or a new core has started. */
-  readonly goOn: (core: Simplex) => void
+  readonly processEffects: (core: Simplex) => void
   readonly failed: (error: unknown) => void
 }
 
-export class Course {
+export class EpochInstance {
   core: Simplex | undefined
-  readonly gathering: Gathering
-  private readonly options: CourseOptions
+  readonly proposalDelay: ProposalDelay
+  private readonly options: EpochInstanceOptions
   private isWriting = false
   /** The views reserved by an earlier process, which every new core must respect. */
   private readonly reserves: Note[] = []
   /** The votes of an earlier process, for the first core. */
   private ownVotes: readonly Note[] = []
 
-  constructor(options: CourseOptions) {
+  constructor(options: EpochInstanceOptions) {
     this.options = options
-    this.gathering = new Gathering(options.batches, options.nowMs, options.sizes.manyCommands)
+    this.proposalDelay = new ProposalDelay(options.batches, options.nowMs, options.sizes.manyCommands)
   }
 
   /**
@@ -55,17 +55,17 @@ export class Course {
    * blocks in between.
    */
   resume(base: Base, notes: readonly Note[]): void {
-    const { committer, jump } = this.options
+    const { committer, stateTransfer } = this.options
     this.ownVotes = notes.filter(({ type }) => type === 'vote' || type === 'reserve')
-    if (base.nextIndex > committer.index + 1) jump.landedAt = committer.index
+    if (base.nextIndex > committer.index + 1) stateTransfer.installedAt = committer.index
     else this.begin(base, notes)
   }
 
   /** Starts a core at `base`, with the vote log records written since. */
   begin(base: Base, notes: readonly Note[]): Simplex {
-    const { batches, delayMs, electorate, nowMs, ports, selfId: self } = this.options
-    const members = electorate.epochs.votersOf(base.epoch)
-    const content = electorate.changes.with(batches, this.gathering)
+    const { batches, delayMs, voterSet, nowMs, ports, selfId: self } = this.options
+    const members = voterSet.epochs.votersOf(base.epoch)
+    const content = voterSet.changes.asContent(batches, this.proposalDelay)
     this.reserves.push(...notes.filter(({ type }) => type === 'reserve'))
     const known = [...this.reserves, ...notes]
     this.core = new Simplex({ self, members, base, delayMs, ports, content }, known, nowMs())
@@ -74,30 +74,30 @@ export class Course {
 
   /** Whether final blocks may be applied. */
   mayCommit({ end }: Simplex): boolean {
-    return end === undefined || this.options.electorate.isProven(end)
+    return end === undefined || this.options.voterSet.isProven(end)
   }
 
   /** Takes the next step towards a new epoch, if the current one has ended. */
   turn(core: Simplex): void {
-    const { committer, electorate, failed, finalLog, goOn } = this.options
+    const { committer, voterSet, failed, finalLog, processEffects: goOn } = this.options
     const { end } = core
     if (end === undefined || this.isWriting || core !== this.core) return
-    const isProven = electorate.isProven(end)
+    const isProven = voterSet.isProven(end)
     if (isProven && committer.index < end.block.index) return
     this.isWriting = true
     const written = (): void => {
       this.isWriting = false
-      goOn(isProven ? this.beginBehind(end) : core)
+      goOn(isProven ? this.beginAfter(end) : core)
     }
-    const writing = isProven ? finalLog.flush() : electorate.prove(end)
+    const writing = isProven ? finalLog.flush() : voterSet.prove(end)
     writing.then(written).catch(failed)
   }
 
-  private beginBehind(end: FinalBlock): Simplex {
-    this.options.electorate.changes.ended()
-    const core = this.begin(baseBehind(end), [])
+  private beginAfter(end: FinalBlock): Simplex {
+    this.options.voterSet.changes.ended()
+    const core = this.begin(baseAfter(end), [])
     // Peers that are further ahead reply with their latest finalization.
-    core.greet(0)
+    core.sendFinalization(0)
     core.contentChanged(this.options.nowMs())
     return core
   }
@@ -106,23 +106,23 @@ export class Course {
    * Handles the blocks that follow a transferred state. Starts a new core from them, unless the current core can extend
    * its chain with them.
    */
-  goOnBehind(from: number, message: Extract<Message, { type: 'chain' }>): void {
+  resumeAfterTransfer(from: number, message: Extract<Message, { type: 'chain' }>): void {
     const { core } = this
-    const { batches, committer, electorate, hasVotes, jump, nowMs } = this.options
-    const base = jump.baseOf(message)
+    const { batches, committer, voterSet, hasVotes, stateTransfer, nowMs } = this.options
+    const base = stateTransfer.baseOf(message)
     if (base === undefined || hasVotes()) return
-    jump.landedAt = undefined
+    stateTransfer.installedAt = undefined
     if (core === undefined || base.view > core.chain.delivered.view) {
       committer.clear()
       // Nothing was ordered before the founding.
-      const isFirst = base.hash === latin1(electorate.epochs.clusterId)
-      batches.missed(isFirst ? undefined : base.view)
+      const isFirst = base.hash === latin1(voterSet.epochs.clusterId)
+      batches.setUnknownUpTo(isFirst ? undefined : base.view)
       const next = this.begin(base, core?.ballots.ownVotes ?? this.ownVotes)
       // The new core has no votes of the views that the old core had finalized, so it must not vote in them.
       if (core?.epoch === base.epoch) next.skipTo(core.view)
     }
     this.core?.step(from, message, nowMs())
     // The blocks after the state may not all have fitted into one response.
-    this.core?.greet(0)
+    this.core?.sendFinalization(0)
   }
 }

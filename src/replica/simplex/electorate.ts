@@ -11,18 +11,18 @@ import { decodeConfiguration, encodeConfiguration } from '../members/configurati
 import type { Configuration, Founder } from '../members/configuration.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { Changes } from './changes.ts'
+import { PendingChange } from './changes.ts'
 import { changeIn } from './ends.ts'
-import { Epochs, membersStay } from './epochs.ts'
-import type { Post, PostReader } from './post.ts'
+import { Epochs, fixedMembershipMessage } from './epochs.ts'
+import type { BftOutbox, FrameHandlers } from './post.ts'
 import type { Signing } from './signatures.ts'
 
-export interface ElectorateOptions extends Pick<Signing, 'verify'> {
+export interface VoterSetOptions extends Pick<Signing, 'verify'> {
   readonly selfId: number
   readonly dataDir: string
   readonly ports: ReplicaPorts
   readonly peers: Peers
-  readonly post: () => Post
+  readonly outbox: () => BftOutbox
   /** The founding list, if this member is a founder. */
   readonly founders: readonly Founder[] | undefined
   readonly events: Pick<OrderingEvents, 'configured' | 'failed'>
@@ -30,19 +30,19 @@ export interface ElectorateOptions extends Pick<Signing, 'verify'> {
   readonly wanted: () => void
 }
 
-export class Electorate {
+export class VoterSet {
   /** The member table of the applied state. */
   configuration: Configuration
   epochs!: Epochs
-  readonly changes = new Changes(() => this.epochs)
-  private readonly options: ElectorateOptions
+  readonly changes = new PendingChange(() => this.epochs)
+  private readonly options: VoterSetOptions
   /** The proofs of epochs up to this one are on disk. */
   private provenEpoch = 0
   private saving = Promise.resolve()
   private isOpen = false
-  private doubtedAtMs = -Infinity
+  private requestedAtMs = -Infinity
 
-  constructor(configuration: Configuration, options: ElectorateOptions) {
+  constructor(configuration: Configuration, options: VoterSetOptions) {
     this.configuration = configuration
     this.options = options
   }
@@ -64,8 +64,8 @@ export class Electorate {
   /**
    * Whether these members are enough to vouch for the state at an index, because at least one of them must be honest.
    */
-  isTrue(members: readonly number[], index: number): boolean {
-    return this.isOpen && this.epochs.areBelieved(members, index)
+  canVouch(members: readonly number[], index: number): boolean {
+    return this.isOpen && this.epochs.canVouch(members, index)
   }
 
   /** Whether the proof of the membership that follows this epoch-ending block is durable. */
@@ -94,27 +94,27 @@ export class Electorate {
   }
 
   /** Requests the membership proof from a peer that uses an unknown epoch. Sends at most one request per `everyMs`. */
-  doubt(from: number, nowMs: number, everyMs: number): void {
-    if (nowMs - this.doubtedAtMs < everyMs) return
-    this.doubtedAtMs = nowMs
-    this.options.post().doubt(from, this.epochs.newest)
+  requestProof(from: number, nowMs: number, everyMs: number): void {
+    if (nowMs - this.requestedAtMs < everyMs) return
+    this.requestedAtMs = nowMs
+    this.options.outbox().requestProof(from, this.epochs.newest)
   }
 
   /** Returns the handlers for a peer's membership frames. */
-  reader(from: number): Pick<PostReader, 'change' | 'doubt' | 'proof'> {
+  reader(from: number): Pick<FrameHandlers, 'change' | 'requestProof' | 'proof'> {
     return {
       change: (signed) => {
-        if (this.changes.hear(signed)) this.options.wanted()
+        if (this.changes.receive(signed)) this.options.wanted()
       },
-      doubt: (epoch) => {
-        if (epoch < this.epochs.newest) this.options.post().proof(from, this.epochs.proof)
+      requestProof: (epoch) => {
+        if (epoch < this.epochs.newest) this.options.outbox().proof(from, this.epochs.proof)
       },
-      proof: (bytes) => this.believe(bytes),
+      proof: (bytes) => this.acceptProof(bytes),
     }
   }
 
   /** Verifies a peer's membership proof, and adopts it if it is newer. Throws `MalformedFrame` if it is invalid. */
-  private believe(proof: Uint8Array): void {
+  private acceptProof(proof: Uint8Array): void {
     const { events, peers, ports, verify } = this.options
     const epochs = Epochs.read(proof, { crypto: ports.crypto, verify })
     if (epochs.newest <= this.epochs.newest || !equalBytes(epochs.clusterId, this.epochs.clusterId)) return
@@ -123,7 +123,8 @@ export class Electorate {
     this.save().catch((error: unknown) => events.failed(error))
     const base = epochs.baseOf(epochs.newest)
     const configuration = epochs.tableOf(epochs.newest)
-    if (base !== undefined && configuration !== undefined) peers.heard({ index: base.nextIndex - 1, configuration })
+    if (base !== undefined && configuration !== undefined)
+      peers.adoptTable({ index: base.nextIndex - 1, configuration })
   }
 
   /** Applies the log entry of a block, with its membership change if it has one. */
@@ -138,7 +139,7 @@ export class Electorate {
   }
 
   /** Adopts the member table of a state that has replaced this member's. */
-  jumped({ configuration }: Machine): void {
+  stateReplaced({ configuration }: Machine): void {
     this.configuration = decodeConfiguration(configuration)
   }
 
@@ -148,15 +149,15 @@ export class Electorate {
   }
 
   private change(signed: Uint8Array): Promise<void> {
-    const done = this.changes.ask(signed)
-    this.options.post().change(signed)
+    const done = this.changes.submit(signed)
+    this.options.outbox().change(signed)
     this.options.wanted()
     return done
   }
 
   /** The error for a membership change that is not signed. */
   get refusal(): NitroError {
-    if (this.epochs.operator === undefined) return new NitroError('ProtocolMismatch', membersStay)
+    if (this.epochs.operator === undefined) return new NitroError('ProtocolMismatch', fixedMembershipMessage)
     const message = "only the key of the cluster's operator changes its members: give --operator-key"
     return new NitroError('PermissionDenied', message)
   }

@@ -15,10 +15,10 @@ import type { Base, Block, FinalBlock } from '../../../consensus/simplex/index.t
 
 const tailMax = 4096
 
-export type Proven = Pick<FinalBlock, 'block' | 'certificate' | 'tail'>
+export type BlockProof = Pick<FinalBlock, 'block' | 'certificate' | 'tail'>
 
 /** Layout: blob block, blob certificate (may be empty), uint count, {blob block of the tail}*. */
-export function writeProven(writer: ByteWriter, { block, certificate, tail }: Proven): void {
+export function writeBlockProof(writer: ByteWriter, { block, certificate, tail }: BlockProof): void {
   writer.blob(encodeBlock(block))
   writer.blob(certificate === undefined ? emptyBytes : encodeCertificate(certificate))
   writer.uint(tail.length)
@@ -26,7 +26,7 @@ export function writeProven(writer: ByteWriter, { block, certificate, tail }: Pr
 }
 
 /** The inverse of {@link writeBlockProof}. Throws `MalformedFrame`. */
-export function readProven(reader: ByteReader): Proven {
+export function readBlockProof(reader: ByteReader): BlockProof {
   const block = decodeBlock(reader.blob())
   const proof = reader.blob()
   const certificate = proof.length === 0 ? undefined : decodeCertificate(proof)
@@ -37,7 +37,7 @@ export function readProven(reader: ByteReader): Proven {
 }
 
 /** Returns the base that follows a final block, which must have its own certificate or end its epoch. */
-export function baseBehind({ block, certificate, hash }: Omit<FinalBlock, 'tail'>): Base {
+export function baseAfter({ block, certificate, hash }: Omit<FinalBlock, 'tail'>): Base {
   const { logTime, view, wallTime } = block
   const epoch = block.change === undefined ? block.epoch : block.epoch + 1
   return { epoch, view, hash, nextIndex: nextIndexOf(block), logTime, wallTime, certificate }

@@ -32,14 +32,15 @@ import {
 } from '../members/configuration.ts'
 import type { Configuration, Founder } from '../members/configuration.ts'
 import { readChange, tableAfter } from '../members/signed-change.ts'
-import { baseBehind, readProven, writeProven } from './ends.ts'
-import type { Proven } from './ends.ts'
+import { baseAfter, readBlockProof, writeBlockProof } from './ends.ts'
+import type { BlockProof } from './ends.ts'
 
 const fileName = 'epochs'
 const magic = 0x3145534e
 const format = 1
 const epochsMax = 100_000
-export const membersStay = 'this cluster was founded without --operator, so its members stay those who founded it'
+export const fixedMembershipMessage =
+  'this cluster was founded without --operator, so its members stay those who founded it'
 
 export interface EpochsPorts {
   readonly crypto: Crypto
@@ -51,7 +52,7 @@ export class Epochs {
   readonly operator: Uint8Array | undefined
   private readonly ports: EpochsPorts
   private readonly tables: Configuration[]
-  private readonly ends: Proven[] = []
+  private readonly ends: BlockProof[] = []
 
   /**
    * Loads the epochs of a data directory. `founders` is the founding list, if this member is a founder. Throws
@@ -89,7 +90,7 @@ export class Epochs {
     const epochs = new Epochs(foundingConfiguration(first.clusterId, list), operatorOf(list), ports)
     const count = reader.uint()
     if (count > epochsMax) throw unproven(`${count} epochs`)
-    for (let at = 0; at < count; at++) epochs.learn(readProven(reader))
+    for (let at = 0; at < count; at++) epochs.learn(readBlockProof(reader))
     reader.finish()
     return epochs
   }
@@ -120,7 +121,7 @@ export class Epochs {
    * current members. New members may have no state yet, so for an index before the current epoch, the previous epoch's
    * f + 1 among the members that stayed is enough.
    */
-  areBelieved(members: readonly number[], index: number): boolean {
+  canVouch(members: readonly number[], index: number): boolean {
     const { newest } = this
     const before = this.votersOf(newest - 1)
     const voters = this.votersOf()
@@ -143,7 +144,7 @@ export class Epochs {
   /** Returns the base from which an epoch starts; undefined for the first epoch. */
   baseOf(epoch: number): Base | undefined {
     const end = this.ends[epoch - 1]
-    return end && baseBehind({ ...end, hash: this.hashOf(end.block) })
+    return end && baseAfter({ ...end, hash: this.hashOf(end.block) })
   }
 
   hashOf(block: Block): string {
@@ -165,7 +166,7 @@ export class Epochs {
   after(epoch: number, signed: Uint8Array): Configuration {
     const table = this.tables[epoch]
     if (this.operator === undefined) {
-      throw new NitroError('ProtocolMismatch', membersStay)
+      throw new NitroError('ProtocolMismatch', fixedMembershipMessage)
     }
     const change = readChange(signed, this.operator, this.ports.verify)
     if (!equalBytes(change.clusterId, this.clusterId))
@@ -176,7 +177,7 @@ export class Epochs {
   }
 
   /** Verifies the block that ended the newest epoch, and adds the next epoch. Throws if the proof is invalid. */
-  learn({ block, certificate, tail }: Proven): void {
+  learn({ block, certificate, tail }: BlockProof): void {
     const { newest } = this
     const blocks = [block, ...tail]
     const hashes = blocks.map((one) => this.hashOf(one))
@@ -199,7 +200,7 @@ export class Epochs {
     writer.blob(encodeConfiguration(this.tables[0] as Configuration))
     writer.blob(this.operator ?? emptyBytes)
     writer.uint(this.ends.length)
-    for (const end of this.ends) writeProven(writer, end)
+    for (const end of this.ends) writeBlockProof(writer, end)
     return writer.take()
   }
 

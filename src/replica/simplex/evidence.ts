@@ -5,8 +5,8 @@
  *   evidence   u32 magic, u32 checksum of the rest, {blob vote, blob vote}*        votes are encoded as vote log records
  */
 import { ByteReader, ByteWriter, NitroError, checksum32, messageOf, replaceFile } from '../../../base/index.ts'
-import { decodeNote, encodeNote, excludeEachOther } from '../../../consensus/simplex/index.ts'
-import type { Contradiction, MemberId, Vote } from '../../../consensus/simplex/index.ts'
+import { decodeNote, encodeNote, votesConflict } from '../../../consensus/simplex/index.ts'
+import type { Equivocation, MemberId, Vote } from '../../../consensus/simplex/index.ts'
 import type { ProvenLie } from '../../api/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { Epochs } from './epochs.ts'
@@ -14,7 +14,7 @@ import type { Epochs } from './epochs.ts'
 const name = 'evidence'
 const magic = 0x4e534531
 /** The most proofs per peer that may be deferred until the members of their epochs are known. */
-const unclearMax = 16
+const deferredMax = 16
 
 export interface EvidenceOptions {
   readonly ports: Pick<ReplicaPorts, 'files' | 'logger' | 'metrics'>
@@ -29,18 +29,18 @@ export interface EvidenceOptions {
 export class Evidence {
   private readonly options: EvidenceOptions
   /** In the order in which they were found. */
-  private readonly proofs = new Map<MemberId, Contradiction>()
+  private readonly proofs = new Map<MemberId, Equivocation>()
   /** How many of the proofs have been sent to each member. */
-  private readonly told = new Map<MemberId, number>()
+  private readonly sent = new Map<MemberId, number>()
   /** Proofs from epochs that this member does not know yet, with their senders. */
-  private unclear: { readonly from: MemberId; readonly proof: Contradiction }[] = []
+  private deferred: { readonly from: MemberId; readonly proof: Equivocation }[] = []
   private written: Promise<void> = Promise.resolve()
 
   constructor(options: EvidenceOptions) {
     this.options = options
   }
 
-  private isRight(proof: Contradiction): boolean {
+  private isValid(proof: Equivocation): boolean {
     return proof.every((vote) => this.options.epochs().hasSigned(vote))
   }
 
@@ -54,7 +54,7 @@ export class Evidence {
       if (reader.u32() !== magic || reader.u32() !== checksum32(bytes, 8)) throw new Error('its checksum is wrong')
       while (reader.remaining > 0) {
         const proof = readProof(reader)
-        if (this.isRight(proof)) this.proofs.set(proof[0].signer, proof)
+        if (this.isValid(proof)) this.proofs.set(proof[0].signer, proof)
       }
     } catch (error) {
       ports.logger.warn({ reason: messageOf(error) }, 'the evidence against members cannot be read')
@@ -65,29 +65,29 @@ export class Evidence {
   /** Handles two conflicting votes whose signatures are not verified yet. */
   suspect(one: Vote, other: Vote): void {
     if (this.proofs.has(one.signer)) return
-    if (this.isRight([one, other])) this.keep([one, other])
+    if (this.isValid([one, other])) this.keep([one, other])
     else this.options.forged(one.signer)
   }
 
   /** Handles a proof from a peer. Throws `MalformedFrame`. */
-  hear(from: MemberId, bytes: Uint8Array): void {
+  receive(from: MemberId, bytes: Uint8Array): void {
     const reader = new ByteReader(bytes)
     const proof = readProof(reader)
     reader.finish()
-    this.judge(from, proof)
+    this.verifyOrDefer(from, proof)
   }
 
   /** Verifies and stores a proof, or defers it if this member lags and does not know the members of its epoch. */
-  private judge(from: MemberId, proof: Contradiction): void {
+  private verifyOrDefer(from: MemberId, proof: Equivocation): void {
     const [{ epoch, signer }] = proof
     if (this.proofs.has(signer)) return
     if (epoch > this.options.epochs().newest) {
-      if (this.unclear.filter((one) => one.from === from).length < unclearMax) this.unclear.push({ from, proof })
-    } else if (this.isRight(proof)) this.keep(proof)
+      if (this.deferred.filter((one) => one.from === from).length < deferredMax) this.deferred.push({ from, proof })
+    } else if (this.isValid(proof)) this.keep(proof)
     else this.options.forged(from)
   }
 
-  private keep(proof: Contradiction): void {
+  private keep(proof: Equivocation): void {
     const { dataDir, epochs, ports } = this.options
     const [one, other] = proof
     this.proofs.set(one.signer, proof)
@@ -115,24 +115,24 @@ export class Evidence {
   }
 
   /** Sends these members the proofs that they have not been sent yet. */
-  tell(members: readonly MemberId[]): void {
-    for (const { from, proof } of this.unclear.splice(0)) this.judge(from, proof)
+  sendTo(members: readonly MemberId[]): void {
+    for (const { from, proof } of this.deferred.splice(0)) this.verifyOrDefer(from, proof)
     if (this.proofs.size === 0) return
     const proofs = [...this.proofs.values()]
     for (const member of members) {
-      let told = this.told.get(member) ?? 0
-      for (; told < proofs.length; told++) {
+      let sent = this.sent.get(member) ?? 0
+      for (; sent < proofs.length; sent++) {
         const writer = new ByteWriter(512)
-        writeProof(writer, proofs[told] as Contradiction)
+        writeProof(writer, proofs[sent] as Equivocation)
         if (!this.options.send(member, writer.take())) break
       }
-      this.told.set(member, told)
+      this.sent.set(member, sent)
     }
   }
 
   /** The proofs sent to this peer may be lost, so they will be sent again. */
   linkLost(member: MemberId): void {
-    this.told.delete(member)
+    this.sent.delete(member)
   }
 
   get found(): readonly ProvenLie[] {
@@ -147,14 +147,14 @@ export class Evidence {
   }
 }
 
-function writeProof(writer: ByteWriter, proof: Contradiction): void {
+function writeProof(writer: ByteWriter, proof: Equivocation): void {
   for (const vote of proof) writer.blob(encodeNote({ type: 'vote', vote }))
 }
 
-function readProof(reader: ByteReader): Contradiction {
+function readProof(reader: ByteReader): Equivocation {
   const one = readVote(reader)
   const other = readVote(reader)
-  if (excludeEachOther(one, other)) return [one, other]
+  if (votesConflict(one, other)) return [one, other]
   throw new NitroError('MalformedFrame', 'the two votes of this evidence do not conflict')
 }
 

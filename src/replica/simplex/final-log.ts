@@ -16,20 +16,20 @@ import { stampEntry } from '../../../execution/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import { viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
-import { readProven, writeProven } from './ends.ts'
-import type { Proven } from './ends.ts'
-import type { Standpoint } from './notes.ts'
+import { readBlockProof, writeBlockProof } from './ends.ts'
+import type { BlockProof } from './ends.ts'
+import type { RecoveryPoint } from './notes.ts'
 
 const headBytes = 16
 /** The minimum interval between writes. */
-const restMs = 50
+const writeIntervalMs = 50
 /** The target size of one response to a peer that lags. */
 const answerBytes = 4 << 20
 /** The receiver ends the link if a chain has more than 4,096 blocks. */
 const answerBlocks = 2_048
 
 /** A final block as stored in the log. */
-export interface StoredBlock extends Proven {
+export interface StoredBlock extends BlockProof {
   /** The first bytes of each batch. */
   readonly heads: readonly Uint8Array[]
 }
@@ -47,7 +47,7 @@ export interface History {
 export function entriesOf(final: FinalBlock, batches: readonly Batch[]): readonly Entry[] {
   const { index, logTime, view: term, wallTime } = final.block
   const writer = new ByteWriter(1024)
-  writeProven(writer, final)
+  writeBlockProof(writer, final)
   for (const { bytes } of batches) writer.raw(bytes.subarray(0, headBytes))
   const entries: Entry[] = [{ index, term, type: 'block', data: writer.take() }]
   for (const [at, { entry }] of batches.entries()) {
@@ -59,7 +59,7 @@ export function entriesOf(final: FinalBlock, batches: readonly Batch[]): readonl
 /** Reads the entry of a block. Throws `MalformedFrame`. */
 export function decodeStored(bytes: Uint8Array): StoredBlock {
   const reader = new ByteReader(bytes)
-  const proven = readProven(reader)
+  const proven = readBlockProof(reader)
   const heads = proven.block.batches.map(() => reader.raw(headBytes).slice())
   reader.finish()
   return { ...proven, heads }
@@ -67,7 +67,7 @@ export function decodeStored(bytes: Uint8Array): StoredBlock {
 
 export interface FinalLogEvents {
   /** Everything up to here is on disk. */
-  written(standpoint: Standpoint): void
+  written(recoveryPoint: RecoveryPoint): void
   failed(error: unknown): void
 }
 
@@ -80,9 +80,9 @@ export class FinalLog {
   private lastIndex: number
   /** The blocks of the last views, oldest first. */
   private readonly recent: { readonly index: number; readonly view: number }[] = []
-  private standpoint: Standpoint | undefined
+  private recoveryPoint: RecoveryPoint | undefined
   private writing: Promise<void> | undefined
-  private isPlanned = false
+  private isScheduled = false
   private isStopped = false
 
   constructor(log: DurableLog, scheduler: Scheduler, events: FinalLogEvents) {
@@ -94,13 +94,13 @@ export class FinalLog {
   }
 
   /** Adds entries that follow the last ones; those that the log has already are passed over. */
-  add(entries: readonly Entry[], standpoint: Standpoint | undefined): void {
+  add(entries: readonly Entry[], recoveryPoint: RecoveryPoint | undefined): void {
     const fresh = entries.filter(({ index }) => index > this.lastIndex)
     this.waiting.push(...fresh)
     for (const entry of fresh) this.note(entry)
     this.lastIndex = Math.max(this.lastIndex, entries.at(-1)?.index ?? 0)
-    this.standpoint = standpoint ?? this.standpoint
-    this.plan()
+    this.recoveryPoint = recoveryPoint ?? this.recoveryPoint
+    this.scheduleWrite()
   }
 
   private note(entry: Entry | undefined): void {
@@ -118,25 +118,25 @@ export class FinalLog {
     return (this.recent[0]?.index ?? Infinity) - 1
   }
 
-  private plan(): void {
-    if (this.isPlanned || this.writing !== undefined || this.isStopped) return
-    this.isPlanned = true
-    this.scheduler.after(restMs, () => {
-      this.isPlanned = false
+  private scheduleWrite(): void {
+    if (this.isScheduled || this.writing !== undefined || this.isStopped) return
+    this.isScheduled = true
+    this.scheduler.after(writeIntervalMs, () => {
+      this.isScheduled = false
       this.write()
     })
   }
 
   private write(): void {
-    const { standpoint, waiting } = this
-    if (this.isStopped || this.writing !== undefined || (waiting.length === 0 && standpoint === undefined)) return
+    const { recoveryPoint, waiting } = this
+    if (this.isStopped || this.writing !== undefined || (waiting.length === 0 && recoveryPoint === undefined)) return
     this.waiting = []
-    this.standpoint = undefined
-    this.begin(this.persist(waiting), standpoint)
+    this.recoveryPoint = undefined
+    this.begin(this.persist(waiting), recoveryPoint)
   }
 
   /** Tracks `work` as the write in flight. No other write starts until it ends. */
-  private begin(work: Promise<void>, standpoint?: Standpoint): void {
+  private begin(work: Promise<void>, recoveryPoint?: RecoveryPoint): void {
     const ended = (): void => {
       if (this.writing === writing) this.writing = undefined
     }
@@ -144,8 +144,8 @@ export class FinalLog {
       () => {
         ended()
         if (this.isStopped) return
-        if (standpoint !== undefined) this.events.written(standpoint)
-        if (this.waiting.length > 0) this.plan()
+        if (recoveryPoint !== undefined) this.events.written(recoveryPoint)
+        if (this.waiting.length > 0) this.scheduleWrite()
       },
       (error: unknown) => {
         ended()
@@ -167,7 +167,7 @@ export class FinalLog {
   async flush(): Promise<void> {
     while (
       !this.isStopped &&
-      (this.writing !== undefined || this.waiting.length > 0 || this.standpoint !== undefined)
+      (this.writing !== undefined || this.waiting.length > 0 || this.recoveryPoint !== undefined)
     ) {
       await this.writing
       this.write()
@@ -184,7 +184,7 @@ export class FinalLog {
   restart(index: number, term: number): void {
     this.waiting = []
     this.recent.length = 0
-    this.standpoint = undefined
+    this.recoveryPoint = undefined
     this.lastIndex = index
     const before = this.writing ?? Promise.resolve()
     this.begin(before.then(() => this.log.write({ entries: [], snapshot: { index, term } })))

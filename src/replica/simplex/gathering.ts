@@ -10,7 +10,7 @@ const waitMsMax = 25
 const enoughBytes = 1 << 20
 
 /** The newest block that this member has voted for. */
-interface Seen {
+interface VotedBlock {
   readonly view: number
   readonly atMs: number
   readonly isLoaded: boolean
@@ -18,13 +18,13 @@ interface Seen {
   untilMs?: number
 }
 
-export class Gathering {
+export class ProposalDelay {
   /** When the current delay ends; infinite if there is none. */
   untilMs = Infinity
   private readonly batches: Pick<Batches, 'get'>
   private readonly nowMs: () => number
   private readonly manyCommands: number
-  private last: Seen | undefined
+  private last: VotedBlock | undefined
 
   /** A block with `manyCommands` is a sign of load. */
   constructor(batches: Pick<Batches, 'get'>, nowMs: () => number, manyCommands = 64) {
@@ -34,7 +34,7 @@ export class Gathering {
   }
 
   /** Returns true once when the delay has elapsed. */
-  isOver(): boolean {
+  hasElapsed(): boolean {
     const isOver = this.untilMs <= this.nowMs()
     if (isOver) this.untilMs = Infinity
     return isOver

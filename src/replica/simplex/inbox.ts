@@ -4,28 +4,28 @@ import { epochOf } from '../../../consensus/simplex/index.ts'
 import type { Message, Simplex } from '../../../consensus/simplex/index.ts'
 import { isBadBytes } from './batches.ts'
 import type { Batches } from './batches.ts'
-import type { Course } from './course.ts'
-import type { Electorate } from './electorate.ts'
+import type { EpochInstance } from './course.ts'
+import type { VoterSet } from './electorate.ts'
 import type { Evidence } from './evidence.ts'
-import type { Jump } from './jump.ts'
-import { isOfStates, readPost } from './post.ts'
-import type { Questions } from './questions.ts'
-import type { Reads } from './reads.ts'
+import type { StateTransfer } from './jump.ts'
+import { isStateFrame, readBftFrame } from './post.ts'
+import type { BlockSync } from './questions.ts'
+import type { QuorumReads } from './reads.ts'
 import type { Signatures } from './signatures.ts'
-import type { States } from './states.ts'
+import type { BftStateChecks } from './states.ts'
 
 export interface InboxOptions {
   readonly delayMs: number
   readonly nowMs: () => number
-  readonly course: Course
-  readonly electorate: Electorate
+  readonly instance: EpochInstance
+  readonly voterSet: VoterSet
   readonly signatures: Signatures
   readonly batches: Batches
-  readonly questions: Questions
-  readonly reads: Reads
-  readonly jump: Jump
-  readonly lies: Evidence
-  readonly states: States
+  readonly blockSync: BlockSync
+  readonly reads: QuorumReads
+  readonly stateTransfer: StateTransfer
+  readonly evidenceStore: Evidence
+  readonly states: BftStateChecks
   readonly cutOff: (member: number) => void
 }
 
@@ -38,24 +38,24 @@ export class Inbox {
 
   /** Takes a frame. Throws `MalformedFrame`. */
   take(from: number, payload: Uint8Array): void {
-    const { batches, course, electorate, jump, lies } = this.options
-    const { nowMs, questions, reads, states } = this.options
-    const { core } = course
+    const { batches, instance, voterSet, stateTransfer, evidenceStore } = this.options
+    const { nowMs, blockSync, reads, states } = this.options
+    const { core } = instance
     // A new member that has no state yet handles only state digest frames.
-    if (core === undefined && jump.landedAt === undefined && !isOfStates(payload)) return
+    if (core === undefined && stateTransfer.installedAt === undefined && !isStateFrame(payload)) return
     try {
-      readPost(payload, {
-        message: (message) => this.hear(course.core, from, message),
+      readBftFrame(payload, {
+        message: (message) => this.handleMessage(instance.core, from, message),
         batch: (bytes) => {
-          if (batches.hear(bytes, from)) core?.contentChanged(nowMs())
+          if (batches.receive(bytes, from)) core?.contentChanged(nowMs())
         },
-        wanted: (ids) => questions.wantedBatches(from, ids),
-        gone: (index) => jump.gone(from, index),
-        past: (index) => questions.wantedPast(from, index),
-        state: (frame) => states.hear(from, frame),
-        read: (frame) => reads.hear(from, frame, nowMs()),
-        evidence: (proof) => lies.hear(from, proof),
-        ...electorate.reader(from),
+        wanted: (ids) => blockSync.serveBatches(from, ids),
+        gone: (index) => stateTransfer.peerCompacted(from, index),
+        past: (index) => blockSync.serveBackfill(from, index),
+        state: (frame) => states.receive(from, frame),
+        read: (frame) => reads.receive(from, frame, nowMs()),
+        evidence: (proof) => evidenceStore.receive(from, proof),
+        ...voterSet.reader(from),
       })
     } catch (error) {
       if (!isBadBytes(error)) throw error
@@ -63,13 +63,14 @@ export class Inbox {
     }
   }
 
-  private hear(core: Simplex | undefined, from: number, message: Message): void {
-    const { course, cutOff, delayMs, electorate, jump, nowMs, questions, signatures } = this.options
-    if ((epochOf(message) ?? 0) > electorate.epochs.newest) electorate.doubt(from, nowMs(), delayMs)
-    if (message.type === 'chain' && message.certificate === undefined && questions.past.hear(message.blocks))
+  private handleMessage(core: Simplex | undefined, from: number, message: Message): void {
+    const { instance, cutOff, delayMs, voterSet, stateTransfer, nowMs, blockSync, signatures } = this.options
+    if ((epochOf(message) ?? 0) > voterSet.epochs.newest) voterSet.requestProof(from, nowMs(), delayMs)
+    if (message.type === 'chain' && message.certificate === undefined && blockSync.backfill.receive(message.blocks))
       core?.contentChanged(nowMs())
-    else if (message.type === 'want') questions.wanted(core, from, message.hash, message.index)
-    else if (message.type === 'chain' && jump.landedAt !== undefined) course.goOnBehind(from, message)
+    else if (message.type === 'want') blockSync.serveBlocks(core, from, message.hash, message.index)
+    else if (message.type === 'chain' && stateTransfer.installedAt !== undefined)
+      instance.resumeAfterTransfer(from, message)
     else if (core !== undefined && signatures.isForged(from, message, () => core.step(from, message, nowMs())))
       cutOff(from)
   }

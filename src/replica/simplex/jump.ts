@@ -11,7 +11,7 @@ export interface Chain {
   readonly certificate: Certificate | undefined
 }
 
-export interface JumpOptions {
+export interface StateTransferOptions {
   /** The members of an epoch, by default of the newest; none if they are not known. */
   readonly voters: (epoch?: number) => readonly number[]
   readonly hashOf: (block: Block) => string
@@ -23,15 +23,15 @@ export interface JumpOptions {
   readonly needState: (index: number) => void
 }
 
-export class Jump {
-  private readonly options: JumpOptions
+export class StateTransfer {
+  private readonly options: StateTransferOptions
   /** The peers that reported the entries as compacted, with the index at which each one's log starts. */
-  private readonly told = new Map<number, number>()
-  private isAsked = false
+  private readonly reports = new Map<number, number>()
+  private isRequested = false
   /** The index of a state that the core's chain does not lead to. Set until the blocks after it have been fetched. */
-  landedAt: number | undefined
+  installedAt: number | undefined
 
-  constructor(options: JumpOptions) {
+  constructor(options: StateTransferOptions) {
     this.options = options
   }
 
@@ -39,22 +39,22 @@ export class Jump {
    * Handles a peer's report that it has compacted the entries we lack. Acts only on f + 1 reports, since peers may be
    * Byzantine.
    */
-  gone(from: number, index: number): void {
-    this.told.set(from, index)
-    if (this.isAsked || this.told.size <= faultyOf(this.options.voters().length)) return
-    this.isAsked = true
+  peerCompacted(from: number, index: number): void {
+    this.reports.set(from, index)
+    if (this.isRequested || this.reports.size <= faultyOf(this.options.voters().length)) return
+    this.isRequested = true
     // At least one of these reports is honest.
-    const begin = Math.min(...this.told.values())
+    const begin = Math.min(...this.reports.values())
     const reached = this.options.reached()
     if (begin > reached + 1) return this.options.needState(begin - 1)
-    this.landedAt = reached
-    this.landed()
+    this.installedAt = reached
+    this.reset()
   }
 
   /** Clears the reports, once the missing data has arrived or can be requested again. */
-  landed(): void {
-    this.told.clear()
-    this.isAsked = false
+  reset(): void {
+    this.reports.clear()
+    this.isRequested = false
   }
 
   /**
@@ -64,7 +64,7 @@ export class Jump {
   baseOf({ blocks, certificate }: Chain): Base | undefined {
     const { hashOf, verify } = this.options
     const [first] = blocks
-    if (first === undefined || certificate?.kind !== 'finalize' || first.index > (this.landedAt ?? 0) + 1)
+    if (first === undefined || certificate?.kind !== 'finalize' || first.index > (this.installedAt ?? 0) + 1)
       return undefined
     const hashes = blocks.map(hashOf)
     const isLinked = blocks.every((block, at) => at === 0 || block.parentHash === hashes[at - 1])

@@ -12,19 +12,19 @@ import type { MemberId } from '../../../consensus/simplex/index.ts'
 import type { StateView } from '../data/state-checks.ts'
 import { digestOf } from './state-digest.ts'
 import type { Digest, DigestPorts } from './state-digest.ts'
-import { encodeAnswer } from './state-frames.ts'
-import type { StateQuestion } from './state-frames.ts'
+import { encodeDigestResponse } from './state-frames.ts'
+import type { DigestRequest } from './state-frames.ts'
 
 /**
  * A log index, and a salt for the digest. The salt is the hash of the index's block, which could not be known in
  * advance.
  */
-export interface Place {
+export interface CheckpointPosition {
   readonly index: number
   readonly salt: Uint8Array
 }
 
-interface Held extends Place {
+interface Checkpoint extends CheckpointPosition {
   readonly state: StateView
   /** Entries after this index must not be compacted, because the receiver of the state needs them. */
   readonly neededFrom: number
@@ -33,14 +33,14 @@ interface Held extends Place {
   digest: Digest | undefined
 }
 
-export interface KeptStateOptions {
+export interface CheckpointsOptions {
   readonly ports: DigestPorts & { readonly logger: Logger }
   /** The minimum time between two checkpoints. */
   readonly everyMs: number
   readonly viewHere: () => Promise<StateView | undefined>
   readonly neededFrom: () => number
   /** The end of the log, if all of it is applied. */
-  readonly end: () => Place | undefined
+  readonly end: () => CheckpointPosition | undefined
   /** Proposes a mark, unless it is too early for one. */
   readonly propose: () => void
   readonly send: (to: MemberId, frame: Uint8Array) => void
@@ -49,30 +49,30 @@ export interface KeptStateOptions {
 }
 
 /** After this long without an entry, the log counts as idle. */
-const restMs = 1_000
+const idleMs = 1_000
 /** How long a checkpoint is kept after the last request. */
-const patienceMs = 10_000
+const retainMs = 10_000
 /**
  * After a digest, no other is computed for this multiple of its duration, so that requests can't keep this member busy.
  */
-const restFactor = 3
+const cooldownFactor = 3
 
-export class KeptState {
+export class Checkpoints {
   /** Resolves when no state is being read. */
   working: Promise<void> | undefined
-  private readonly options: KeptStateOptions
-  private held: Held | undefined
+  private readonly options: CheckpointsOptions
+  private held: Checkpoint | undefined
   /** Marks that are not applied yet. */
-  private marks: readonly Place[] = []
+  private marks: readonly CheckpointPosition[] = []
   /** The peers that wait for a digest, each with the lowest index that it can use. */
-  private readonly askers = new Map<MemberId, number>()
-  private isOver = false
+  private readonly requesters = new Map<MemberId, number>()
+  private isStopped = false
   private appliedMs = -Infinity
   private takenMs = -Infinity
-  private restUntilMs = -Infinity
+  private cooldownUntilMs = -Infinity
   private askedMs = -Infinity
 
-  constructor(options: KeptStateOptions) {
+  constructor(options: CheckpointsOptions) {
     this.options = options
   }
 
@@ -85,7 +85,7 @@ export class KeptState {
   }
 
   /** An entry that is about to be applied is a mark. */
-  expect(mark: Place): void {
+  expect(mark: CheckpointPosition): void {
     this.marks = [...this.marks, mark]
   }
 
@@ -98,33 +98,33 @@ export class KeptState {
     if (mark.index === index) this.take(mark)
   }
 
-  asked(from: MemberId, { isUnclear, minIndex }: StateQuestion): void {
+  handleRequest(from: MemberId, { isUnclear, minIndex }: DigestRequest): void {
     const nowMs = this.nowMs()
-    this.askers.set(from, minIndex)
+    this.requesters.set(from, minIndex)
     this.askedMs = nowMs
     this.answer()
     const { held, options } = this
     if (held !== undefined && held.index >= minIndex && !isUnclear) return
-    const end = nowMs - this.appliedMs < restMs ? undefined : options.end()
+    const end = nowMs - this.appliedMs < idleMs ? undefined : options.end()
     const isNew = end !== undefined && end.index >= minIndex && end.index !== held?.index
     if (isNew && nowMs - this.takenMs >= options.everyMs) this.take(end)
     else options.propose()
   }
 
   private answer(): void {
-    const { askers, held, options } = this
+    const { requesters, held, options } = this
     if (held?.digest === undefined) return
     const { digest, index, salt } = held
-    for (const [to, minIndex] of askers) {
+    for (const [to, minIndex] of requesters) {
       if (minIndex > index) continue
-      askers.delete(to)
-      options.send(to, encodeAnswer({ index, salt, ...digest }))
+      requesters.delete(to)
+      options.send(to, encodeDigestResponse({ index, salt, ...digest }))
     }
   }
 
-  private take(place: Place): void {
+  private take(place: CheckpointPosition): void {
     const nowMs = this.nowMs()
-    if (this.working !== undefined || this.isOver || nowMs < this.restUntilMs) return
+    if (this.working !== undefined || this.isStopped || nowMs < this.cooldownUntilMs) return
     this.takenMs = nowMs
     this.working = this.digest(place)
       .catch((error: unknown) => {
@@ -133,28 +133,28 @@ export class KeptState {
       })
       .then(() => {
         this.working = undefined
-        this.restUntilMs = this.nowMs() + restFactor * (this.nowMs() - this.takenMs)
+        this.cooldownUntilMs = this.nowMs() + cooldownFactor * (this.nowMs() - this.takenMs)
       })
   }
 
-  private async digest({ index, salt }: Place): Promise<void> {
+  private async digest({ index, salt }: CheckpointPosition): Promise<void> {
     const { neededFrom, ports, viewHere } = this.options
     const state = await viewHere()
     if (state === undefined) return
-    if (state.position.index !== index || this.isOver) return state.view.close()
+    if (state.position.index !== index || this.isStopped) return state.view.close()
     this.release()
-    const held: Held = { index, salt, state, neededFrom: neededFrom(), users: 2, digest: undefined }
+    const held: Checkpoint = { index, salt, state, neededFrom: neededFrom(), users: 2, digest: undefined }
     this.held = held
     try {
-      held.digest = await digestOf(state.view, salt, ports, () => this.isOver || this.held !== held)
+      held.digest = await digestOf(state.view, salt, ports, () => this.isStopped || this.held !== held)
       this.answer()
     } catch (error) {
       // Ignore errors of a checkpoint that was released meanwhile.
-      if (this.isOver || this.held !== held) return
+      if (this.isStopped || this.held !== held) return
       this.release()
       throw error
     } finally {
-      await leave(held)
+      await unref(held)
     }
   }
 
@@ -165,7 +165,7 @@ export class KeptState {
     held.users++
     let isOpen = true
     const close = async (): Promise<void> => {
-      if (isOpen) await leave(held)
+      if (isOpen) await unref(held)
       isOpen = false
     }
     const { position, view } = held.state
@@ -174,7 +174,7 @@ export class KeptState {
 
   /** Releases a checkpoint that is no longer needed. Called once per tick. */
   tick(): void {
-    const untilMs = Math.max(this.takenMs + this.options.everyMs, this.askedMs + patienceMs, this.restUntilMs)
+    const untilMs = Math.max(this.takenMs + this.options.everyMs, this.askedMs + retainMs, this.cooldownUntilMs)
     if (this.working === undefined && this.nowMs() > untilMs) this.release()
   }
 
@@ -183,18 +183,18 @@ export class KeptState {
     const { held } = this
     this.held = undefined
     if (held === undefined) return
-    leave(held).catch((error: unknown) => {
+    unref(held).catch((error: unknown) => {
       this.options.ports.logger.warn({ reason: messageOf(error) }, 'a view of the state not closed')
     })
   }
 
   async stop(): Promise<void> {
-    this.isOver = true
+    this.isStopped = true
     await this.working
     this.release()
   }
 }
 
-async function leave(held: Held): Promise<void> {
+async function unref(held: Checkpoint): Promise<void> {
   if (--held.users === 0) await held.state.view.close()
 }

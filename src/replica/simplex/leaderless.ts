@@ -5,7 +5,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { MemberPlan, SignedMembers } from '../commands/ordering.ts'
 import type { Configuration } from '../members/configuration.ts'
-import type { Electorate } from './electorate.ts'
+import type { VoterSet } from './electorate.ts'
 
 export abstract class Leaderless {
   readonly forwarded = 0
@@ -28,7 +28,7 @@ export abstract class Leaderless {
     // Members request a state when they need one. The protocol sends no snapshots.
   }
 
-  snapshotHere(): void {
+  snapshotReceived(): void {
     // None was offered.
   }
 
@@ -42,21 +42,21 @@ export abstract class Leaderless {
     // There is no leadership.
   }
 
-  protected abstract readonly electorate: Electorate
+  protected abstract readonly voterSet: VoterSet
 
   get configuration(): Configuration {
-    return this.electorate.configuration
+    return this.voterSet.configuration
   }
 
   change(_plan: MemberPlan): Promise<void> {
-    return Promise.reject(this.electorate.refusal)
+    return Promise.reject(this.voterSet.refusal)
   }
 
   get signed(): SignedMembers {
-    return this.electorate.signed
+    return this.voterSet.signed
   }
 
   failChanges(error: NitroError): void {
-    this.electorate.changes.failAll(error)
+    this.voterSet.changes.failAll(error)
   }
 }

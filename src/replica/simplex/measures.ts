@@ -2,7 +2,7 @@
 import type { Metrics } from '../../../base/index.ts'
 import type { Effects } from '../../../consensus/simplex/index.ts'
 
-export class Measures {
+export class BftMetrics {
   private readonly metrics: Metrics
   private view: number | undefined
 

@@ -4,28 +4,28 @@
  */
 import type { Effects, Note } from '../../../consensus/simplex/index.ts'
 import type { Batches } from './batches.ts'
-import type { Kept, Notes, Standpoint } from './notes.ts'
+import type { NoteWithBatches, Notes, RecoveryPoint } from './notes.ts'
 
 /** Records that no message waits for are written once this many effects are queued. */
 const waitingMax = 64
 
-export interface NoteWriterEvents {
+export interface VoteLogWriterEvents {
   /** The records of these effects are durable, so their held messages may be sent. */
   saved(effects: readonly Effects[]): void
   failed(error: unknown): void
 }
 
-export class NoteWriter {
+export class VoteLogWriter {
   /** Resolves when the write in flight has ended. */
   writing: Promise<void> | undefined
   private readonly notes: Notes
   private readonly batches: Batches
-  private readonly events: NoteWriterEvents
+  private readonly events: VoteLogWriterEvents
   /** The effects queued for the next write. */
-  private waiting: { readonly effects: Effects; readonly notes: readonly Kept[] }[] = []
-  private standpoint: Standpoint | undefined
+  private waiting: { readonly effects: Effects; readonly notes: readonly NoteWithBatches[] }[] = []
+  private recoveryPoint: RecoveryPoint | undefined
 
-  constructor(notes: Notes, batches: Batches, events: NoteWriterEvents) {
+  constructor(notes: Notes, batches: Batches, events: VoteLogWriterEvents) {
     this.notes = notes
     this.batches = batches
     this.events = events
@@ -43,8 +43,8 @@ export class NoteWriter {
   }
 
   /** Reports how far the entry log is durable. The next write records it. */
-  reached(standpoint: Standpoint): void {
-    this.standpoint = standpoint
+  reached(recoveryPoint: RecoveryPoint): void {
+    this.recoveryPoint = recoveryPoint
   }
 
   /**
@@ -52,13 +52,13 @@ export class NoteWriter {
    * next write.
    */
   write(): void {
-    const { events, notes, standpoint, waiting } = this
+    const { events, notes, recoveryPoint, waiting } = this
     const isDue = waiting.length >= waitingMax || waiting.some(({ effects }) => effects.held.length > 0)
     if (this.writing !== undefined || !isDue) return
     this.waiting = []
-    this.standpoint = undefined
+    this.recoveryPoint = undefined
     const all = waiting.flatMap((one) => one.notes)
-    this.writing = notes.write(all, standpoint).then(
+    this.writing = notes.write(all, recoveryPoint).then(
       () => {
         this.writing = undefined
         events.saved(waiting.map(({ effects }) => effects))

@@ -14,30 +14,30 @@ import { decodeCertificate, decodeNote, encodeCertificate, encodeNote } from '..
 import type { Base, Note } from '../../../consensus/simplex/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import type { GroupParts } from '../data/group-parts.ts'
-import { openVotes } from '../data/votes.ts'
-import type { VotesPlace } from '../data/votes.ts'
+import { openVoteLog } from '../data/votes.ts'
+import type { VoteLogLocation } from '../data/votes.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 const kinds = { note: 0, batch: 1, base: 2 } as const
 
 /** The final block from which a restart resumes, and the ids of the batches ordered shortly before. */
-export interface Standpoint {
+export interface RecoveryPoint {
   readonly base: Base
   readonly recent: ReadonlyMap<string, number>
 }
 
-export interface Remembered extends Standpoint {
+export interface RecoveredVoteLog extends RecoveryPoint {
   readonly notes: readonly Note[]
   readonly batches: readonly Uint8Array[]
 }
 
 /** A record, and the batches that it refers to. */
-export interface Kept {
+export interface NoteWithBatches {
   readonly note: Note
   readonly batches: readonly Uint8Array[]
 }
 
-interface Written {
+interface NotePosition {
   readonly index: number
   readonly view: number
 }
@@ -55,7 +55,7 @@ export class Notes {
   private readonly log: DurableLog
   private next: number
   /** The records of views that the durable entry log does not cover yet, oldest first. */
-  private live: Written[] = []
+  private live: NotePosition[] = []
   /** The last reserved view. Each base record repeats it, so that it survives compaction. */
   private reservedUntil = 0
 
@@ -65,10 +65,10 @@ export class Notes {
    */
   static async open(
     ports: ReplicaPorts,
-    place: VotesPlace,
+    place: VoteLogLocation,
     founding: Base | undefined,
-  ): Promise<{ readonly notes: Notes; readonly remembered: Remembered }> {
-    const log = await openVotes(ports, place, false)
+  ): Promise<{ readonly notes: Notes; readonly remembered: RecoveredVoteLog }> {
+    const log = await openVoteLog(ports, place, false)
     const notes = new Notes(log)
     const isNew = log.lastIndex() < log.firstIndex()
     if (isNew && founding !== undefined) await notes.write([], { base: founding, recent: new Map() })
@@ -80,10 +80,10 @@ export class Notes {
     this.next = log.lastIndex() + 1
   }
 
-  private read(): Remembered {
+  private read(): RecoveredVoteLog {
     const entries = this.log.entries(this.log.firstIndex(), this.next, Number.MAX_SAFE_INTEGER)
     if (typeof entries === 'string') throw new NitroError('LogDamaged', 'the votes of this member can not be read')
-    let standpoint: Standpoint | undefined
+    let recoveryPoint: RecoveryPoint | undefined
     const notes: Note[] = []
     const batches: Uint8Array[] = []
     for (const { data, index } of entries) {
@@ -94,21 +94,22 @@ export class Notes {
         const reserve = { type: 'reserve', view: reader.u64() } as const
         notes.push(reserve)
         this.keep(reserve, index)
-        standpoint = readStandpoint(reader)
+        recoveryPoint = readRecoveryPoint(reader)
       } else {
         const note = decodeNote(body)
         notes.push(note)
         this.keep(note, index)
       }
     }
-    if (standpoint === undefined) throw new NitroError('LogDamaged', 'the vote log of this member has no base record')
-    return { ...standpoint, notes, batches }
+    if (recoveryPoint === undefined)
+      throw new NitroError('LogDamaged', 'the vote log of this member has no base record')
+    return { ...recoveryPoint, notes, batches }
   }
 
   /**
    * Makes records durable. With `recoveryPoint`, up to which the entry log is durable, it also compacts older records.
    */
-  async write(notes: readonly Kept[], standpoint?: Standpoint): Promise<void> {
+  async write(notes: readonly NoteWithBatches[], recoveryPoint?: RecoveryPoint): Promise<void> {
     const bodies: Uint8Array[] = []
     const add = (kind: number, body: Uint8Array): void => {
       const data = new Uint8Array(1 + body.length)
@@ -121,11 +122,11 @@ export class Notes {
       this.keep(note, this.next + bodies.length)
       add(kinds.note, encodeNote(note))
     }
-    if (standpoint !== undefined) add(kinds.base, encodeBase(this.reservedUntil, standpoint))
+    if (recoveryPoint !== undefined) add(kinds.base, encodeBase(this.reservedUntil, recoveryPoint))
     const entries = bodies.map((data, at) => ({ index: this.next + at, term: 1, type: 'normal' as const, data }))
     this.next += entries.length
     await this.log.write({ entries, hardState: { term: 1, vote: 0, commit: 0 } })
-    if (standpoint !== undefined) await this.forget(standpoint.base.view)
+    if (recoveryPoint !== undefined) await this.compact(recoveryPoint.base.view)
   }
 
   private keep(note: Note, index: number): void {
@@ -134,7 +135,7 @@ export class Notes {
   }
 
   /** Drops the records of views up to this one. A record's batches are stored right before it, and stay with it. */
-  private async forget(view: number): Promise<void> {
+  private async compact(view: number): Promise<void> {
     this.live = this.live.filter((one) => one.view > view)
     const first = this.live[0]?.index ?? this.next - 1
     const batches = this.batchesBefore(first)
@@ -160,7 +161,7 @@ function viewOf(note: Exclude<Note, { type: 'reserve' }>): number {
   return note.type === 'certificate' ? note.certificate.view : note.proposal.block.view
 }
 
-function encodeBase(reservedUntil: number, { base, recent }: Standpoint): Uint8Array {
+function encodeBase(reservedUntil: number, { base, recent }: RecoveryPoint): Uint8Array {
   const writer = new ByteWriter(512)
   writer.u64(reservedUntil)
   writer.uint(base.epoch)
@@ -178,7 +179,7 @@ function encodeBase(reservedUntil: number, { base, recent }: Standpoint): Uint8A
   return writer.take()
 }
 
-function readStandpoint(reader: ByteReader): Standpoint {
+function readRecoveryPoint(reader: ByteReader): RecoveryPoint {
   const epoch = reader.uint()
   const view = reader.u64()
   const hash = latin1(reader.raw(32))

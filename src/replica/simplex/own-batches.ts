@@ -10,9 +10,9 @@ import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
 
 /** While this many batches are in flight, commands accumulate for the next one. */
-const underWayMax = 2
+const inFlightMax = 2
 
-interface Own {
+interface BatchContent {
   readonly entry: Uint8Array
   readonly proposed: ProposedBatch
   /** The reads that use this batch's log index as their read index. */
@@ -20,9 +20,9 @@ interface Own {
   readonly madeAtMs: number
 }
 
-interface Sent extends Own {
+interface SentBatch extends BatchContent {
   readonly batch: Batch
-  toldAtMs: number
+  sentAtMs: number
 }
 
 export interface OwnBatchesOptions {
@@ -38,7 +38,7 @@ export interface OwnBatchesOptions {
 export class OwnBatches {
   private readonly options: OwnBatchesOptions
   private readonly builder = new EntryBuilder()
-  private readonly underWay = new Map<string, Sent>()
+  private readonly inFlight = new Map<string, SentBatch>()
   private reads: Uint8Array[] = []
   private wantsTime = false
 
@@ -59,8 +59,8 @@ export class OwnBatches {
   next(view: number): Batch | undefined {
     const { proposals } = this.options
     const { reads } = this
-    const isNeeded = proposals.queued > 0 || reads.length > 0 || (this.wantsTime && this.underWay.size === 0)
-    if (!isNeeded || this.underWay.size >= underWayMax) return undefined
+    const isNeeded = proposals.queued > 0 || reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
+    if (!isNeeded || this.inFlight.size >= inFlightMax) return undefined
     this.reads = []
     this.wantsTime = false
     this.builder.clear()
@@ -79,19 +79,19 @@ export class OwnBatches {
     return makeBatch(entry, view + viewsAllowed, random.u32(), selfId, crypto)
   }
 
-  private send(own: Own, view: number): Batch {
+  private send(own: BatchContent, view: number): Batch {
     const { clock } = this.options
     const batch = this.batchOf(own.entry, view)
-    this.underWay.set(batch.id, { ...own, batch, toldAtMs: clock.monotonicMs() })
+    this.inFlight.set(batch.id, { ...own, batch, sentAtMs: clock.monotonicMs() })
     return batch
   }
 
   /** Returns the batches to retransmit after `afterMs`, since a disconnected member has missed them. */
-  late(nowMs: number, afterMs: number): readonly Batch[] {
+  toRetransmit(nowMs: number, afterMs: number): readonly Batch[] {
     const late: Batch[] = []
-    for (const sent of this.underWay.values()) {
-      if (nowMs - sent.toldAtMs < afterMs) continue
-      sent.toldAtMs = nowMs
+    for (const sent of this.inFlight.values()) {
+      if (nowMs - sent.sentAtMs < afterMs) continue
+      sent.sentAtMs = nowMs
       late.push(sent.batch)
     }
     return late
@@ -102,9 +102,9 @@ export class OwnBatches {
    * transferred state already covers it (`isApplied`), their outcome is lost.
    */
   ordered(id: string, index: number, view: number, isApplied: boolean): void {
-    const own = this.underWay.get(id)
+    const own = this.inFlight.get(id)
     if (own === undefined) return
-    this.underWay.delete(id)
+    this.inFlight.delete(id)
     const { clock, metrics, proposals, readState } = this.options
     metrics.observe('nitrostate_bft_batch_duration_seconds', (clock.monotonicMs() - own.madeAtMs) / 1000)
     const proposed = { ...own.proposed, term: view }
@@ -118,17 +118,17 @@ export class OwnBatches {
   }
 
   /** Returns replacements for this member's own batches among the expired ones. */
-  again(expired: readonly Batch[], view: number): readonly Batch[] {
+  resubmit(expired: readonly Batch[], view: number): readonly Batch[] {
     return expired.flatMap(({ id }) => {
-      const own = this.underWay.get(id)
-      this.underWay.delete(id)
+      const own = this.inFlight.get(id)
+      this.inFlight.delete(id)
       return own === undefined ? [] : this.send(own, view)
     })
   }
 
   /** Fails the commands in flight when the node stops. Their outcome is unknown. */
   failAll(error: NitroError): void {
-    for (const { proposed } of this.underWay.values()) this.options.proposals.refuse(proposed, error)
-    this.underWay.clear()
+    for (const { proposed } of this.inFlight.values()) this.options.proposals.refuse(proposed, error)
+    this.inFlight.clear()
   }
 }

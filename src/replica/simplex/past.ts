@@ -9,57 +9,57 @@
 import { latin1 } from '../../../base/index.ts'
 import type { Block, Simplex } from '../../../consensus/simplex/index.ts'
 import type { Batches } from './batches.ts'
-import type { Electorate } from './electorate.ts'
+import type { VoterSet } from './electorate.ts'
 import type { FinalLog } from './final-log.ts'
-import type { Post } from './post.ts'
+import type { BftOutbox } from './post.ts'
 
-export interface PastOptions {
-  readonly electorate: Pick<Electorate, 'epochs' | 'others'>
-  readonly post: Pick<Post, 'add' | 'past'>
-  readonly batches: Pick<Batches, 'blindUntil' | 'recall'>
+export interface BackfillOptions {
+  readonly voterSet: Pick<VoterSet, 'epochs' | 'others'>
+  readonly outbox: Pick<BftOutbox, 'add' | 'past'>
+  readonly batches: Pick<Batches, 'historyMissingUntil' | 'backfill'>
   readonly finalLog: Pick<FinalLog, 'blocksBefore'>
 }
 
-export class Past {
-  private readonly options: PastOptions
+export class Backfill {
+  private readonly options: BackfillOptions
   private asked = 0
   /** The final block that an answer has to end with. */
   private lastHash: string | undefined
 
-  constructor(options: PastOptions) {
+  constructor(options: BackfillOptions) {
     this.options = options
   }
 
   /** Asks the next peer, if work is pending and this member can't yet detect duplicates. */
   tick(core: Pick<Simplex, 'chain' | 'isBusy' | 'view'>): void {
-    const { batches, electorate, post } = this.options
+    const { batches, voterSet, outbox } = this.options
     this.lastHash = undefined
-    if (core.view > batches.blindUntil || !core.isBusy) return
-    const { others } = electorate
+    if (core.view > batches.historyMissingUntil || !core.isBusy) return
+    const { others } = voterSet
     const to = others[this.asked++ % others.length]
     if (to === undefined) return
     const { hash, nextIndex } = core.chain.delivered
     this.lastHash = hash
-    post.past(to, nextIndex)
+    outbox.past(to, nextIndex)
   }
 
   /** Serves a peer's request for the blocks before an index. Returns the blocks sent. */
-  wanted(from: number, index: number): readonly Block[] {
+  serve(from: number, index: number): readonly Block[] {
     const blocks = this.options.finalLog.blocksBefore(index)
-    if (blocks.length > 0) this.options.post.add(from, { type: 'chain', blocks, certificate: undefined })
+    if (blocks.length > 0) this.options.outbox.add(from, { type: 'chain', blocks, certificate: undefined })
     return blocks
   }
 
   /** Handles blocks from a peer. Returns whether they are the requested ones. */
-  hear(blocks: readonly Block[]): boolean {
-    const { batches, electorate } = this.options
+  receive(blocks: readonly Block[]): boolean {
+    const { batches, voterSet } = this.options
     let hash = this.lastHash
     if (hash === undefined || blocks.length === 0) return false
     for (const block of blocks.toReversed()) {
-      if (electorate.epochs.hashOf(block) !== hash) return false
+      if (voterSet.epochs.hashOf(block) !== hash) return false
       hash = block.parentHash
     }
-    batches.recall(blocks, hash === latin1(electorate.epochs.clusterId))
+    batches.backfill(blocks, hash === latin1(voterSet.epochs.clusterId))
     return true
   }
 }

@@ -39,7 +39,7 @@ const idBytes = 32
 /** A batch up to this size goes over the control link, since it hardly delays the votes after it. */
 const smallBytes = 4096
 
-export interface PostReader {
+export interface FrameHandlers {
   message(message: Exclude<Message, { readonly type: 'batch' }>): void
   batch(bytes: Uint8Array): void
   wanted(ids: readonly string[]): void
@@ -47,25 +47,25 @@ export interface PostReader {
   past(index: number): void
   evidence(proof: Uint8Array): void
   change(signed: Uint8Array): void
-  doubt(epoch: number): void
+  requestProof(epoch: number): void
   proof(bytes: Uint8Array): void
   state(frame: Uint8Array): void
   read(frame: Uint8Array): void
 }
 
-export interface PostOptions {
+export interface BftOutboxOptions {
   readonly others: () => readonly MemberId[]
   readonly peers: Pick<Peers, 'connected' | 'send'>
   readonly core: () => Simplex | undefined
 }
 
-export class Post {
-  private readonly options: PostOptions
+export class BftOutbox {
+  private readonly options: BftOutboxOptions
   private readonly open = new Map<MemberId, ByteWriter>()
   /** The peers that were sent our latest finalization, and have lost no frame since. */
   private readonly greeted = new Set<MemberId>()
 
-  constructor(options: PostOptions) {
+  constructor(options: BftOutboxOptions) {
     this.options = options
   }
 
@@ -73,7 +73,7 @@ export class Post {
   add(to: MemberId, message: Message): void {
     const writer = new ByteWriter(512)
     writeMessage(writer, message)
-    for (const one of this.receivers(to)) this.letterTo(one).raw(writer.view())
+    for (const one of this.receivers(to)) this.pendingFor(one).raw(writer.view())
   }
 
   /** Broadcasts a new batch of this member. */
@@ -82,14 +82,14 @@ export class Post {
     else this.batch(0, bytes)
   }
 
-  private letterTo(member: MemberId): ByteWriter {
-    let letter = this.open.get(member)
-    if (letter === undefined) {
-      letter = new ByteWriter(640)
-      this.open.set(member, letter)
-      letter.u8(kinds.messages)
+  private pendingFor(member: MemberId): ByteWriter {
+    let pending = this.open.get(member)
+    if (pending === undefined) {
+      pending = new ByteWriter(640)
+      this.open.set(member, pending)
+      pending.u8(kinds.messages)
     }
-    return letter
+    return pending
   }
 
   /** Sends the messages that were added. */
@@ -97,13 +97,13 @@ export class Post {
     if (this.open.size === 0) return
     // Send to the leader first: each send takes time, and all members wait for the leader.
     const leader = this.options.core()?.leader
-    for (const [to, letter] of this.open) if (to === leader) this.send(to, letter)
-    for (const [to, letter] of this.open) this.send(to, letter)
+    for (const [to, pending] of this.open) if (to === leader) this.send(to, pending)
+    for (const [to, pending] of this.open) this.send(to, pending)
   }
 
-  private send(to: MemberId, letter: ByteWriter): void {
+  private send(to: MemberId, pending: ByteWriter): void {
     this.open.delete(to)
-    this.tell(to, 'control', letter.view())
+    this.sendFrame(to, 'control', pending.view())
   }
 
   /**
@@ -132,31 +132,31 @@ export class Post {
     const payload = framed(kinds.batch, bytes)
     const receivers = this.receivers(to)
     const leader = this.options.core()?.leader
-    for (const one of receivers) if (one === leader) this.tell(one, 'bulk', payload)
-    for (const one of receivers) if (one !== leader) this.tell(one, 'bulk', payload)
+    for (const one of receivers) if (one === leader) this.sendFrame(one, 'bulk', payload)
+    for (const one of receivers) if (one !== leader) this.sendFrame(one, 'bulk', payload)
   }
 
   change(signed: Uint8Array): void {
-    this.tell(0, 'bulk', framed(kinds.change, signed))
+    this.sendFrame(0, 'bulk', framed(kinds.change, signed))
   }
 
   proof(to: MemberId, bytes: Uint8Array): void {
-    this.tell(to, 'bulk', framed(kinds.proof, bytes))
+    this.sendFrame(to, 'bulk', framed(kinds.proof, bytes))
   }
 
-  doubt(to: MemberId, epoch: number): void {
+  requestProof(to: MemberId, epoch: number): void {
     const writer = new ByteWriter(8)
     writer.u8(kinds.doubt)
     writer.uint(epoch)
-    this.tell(to, 'control', writer.take())
+    this.sendFrame(to, 'control', writer.take())
   }
 
   /** Sends a message over the bulk link, in order with the batches sent there. */
-  behind(to: MemberId, message: Message): void {
+  sendOnBulk(to: MemberId, message: Message): void {
     const writer = new ByteWriter(1024)
     writer.u8(kinds.messages)
     writeMessage(writer, message)
-    this.tell(to, 'bulk', writer.take())
+    this.sendFrame(to, 'bulk', writer.take())
   }
 
   wanted(to: MemberId, ids: readonly string[]): void {
@@ -165,30 +165,30 @@ export class Post {
     const some = ids.slice(0, wantedMax)
     writer.uint(some.length)
     for (const id of some) writer.raw(fromLatin1(id))
-    this.tell(to, 'control', writer.take())
+    this.sendFrame(to, 'control', writer.take())
   }
 
   gone(to: MemberId, index: number): void {
-    this.tellIndex(to, kinds.gone, index)
+    this.sendIndex(to, kinds.gone, index)
   }
 
   past(to: MemberId, index: number): void {
-    this.tellIndex(to, kinds.past, index)
+    this.sendIndex(to, kinds.past, index)
   }
 
-  private tellIndex(to: MemberId, kind: number, index: number): void {
+  private sendIndex(to: MemberId, kind: number, index: number): void {
     const writer = new ByteWriter(9)
     writer.u8(kind)
     writer.u64(index)
-    this.tell(to, 'control', writer.take())
+    this.sendFrame(to, 'control', writer.take())
   }
 
   state(to: MemberId, frame: Uint8Array): void {
-    this.tell(to, 'control', framed(kinds.state, frame))
+    this.sendFrame(to, 'control', framed(kinds.state, frame))
   }
 
   read(to: MemberId, frame: Uint8Array): void {
-    this.tell(to, 'control', framed(kinds.read, frame))
+    this.sendFrame(to, 'control', framed(kinds.read, frame))
   }
 
   /** Returns whether the link accepted the frame. */
@@ -196,7 +196,7 @@ export class Post {
     return this.options.peers.send(to, 'control', frameKinds.bft, framed(kinds.evidence, proof))
   }
 
-  private tell(to: MemberId, channel: PeerChannel, payload: Uint8Array): void {
+  private sendFrame(to: MemberId, channel: PeerChannel, payload: Uint8Array): void {
     for (const one of this.receivers(to))
       if (!this.options.peers.send(one, channel, frameKinds.bft, payload)) this.greeted.delete(one)
   }
@@ -210,17 +210,17 @@ function framed(kind: number, bytes: Uint8Array): Uint8Array {
 }
 
 /** Whether a frame is a state digest request or response. */
-export const isOfStates = (payload: Uint8Array): boolean => payload[0] === kinds.state
+export const isStateFrame = (payload: Uint8Array): boolean => payload[0] === kinds.state
 
 /** Reads a frame. Throws `MalformedFrame`. */
-export function readPost(payload: Uint8Array, each: PostReader): void {
+export function readBftFrame(payload: Uint8Array, each: FrameHandlers): void {
   const reader = new ByteReader(payload)
   const kind = reader.u8()
   if (kind === kinds.batch) return each.batch(payload.subarray(1))
   if (kind === kinds.evidence) return each.evidence(payload.subarray(1))
   if (kind === kinds.change) return each.change(payload.slice(1))
   if (kind === kinds.proof) return each.proof(payload.slice(1))
-  if (kind === kinds.doubt) return each.doubt(reader.uint())
+  if (kind === kinds.doubt) return each.requestProof(reader.uint())
   if (kind === kinds.state) return each.state(payload.subarray(1))
   if (kind === kinds.read) return each.read(payload.subarray(1))
   if (kind === kinds.messages) {

@@ -9,7 +9,7 @@ import type { Configuration } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
 import type { Peers } from '../members/peers.ts'
 
-export interface ReachOptions {
+export interface QuorumMonitorOptions {
   readonly selfId: number
   readonly peers: Peers
   readonly configuration: () => Configuration
@@ -18,12 +18,12 @@ export interface ReachOptions {
   readonly changed: (status: OrderingStatus) => void
 }
 
-export class Reach {
+export class QuorumMonitor {
   /** This member's id while it reaches a quorum, else 0. */
   leader = 0
-  private readonly options: ReachOptions
+  private readonly options: QuorumMonitorOptions
 
-  constructor(options: ReachOptions) {
+  constructor(options: QuorumMonitorOptions) {
     this.options = options
   }
 
@@ -32,7 +32,7 @@ export class Reach {
   }
 
   /** Recounts the connected voters, and reports a change of status. */
-  look(): void {
+  update(): void {
     const { changed, configuration, selfId } = this.options
     const { voters } = configuration().confState
     const linked = voters.filter((id) => this.connected(id)).length

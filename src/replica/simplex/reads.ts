@@ -20,15 +20,15 @@ import type { Epochs } from './epochs.ts'
 const domain = 'nitrostate bft read 1'
 const nonceBytes = 16
 const signatureBytes = 64
-const doubtMs = 60_000
+const ignoreMs = 60_000
 
-export interface ReadsOptions {
+export interface QuorumReadsOptions {
   readonly selfId: MemberId
   readonly random: Random
   readonly epochs: () => Epochs
   readonly sign: (text: Uint8Array) => Uint8Array
   /** Sends a frame; 0 stands for all others. */
-  readonly tell: (to: MemberId, frame: Uint8Array) => void
+  readonly send: (to: MemberId, frame: Uint8Array) => void
   /** The last index that is applied or queued for applying; undefined while a final block lacks batches. */
   readonly reached: () => number | undefined
   readonly readState: (context: Uint8Array, index: number) => void
@@ -36,7 +36,7 @@ export interface ReadsOptions {
   readonly inLog: (context: Uint8Array) => void
 }
 
-interface Question {
+interface ReadRequest {
   readonly context: Uint8Array
   readonly nonce: Uint8Array
   readonly epoch: number
@@ -45,27 +45,27 @@ interface Question {
   readonly views: Map<MemberId, number>
 }
 
-export class Reads {
-  private readonly options: ReadsOptions
+export class QuorumReads {
+  private readonly options: QuorumReadsOptions
   /** The read barrier that has not been requested yet. A later one supersedes it, and covers all waiting reads. */
   private waiting: Uint8Array | undefined
-  private question: Question | undefined
+  private request: ReadRequest | undefined
   /** The nonces of the peers' requests in this turn. */
   private readonly asked = new Map<MemberId, Uint8Array>()
-  private readonly doubtedUntilMs = new Map<MemberId, number>()
+  private readonly ignoredUntilMs = new Map<MemberId, number>()
 
-  constructor(options: ReadsOptions) {
+  constructor(options: QuorumReadsOptions) {
     this.options = options
   }
 
   add(context: Uint8Array): void {
     this.waiting = context
-    this.question = undefined
+    this.request = undefined
   }
 
   /** Responds to the peers' requests, and sends this member's request. */
   turn(core: Simplex, nowMs: number): void {
-    const { epochs, random, selfId, sign, tell } = this.options
+    const { epochs, random, selfId, sign, send: tell } = this.options
     if (this.asked.size === 0 && this.waiting === undefined) return
     const view = core.ballots.promisedView
     for (const [member, nonce] of this.asked) {
@@ -81,7 +81,7 @@ export class Reads {
     if (context === undefined) return
     this.waiting = undefined
     const nonce = random.bytes(nonceBytes)
-    this.question = { context, nonce, epoch: core.epoch, askedAtMs: nowMs, views: new Map([[selfId, view]]) }
+    this.request = { context, nonce, epoch: core.epoch, askedAtMs: nowMs, views: new Map([[selfId, view]]) }
     const writer = new ByteWriter(1 + nonceBytes)
     writer.u8(0)
     writer.raw(nonce)
@@ -89,7 +89,7 @@ export class Reads {
   }
 
   /** Handles a peer's request or response. Throws `MalformedFrame`. */
-  hear(from: MemberId, frame: Uint8Array, nowMs: number): void {
+  receive(from: MemberId, frame: Uint8Array, nowMs: number): void {
     const reader = new ByteReader(frame)
     const isAnswer = reader.u8() === 1
     const nonce = reader.raw(nonceBytes).slice()
@@ -101,42 +101,42 @@ export class Reads {
     const view = reader.u64()
     const signature = reader.raw(signatureBytes)
     reader.finish()
-    const { question } = this
-    if (question === undefined || !equalBytes(nonce, question.nonce)) return
-    if (question.views.has(from) || (this.doubtedUntilMs.get(from) ?? 0) > nowMs) return
+    const { request } = this
+    if (request === undefined || !equalBytes(nonce, request.nonce)) return
+    if (request.views.has(from) || (this.ignoredUntilMs.get(from) ?? 0) > nowMs) return
     const epochs = this.options.epochs()
     const text = textOf(epochs.clusterId, nonce, view)
-    if (epochs.isSignedBy(from, question.epoch, text, signature)) question.views.set(from, view)
+    if (epochs.isSignedBy(from, request.epoch, text, signature)) request.views.set(from, view)
   }
 
   /** Reports the read index once all blocks that the read must see are committed locally. */
   settle(core: Simplex): void {
-    const { question } = this
-    if (question === undefined || core.end !== undefined) return
+    const { request } = this
+    if (request === undefined || core.end !== undefined) return
     // The members of the new epoch may have ordered more, so ask again.
-    if (question.epoch !== core.epoch) return this.add(question.context)
+    if (request.epoch !== core.epoch) return this.add(request.context)
     const index = this.options.reached()
-    if (index === undefined || core.chain.delivered.view < this.viewOf(question)) return
-    this.question = undefined
-    this.options.readState(question.context, index)
+    if (index === undefined || core.chain.delivered.view < this.viewOf(request)) return
+    this.request = undefined
+    this.options.readState(request.context, index)
   }
 
   /** The highest view in the responses; infinite until a quorum has responded. */
-  private viewOf({ epoch, views }: Question): number {
+  private viewOf({ epoch, views }: ReadRequest): number {
     const voters = this.options.epochs().votersOf(epoch)
     const answers = voters.flatMap((id) => views.get(id) ?? [])
     return answers.length < quorumOf(voters.length) ? Infinity : Math.max(...answers)
   }
 
   /** Orders the read through the log if it has waited for `afterMs`. */
-  late(core: Simplex, nowMs: number, afterMs: number): void {
-    const { question } = this
-    if (question === undefined || nowMs - question.askedAtMs < afterMs) return
-    this.question = undefined
-    for (const [member, view] of question.views)
+  fallBackIfSlow(core: Simplex, nowMs: number, afterMs: number): void {
+    const { request } = this
+    if (request === undefined || nowMs - request.askedAtMs < afterMs) return
+    this.request = undefined
+    for (const [member, view] of request.views)
       if (view > core.chain.delivered.view && member !== this.options.selfId)
-        this.doubtedUntilMs.set(member, nowMs + doubtMs)
-    this.options.inLog(question.context)
+        this.ignoredUntilMs.set(member, nowMs + ignoreMs)
+    this.options.inLog(request.context)
   }
 }
 

@@ -14,7 +14,7 @@ import type { Machine } from '../../../execution/index.ts'
 import type { ProvenLie } from '../../api/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { CommittedRun, Ordering, OrderingStatus } from '../commands/ordering.ts'
-import type { VotesPlace } from '../data/votes.ts'
+import type { VoteLogLocation } from '../data/votes.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
 import { LogClock } from '../raft/log-clock.ts'
@@ -23,28 +23,28 @@ import { Activations } from './activations.ts'
 import { Batches } from './batches.ts'
 import type { Batch } from './batches.ts'
 import { Committer } from './committer.ts'
-import { Course } from './course.ts'
-import { Electorate } from './electorate.ts'
+import { EpochInstance } from './course.ts'
+import { VoterSet } from './electorate.ts'
 import { Evidence } from './evidence.ts'
 import { FinalLog } from './final-log.ts'
 import { Inbox } from './inbox.ts'
-import { Jump } from './jump.ts'
+import { StateTransfer } from './jump.ts'
 import { Leaderless } from './leaderless.ts'
-import { Measures } from './measures.ts'
-import { NoteWriter } from './note-writer.ts'
+import { BftMetrics } from './measures.ts'
+import { VoteLogWriter } from './note-writer.ts'
 import { Notes, foundingOf } from './notes.ts'
 import { OwnBatches } from './own-batches.ts'
-import { Post } from './post.ts'
-import { Questions } from './questions.ts'
-import { Reach } from './reach.ts'
-import { Reads } from './reads.ts'
+import { BftOutbox } from './post.ts'
+import { BlockSync } from './questions.ts'
+import { QuorumMonitor } from './reach.ts'
+import { QuorumReads } from './reads.ts'
 import { Signatures } from './signatures.ts'
 import type { Signing } from './signatures.ts'
-import { States } from './states.ts'
+import { BftStateChecks } from './states.ts'
 import { Ticker } from './ticker.ts'
 import { voteClock } from './vote-clock.ts'
 
-export interface SimplexOrderingOptions extends RaftOptions, Signing, VotesPlace {
+export interface SimplexOrderingOptions extends RaftOptions, Signing, VoteLogLocation {
   /** The founding list, if this member is a founder. */
   readonly founders: readonly Founder[] | undefined
   /** Bans a member for a minute. */
@@ -59,21 +59,21 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private readonly own: OwnBatches
   private readonly finalLog: FinalLog
   private readonly committer: Committer
-  private readonly post: Post
+  private readonly outbox: BftOutbox
   private readonly ticker: Ticker
   private readonly activations: Activations
-  protected readonly electorate: Electorate
+  protected readonly voterSet: VoterSet
   private readonly signatures: Signatures
-  private readonly course: Course
-  private readonly questions: Questions
+  private readonly instance: EpochInstance
+  private readonly blockSync: BlockSync
   private readonly inbox: Inbox
-  private readonly reads: Reads
-  private readonly jump: Jump
-  readonly states: States
-  private readonly lies: Evidence
-  private readonly measures: Measures
-  private writer: NoteWriter | undefined
-  private readonly reach: Reach
+  private readonly reads: QuorumReads
+  private readonly stateTransfer: StateTransfer
+  readonly states: BftStateChecks
+  private readonly evidenceStore: Evidence
+  private readonly metrics: BftMetrics
+  private writer: VoteLogWriter | undefined
+  private readonly quorum: QuorumMonitor
   private isStopped = false
   /** Half an election timeout. After this time a message is presumed lost. */
   private readonly delayMs: number
@@ -84,34 +84,34 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     const { parts, peers, ports, proposals, timing } = options
     const { machine, position, raftId } = parts
     this.delayMs = (timing.electionTicks * timing.tickMs) / 2
-    this.electorate = new Electorate(position.configuration, {
+    this.voterSet = new VoterSet(position.configuration, {
       ...options,
       selfId: raftId,
-      post: () => this.post,
+      outbox: () => this.outbox,
       wanted: () => {
         this.core?.contentChanged(this.nowMs())
         this.wake()
       },
     })
-    this.signatures = new Signatures(options, () => this.electorate.epochs)
+    this.signatures = new Signatures(options, () => this.voterSet.epochs)
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
-    this.reach = new Reach({
+    this.quorum = new QuorumMonitor({
       selfId: raftId,
       peers,
       configuration: () => this.configuration,
       view: () => this.term,
-      changed: (status) => options.events.standing(status),
+      changed: (status) => options.events.statusChanged(status),
     })
     this.activations = new Activations({
-      standing: options.standing,
+      memberStatus: options.memberStatus,
       peers,
       configuration: () => this.configuration,
       submit: (entry) => this.core && this.submit(this.core, [this.own.conditional(entry, this.core.view)]),
       clock: ports.clock,
       check: options.check,
     })
-    this.batches = new Batches(ports.crypto, (command) => this.activations.judge(command), {
+    this.batches = new Batches(ports.crypto, (command) => this.activations.validate(command), {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
     })
@@ -125,10 +125,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       readState: (context, index) => options.events.readState(context, index),
     })
     this.finalLog = new FinalLog(parts.log, ports.scheduler, {
-      written: (standpoint) => this.writer?.reached(standpoint),
+      written: (recoveryPoint) => this.writer?.reached(recoveryPoint),
       failed: (error) => options.events.failed(error),
     })
-    const { batches, electorate, finalLog, own } = this
+    const { batches, voterSet, finalLog, own } = this
     this.committer = new Committer(position.index, {
       batches,
       own,
@@ -136,76 +136,76 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       apply: (run) => options.events.apply(run),
       marked: (index, block) => this.states.marked(index, block),
     })
-    const others = (): readonly number[] => this.electorate.others
-    this.post = new Post({ others, peers, core: () => this.core })
-    this.questions = new Questions({
+    const others = (): readonly number[] => this.voterSet.others
+    this.outbox = new BftOutbox({ others, peers, core: () => this.core })
+    this.blockSync = new BlockSync({
       clock: ports.clock,
-      electorate,
-      post: this.post,
+      voterSet,
+      outbox: this.outbox,
       batches,
       finalLog,
       answerBytesPerSecond: options.sizes.answerBytesPerSecond,
     })
-    this.jump = new Jump({
+    this.stateTransfer = new StateTransfer({
       ...this.signatures.ports,
-      voters: (epoch) => this.electorate.epochs.votersOf(epoch),
+      voters: (epoch) => this.voterSet.epochs.votersOf(epoch),
       reached: () => this.committer.index,
       needState: (index) => options.events.needState(index),
     })
-    this.states = new States(options, {
+    this.states = new BftStateChecks(options, {
       batches,
-      electorate: this.electorate,
+      voterSet: this.voterSet,
       term: () => this.term,
       neededFrom: () => finalLog.neededFrom,
       tip: () => this.core?.chain.delivered,
       submit: (batch) => this.core && this.submit(this.core, [batch]),
-      tell: (to, frame) => this.post.state(to, frame),
+      tell: (to, frame) => this.outbox.state(to, frame),
     })
-    this.measures = new Measures(ports.metrics)
-    this.lies = new Evidence({
+    this.metrics = new BftMetrics(ports.metrics)
+    this.evidenceStore = new Evidence({
       ports,
       dataDir: options.dataDir,
-      epochs: () => this.electorate.epochs,
-      send: (to, proof) => this.post.evidence(to, proof),
+      epochs: () => this.voterSet.epochs,
+      send: (to, proof) => this.outbox.evidence(to, proof),
       forged: (member) => this.cutOff(member),
     })
-    const { committer, jump } = this
-    this.course = new Course({
+    const { committer, stateTransfer } = this
+    this.instance = new EpochInstance({
       selfId: raftId,
       delayMs: this.delayMs,
       nowMs: () => this.nowMs(),
       sizes: options.sizes,
-      electorate,
+      voterSet,
       batches,
       committer,
       finalLog,
-      jump,
+      stateTransfer,
       ports: {
         ...this.signatures.ports,
         ...voteClock(this.logClock, ports.clock),
-        suspect: (one, other) => this.lies.suspect(one, other),
+        suspect: (one, other) => this.evidenceStore.suspect(one, other),
       },
       hasVotes: () => this.writer?.hasVotes === true,
-      goOn: (core) => this.ticker.guarded(() => this.settle(core)),
+      processEffects: (core) => this.ticker.guarded(() => this.settle(core)),
       failed: (error) => options.events.failed(error),
     })
-    this.reads = new Reads({
+    this.reads = new QuorumReads({
       selfId: raftId,
       random: ports.random,
-      epochs: () => this.electorate.epochs,
+      epochs: () => this.voterSet.epochs,
       sign: options.sign,
-      tell: (to, frame) => this.post.read(to, frame),
+      send: (to, frame) => this.outbox.read(to, frame),
       reached: () => (committer.lacking === undefined ? committer.index : undefined),
       readState: (context, index) => options.events.readState(context, index),
       inLog: (context) => own.read(context),
     })
     this.inbox = new Inbox({
       batches,
-      electorate,
-      jump,
-      course: this.course,
-      lies: this.lies,
-      questions: this.questions,
+      voterSet,
+      stateTransfer,
+      instance: this.instance,
+      evidenceStore: this.evidenceStore,
+      blockSync: this.blockSync,
       reads: this.reads,
       signatures: this.signatures,
       states: this.states,
@@ -226,7 +226,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   private get core(): Simplex | undefined {
-    return this.course.core
+    return this.instance.core
   }
 
   start(): void {
@@ -237,28 +237,28 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private async open(): Promise<void> {
     const { options } = this
     const { events, parts, ports } = options
-    await this.electorate.open()
-    await this.lies.load()
-    const { epochs } = this.electorate
+    await this.voterSet.open()
+    await this.evidenceStore.load()
+    const { epochs } = this.voterSet
     const first = foundingOf(parts, latin1(this.configuration.clusterId))
     const founding = first && (epochs.baseOf(epochs.newest) ?? first)
     const { notes, remembered } = await Notes.open(ports, options, founding)
     if (this.isStopped) return notes.close()
-    this.writer = new NoteWriter(notes, this.batches, {
+    this.writer = new VoteLogWriter(notes, this.batches, {
       saved: (effects) => this.saved(effects),
       failed: (error) => events.failed(error),
     })
     ports.observer?.noted?.(remembered.notes)
-    this.batches.remember(remembered.recent)
+    this.batches.restoreRecent(remembered.recent)
     for (const bytes of remembered.batches) this.batches.restore(bytes)
     // Replay the entries that the log has and the state lacks. A damaged state may have been replaced meanwhile.
-    const applied = Math.max(parts.machine?.appliedIndex ?? parts.position.index, this.jump.landedAt ?? 0)
+    const applied = Math.max(parts.machine?.appliedIndex ?? parts.position.index, this.stateTransfer.installedAt ?? 0)
     const entries = this.finalLog.entriesFrom(applied + 1)
     this.committer.index = Math.max(this.committer.index, parts.log.lastIndex())
     if (entries.length > 0) events.apply({ entries })
     // A newly admitted member needs a state before it can follow consensus.
     if (parts.machine?.appliedIndex === 0) events.needState(1)
-    else this.course.resume(remembered.base, remembered.notes)
+    else this.instance.resume(remembered.base, remembered.notes)
     this.ticker.start()
   }
 
@@ -269,7 +269,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   async idle(): Promise<void> {
     await this.writer?.writing
-    await this.lies.idle()
+    await this.evidenceStore.idle()
     await this.states.idle()
     // Errors are ignored: these entries are already in the vote log, and a disk failure has been reported.
     await this.finalLog.stop().catch(() => undefined)
@@ -281,26 +281,26 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   private ticked(lateMs: number): void {
-    const { events, standing } = this.options
+    const { events, memberStatus } = this.options
     this.logClock.now()
     events.ticked(lateMs)
     const { core } = this
     if (core !== undefined) {
       core.tick(this.nowMs())
-      this.post.greet((to) => core.greet(to))
-      this.questions.past.tick(core)
-      this.reads.late(core, this.nowMs(), this.delayMs / 4)
+      this.outbox.greet((to) => core.sendFinalization(to))
+      this.blockSync.backfill.tick(core)
+      this.reads.fallBackIfSlow(core, this.nowMs(), this.delayMs / 4)
     }
-    const due = standing.machine?.nextDeadline
+    const due = memberStatus.machine?.nextDeadline
     if (due !== undefined && due <= this.logClock.now()) this.own.needTime()
-    for (const { bytes } of this.own.late(this.nowMs(), this.delayMs)) this.post.batch(0, bytes)
-    this.electorate.changes.late(this.nowMs(), this.delayMs, (signed) => this.post.change(signed))
-    this.reach.look()
+    for (const { bytes } of this.own.toRetransmit(this.nowMs(), this.delayMs)) this.outbox.batch(0, bytes)
+    this.voterSet.changes.retransmit(this.nowMs(), this.delayMs, (signed) => this.outbox.change(signed))
+    this.quorum.update()
     this.states.tick()
-    this.lies.tell(this.electorate.others)
+    this.evidenceStore.sendTo(this.voterSet.others)
     this.activations.tick()
-    this.questions.ask(this.committer.lacking, this.jump.landedAt)
-    this.post.flush()
+    this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
+    this.outbox.flush()
   }
 
   private turn(): void {
@@ -316,27 +316,27 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private submit(core: Simplex, batches: readonly Batch[]): void {
     for (const batch of batches) {
       this.batches.add(batch)
-      this.post.own(batch.bytes)
+      this.outbox.own(batch.bytes)
     }
     core.contentChanged(this.nowMs())
   }
 
   /** Carries out the core's effects. */
   private settle(core: Simplex): void {
-    if (this.course.gathering.isOver()) core.contentChanged(this.nowMs())
+    if (this.instance.proposalDelay.hasElapsed()) core.contentChanged(this.nowMs())
     while (core.hasEffects) {
       const effects = core.take()
-      this.measures.add(effects, core.view)
-      for (const { message, to } of effects.messages) this.post.add(to, message)
+      this.metrics.add(effects, core.view)
+      for (const { message, to } of effects.messages) this.outbox.add(to, message)
       this.writer?.add(effects)
       this.committer.add(effects.final)
     }
     if (!this.isStopped) this.writer?.write()
-    this.post.flush()
-    if (this.course.mayCommit(core)) this.commit(core)
+    this.outbox.flush()
+    if (this.instance.mayCommit(core)) this.commit(core)
     this.reads.settle(core)
-    this.course.turn(core)
-    this.ticker.alarm(this.course.gathering.untilMs)
+    this.instance.turn(core)
+    this.ticker.alarm(this.instance.proposalDelay.untilMs)
   }
 
   private saved(all: readonly Effects[]): void {
@@ -344,7 +344,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (core === undefined || this.isStopped) return
     for (const effects of all) {
       this.options.ports.observer?.noted?.(effects.notes)
-      for (const { message, to } of effects.held) this.post.add(to, message)
+      for (const { message, to } of effects.held) this.outbox.add(to, message)
       core.saved(effects, this.nowMs())
     }
     this.ticker.guarded(() => this.settle(core))
@@ -353,8 +353,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   /** Applies final blocks. Once all of them are known, resubmits this member's expired batches. */
   private commit(core: Simplex): void {
     if (!this.committer.run()) return
-    this.jump.landed()
-    const again = core.chain.isWhole ? this.own.again(this.batches.expire(core.finalView), core.view) : []
+    this.stateTransfer.reset()
+    const again = core.chain.isCaughtUp ? this.own.resubmit(this.batches.expire(core.finalView), core.view) : []
     if (again.length > 0) this.submit(core, again)
     this.wake()
   }
@@ -363,7 +363,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     if (kind !== frameKinds.bft) return false
     if (this.isStopped) return true
     this.inbox.take(from, payload)
-    this.questions.ask(this.committer.lacking, this.jump.landedAt)
+    this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
     this.wake()
     return true
   }
@@ -378,13 +378,13 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   linkLost(id: number): void {
-    this.lies.linkLost(id)
-    this.post.linkLost(id)
-    this.reach.look()
+    this.evidenceStore.linkLost(id)
+    this.outbox.linkLost(id)
+    this.quorum.update()
   }
 
   get isLeader(): boolean {
-    return this.reach.leader !== 0
+    return this.quorum.leader !== 0
   }
 
   get term(): number {
@@ -400,15 +400,15 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   get evidence(): readonly ProvenLie[] {
-    return this.lies.found
+    return this.evidenceStore.found
   }
 
   status(): OrderingStatus {
-    return this.reach.status()
+    return this.quorum.status()
   }
 
   view(): MembershipView {
-    return this.reach.viewAt(this.committer.index)
+    return this.quorum.viewAt(this.committer.index)
   }
 
   readIndex(context: Uint8Array): void {
@@ -429,18 +429,18 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   configure(machine: Machine, entry: Entry): void {
-    this.electorate.configure(machine, entry)
+    this.voterSet.configure(machine, entry)
   }
 
-  jumped(machine: Machine): void {
+  stateReplaced(machine: Machine): void {
     const { appliedIndex, appliedTerm, logTime } = machine
-    this.logClock.jumped(logTime, false)
-    this.jump.landed()
-    this.electorate.jumped(machine)
-    this.states.jumped()
+    this.logClock.stateReplaced(logTime, false)
+    this.stateTransfer.reset()
+    this.voterSet.stateReplaced(machine)
+    this.states.stateReplaced()
     if (appliedIndex <= this.committer.index) return
     this.committer.index = appliedIndex
-    this.jump.landedAt = appliedIndex
+    this.stateTransfer.installedAt = appliedIndex
     this.finalLog.restart(appliedIndex, appliedTerm)
   }
 

@@ -10,20 +10,20 @@ import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 const kinds = { question: 0, answer: 1 } as const
 const hashBytes = 32
 
-export interface StateQuestion {
+export interface DigestRequest {
   readonly minIndex: number
   /** The responses so far disagree, so a new checkpoint is needed. */
   readonly isUnclear: boolean
 }
 
-export interface StateAnswer {
+export interface DigestResponse {
   readonly index: number
   readonly salt: Uint8Array
   readonly sum: Uint8Array
   readonly bytes: number
 }
 
-export function encodeQuestion({ isUnclear, minIndex }: StateQuestion): Uint8Array {
+export function encodeDigestRequest({ isUnclear, minIndex }: DigestRequest): Uint8Array {
   const writer = new ByteWriter(16)
   writer.u8(kinds.question)
   writer.u64(minIndex)
@@ -31,7 +31,7 @@ export function encodeQuestion({ isUnclear, minIndex }: StateQuestion): Uint8Arr
   return writer.take()
 }
 
-export function encodeAnswer({ bytes, index, salt, sum }: StateAnswer): Uint8Array {
+export function encodeDigestResponse({ bytes, index, salt, sum }: DigestResponse): Uint8Array {
   const writer = new ByteWriter(96)
   writer.u8(kinds.answer)
   writer.u64(index)
@@ -42,7 +42,7 @@ export function encodeAnswer({ bytes, index, salt, sum }: StateAnswer): Uint8Arr
 }
 
 /** Throws `MalformedFrame`. */
-export function readStateFrame(payload: Uint8Array): StateQuestion | StateAnswer {
+export function readStateFrame(payload: Uint8Array): DigestRequest | DigestResponse {
   const reader = new ByteReader(payload)
   const kind = reader.u8()
   if (kind > kinds.answer) throw new NitroError('MalformedFrame', 'an unknown state digest frame')

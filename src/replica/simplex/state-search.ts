@@ -13,23 +13,23 @@ import type { MemberId } from '../../../consensus/simplex/index.ts'
 import type { StateChecks, StateView } from '../data/state-checks.ts'
 import { digestOf } from './state-digest.ts'
 import type { DigestPorts } from './state-digest.ts'
-import { encodeQuestion } from './state-frames.ts'
-import type { StateAnswer } from './state-frames.ts'
+import { encodeDigestRequest } from './state-frames.ts'
+import type { DigestResponse } from './state-frames.ts'
 
 export interface StateSearchOptions {
   readonly ports: DigestPorts & { readonly logger: Logger }
   /** Whether these members are enough to vouch for the state at an index. */
-  readonly isTrue: (members: readonly MemberId[], index: number) => boolean
+  readonly canVouch: (members: readonly MemberId[], index: number) => boolean
   readonly connected: (id: MemberId) => boolean
   /** Sends a frame to all others. */
-  readonly tellAll: (frame: Uint8Array) => void
+  readonly broadcast: (frame: Uint8Array) => void
   /** Called when the correct digest of a state at or above this index is known. */
   readonly found: (minIndex: number) => void
   readonly viewAt: (index: number) => StateView
 }
 
-interface Promised {
-  readonly answer: StateAnswer
+interface RequestedState {
+  readonly answer: DigestResponse
   /** How often the member was asked. */
   readonly times: number
 }
@@ -40,14 +40,14 @@ const unclearMs = 5_000
 const patienceMs = 30_000
 const bytesPerMs = 1_000
 /** Error codes for which the sender is to blame. */
-const falseCodes = ['SnapshotInvalid', 'StateDamaged', 'UnsupportedFormat', 'MalformedFrame']
+const senderFaultCodes = ['SnapshotInvalid', 'StateDamaged', 'UnsupportedFormat', 'MalformedFrame']
 
 export class StateSearch implements StateChecks {
   private readonly options: StateSearchOptions
-  private readonly answers = new Map<MemberId, StateAnswer>()
-  private readonly promised = new Map<MemberId, Promised>()
+  private readonly answers = new Map<MemberId, DigestResponse>()
+  private readonly requested = new Map<MemberId, RequestedState>()
   /** The peers that have sent an invalid state. */
-  private readonly liars = new Set<MemberId>()
+  private readonly faultyPeers = new Set<MemberId>()
   /** The wanted index and the start of the search, while no digest is confirmed. */
   private search: { readonly minIndex: number; readonly sinceMs: number } | undefined
   private isOver = false
@@ -56,39 +56,39 @@ export class StateSearch implements StateChecks {
     this.options = options
   }
 
-  liarsAmong(members: number): number {
+  faultyAmong(members: number): number {
     return faultyOf(members)
   }
 
   choose(minIndex: number): { readonly to: MemberId; readonly index: number } | undefined {
-    const { ports, tellAll } = this.options
+    const { ports, broadcast: tellAll } = this.options
     const nowMs = ports.clock.monotonicMs()
     const [best] = this.senders(minIndex)
     const sinceMs = this.search?.sinceMs ?? nowMs
     this.search = best === undefined ? { minIndex, sinceMs } : undefined
     // The request is sent even if a peer is already chosen, because it makes peers retain their checkpoints.
     const answered = this.answersFrom(minIndex).map(([id]) => id)
-    const isUnclear = nowMs - sinceMs > unclearMs && this.options.isTrue(answered, minIndex)
-    tellAll(encodeQuestion({ minIndex, isUnclear }))
+    const isUnclear = nowMs - sinceMs > unclearMs && this.options.canVouch(answered, minIndex)
+    tellAll(encodeDigestRequest({ minIndex, isUnclear }))
     if (best === undefined) return undefined
     const [to, answer] = best
-    this.promised.set(to, { answer, times: this.timesOf(to) + 1 })
+    this.requested.set(to, { answer, times: this.timesOf(to) + 1 })
     return { to, index: answer.index }
   }
 
   private timesOf(member: MemberId): number {
-    return this.promised.get(member)?.times ?? 0
+    return this.requested.get(member)?.times ?? 0
   }
 
-  private answersFrom(minIndex: number): readonly (readonly [MemberId, StateAnswer])[] {
+  private answersFrom(minIndex: number): readonly (readonly [MemberId, DigestResponse])[] {
     return [...this.answers].filter(([, { index }]) => index >= minIndex)
   }
 
   /** Returns the peers whose digest is confirmed by enough members, best candidate first. */
-  private senders(minIndex: number): readonly (readonly [MemberId, StateAnswer])[] {
+  private senders(minIndex: number): readonly (readonly [MemberId, DigestResponse])[] {
     const answers = this.answersFrom(minIndex)
-    const { connected, isTrue } = this.options
-    const isRight = (answer: StateAnswer): boolean => {
+    const { connected, canVouch: isTrue } = this.options
+    const isRight = (answer: DigestResponse): boolean => {
       const same = answers.filter(([, other]) => isSame(answer, other))
       return isTrue(
         same.map(([id]) => id),
@@ -96,37 +96,38 @@ export class StateSearch implements StateChecks {
       )
     }
     return answers
-      .filter(([id, answer]) => !this.liars.has(id) && connected(id) && isRight(answer))
+      .filter(([id, answer]) => !this.faultyPeers.has(id) && connected(id) && isRight(answer))
       .sort(([a, one], [b, other]) => this.timesOf(a) - this.timesOf(b) || one.bytes - other.bytes)
   }
 
-  answered(from: MemberId, answer: StateAnswer): void {
+  answered(from: MemberId, answer: DigestResponse): void {
     this.answers.set(from, answer)
     const { search } = this
     if (search !== undefined && this.senders(search.minIndex).length > 0) this.options.found(search.minIndex)
   }
 
-  promiseOf(from: MemberId): { readonly bytes: number; readonly patienceMs: number } | undefined {
-    const promised = this.promised.get(from)
-    if (promised === undefined) return undefined
-    const { answer, times } = promised
+  expectedFrom(from: MemberId): { readonly bytes: number; readonly patienceMs: number } | undefined {
+    const requested = this.requested.get(from)
+    if (requested === undefined) return undefined
+    const { answer, times } = requested
     // The timeout doubles with each attempt, in case the network is slow.
     return { bytes: answer.bytes, patienceMs: (patienceMs + answer.bytes / bytesPerMs) * 2 ** (times - 1) }
   }
 
   async check(from: MemberId, state: KvView): Promise<void> {
-    const answer = this.promised.get(from)?.answer
+    const answer = this.requested.get(from)?.answer
     const digest = answer && (await digestOf(state, answer.salt, this.options.ports, () => this.isOver))
     if (answer === undefined || digest === undefined || !equalBytes(digest.sum, answer.sum))
       throw new NitroError('SnapshotInvalid', 'the state is not the one that other members have')
   }
 
   failed(from: MemberId, error: unknown): void {
-    if (!isNitroError(error) || !falseCodes.includes(error.code)) return
+    if (!isNitroError(error) || !senderFaultCodes.includes(error.code)) return
     this.options.ports.logger.warn({ from, reason: messageOf(error) }, 'a member has sent a false state')
-    this.liars.add(from)
+    this.faultyPeers.add(from)
     // More than f members can't be Byzantine, so the fault must be elsewhere.
-    if (this.options.isTrue([...this.liars], this.promised.get(from)?.answer.index ?? Infinity)) this.liars.clear()
+    if (this.options.canVouch([...this.faultyPeers], this.requested.get(from)?.answer.index ?? Infinity))
+      this.faultyPeers.clear()
   }
 
   viewAt(index: number): StateView {
@@ -138,6 +139,6 @@ export class StateSearch implements StateChecks {
   }
 }
 
-function isSame(one: StateAnswer, other: StateAnswer): boolean {
+function isSame(one: DigestResponse, other: DigestResponse): boolean {
   return one.index === other.index && latin1(one.salt) === latin1(other.salt) && equalBytes(one.sum, other.sum)
 }

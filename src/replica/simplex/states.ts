@@ -7,18 +7,18 @@ import type { Base, FinalBlock, MemberId } from '../../../consensus/simplex/inde
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch, Batches } from './batches.ts'
-import type { Electorate } from './electorate.ts'
-import { KeptState } from './kept-state.ts'
+import type { VoterSet } from './electorate.ts'
+import { Checkpoints } from './kept-state.ts'
 import { marksEveryMs } from './marks.ts'
 import { readStateFrame } from './state-frames.ts'
 import { StateSearch } from './state-search.ts'
 
 /** The parts of the BFT ordering that state transfer uses. */
-export interface StatesOrder {
+export interface OrderingParts {
   readonly batches: Batches
   /** The present view. */
   readonly term: () => number
-  readonly electorate: Electorate
+  readonly voterSet: VoterSet
   /** The last final block whose ancestors are all here. */
   readonly tip: () => Pick<Base, 'hash' | 'nextIndex'> | undefined
   readonly neededFrom: () => number
@@ -27,20 +27,20 @@ export interface StatesOrder {
   readonly tell: (to: MemberId, frame: Uint8Array) => void
 }
 
-export class States extends StateSearch {
-  private readonly kept: KeptState
+export class BftStateChecks extends StateSearch {
+  private readonly checkpoints: Checkpoints
 
-  constructor({ events, parts, peers, ports, sizes, standing, viewHere }: RaftOptions, order: StatesOrder) {
-    const { batches, electorate, neededFrom, submit, tell, term, tip } = order
+  constructor({ events, parts, peers, ports, sizes, memberStatus, viewHere }: RaftOptions, order: OrderingParts) {
+    const { batches, voterSet, neededFrom, submit, tell, term, tip } = order
     super({
       ports,
-      isTrue: (members, index) => electorate.isTrue(members, index),
+      canVouch: (members, index) => voterSet.canVouch(members, index),
       connected: (id) => peers.connected(id),
-      tellAll: (frame) => tell(0, frame),
+      broadcast: (frame) => tell(0, frame),
       found: (minIndex) => events.needState(minIndex),
-      viewAt: (index) => this.kept.viewAt(index),
+      viewAt: (index) => this.checkpoints.viewAt(index),
     })
-    this.kept = new KeptState({
+    this.checkpoints = new Checkpoints({
       ports,
       neededFrom,
       viewHere,
@@ -48,7 +48,7 @@ export class States extends StateSearch {
       send: tell,
       end: () => {
         const end = tip()
-        const index = standing.machine?.appliedIndex
+        const index = memberStatus.machine?.appliedIndex
         return end === undefined || end.nextIndex - 1 !== index ? undefined : { index, salt: fromLatin1(end.hash) }
       },
       propose: () => {
@@ -57,46 +57,46 @@ export class States extends StateSearch {
       },
       damaged: (error) => {
         // Otherwise the state is being replaced already.
-        if (standing.machine !== undefined) events.failed(error)
+        if (memberStatus.machine !== undefined) events.failed(error)
       },
     })
   }
 
   /** Entries after this index must not be compacted. */
   get neededFrom(): number {
-    return this.kept.neededFrom
+    return this.checkpoints.neededFrom
   }
 
   /** An entry that is about to be applied is a mark. */
   marked(index: number, { hash }: FinalBlock): void {
-    this.kept.expect({ index, salt: fromLatin1(hash) })
+    this.checkpoints.expect({ index, salt: fromLatin1(hash) })
   }
 
   /** The entry at this index was applied, and nothing after it. */
   applied(index: number): void {
-    this.kept.applied(index)
+    this.checkpoints.applied(index)
   }
 
   /** Releases the checkpoint after this member's state was replaced. */
-  jumped(): void {
-    this.kept.release()
+  stateReplaced(): void {
+    this.checkpoints.release()
   }
 
   /** Takes a frame about states. Throws `MalformedFrame`. */
-  hear(from: MemberId, payload: Uint8Array): void {
+  receive(from: MemberId, payload: Uint8Array): void {
     const frame = readStateFrame(payload)
     if ('sum' in frame) this.answered(from, frame)
-    else this.kept.asked(from, frame)
+    else this.checkpoints.handleRequest(from, frame)
   }
 
   /** Called once a tick. */
   tick(): void {
-    this.kept.tick()
+    this.checkpoints.tick()
   }
 
   /** Resolves when no state is being read. */
   async idle(): Promise<void> {
     this.stop()
-    await this.kept.stop()
+    await this.checkpoints.stop()
   }
 }

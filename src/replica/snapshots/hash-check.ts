@@ -22,7 +22,7 @@ const roundsKept = 8
 /** Collects hashes by index, and compares this node's hash with them. */
 export class HashCheck {
   /** The reported hashes by node and index. Each node has its own limit, so it can't evict another node's hashes. */
-  private readonly told = new Map<number, Map<number, string>>()
+  private readonly reported = new Map<number, Map<number, string>>()
   /** Highest index at which a quorum agreed with this node. */
   agreedIndex = 0
 
@@ -36,19 +36,19 @@ export class HashCheck {
     hash: Uint8Array,
     self: number,
     voters: readonly number[],
-    liarsMax?: number,
+    faultyMax?: number,
   ): HashVerdict {
     if (index % hashInterval !== 0 || index <= this.agreedIndex) return 'undecided'
     this.keep(index, from, hex(hash))
-    const mine = this.told.get(self)?.get(index)
+    const mine = this.reported.get(self)?.get(index)
     if (mine === undefined) return 'undecided'
     const counts = new Map<string, number>()
     for (const id of voters) {
-      const text = this.told.get(id)?.get(index)
-      if (text !== undefined && (liarsMax === undefined || id !== self)) counts.set(text, (counts.get(text) ?? 0) + 1)
+      const text = this.reported.get(id)?.get(index)
+      if (text !== undefined && (faultyMax === undefined || id !== self)) counts.set(text, (counts.get(text) ?? 0) + 1)
     }
     // Of f + 1 members, at least one is honest.
-    const enough = liarsMax === undefined ? Math.floor(voters.length / 2) + 1 : liarsMax + 1
+    const enough = faultyMax === undefined ? Math.floor(voters.length / 2) + 1 : faultyMax + 1
     for (const [text, count] of counts) {
       if (count < enough) continue
       if (text !== mine) return 'diverged'
@@ -59,8 +59,8 @@ export class HashCheck {
   }
 
   private keep(index: number, from: number, text: string): void {
-    const rounds = this.told.get(from) ?? new Map<number, string>()
-    this.told.set(from, rounds.set(index, text))
+    const rounds = this.reported.get(from) ?? new Map<number, string>()
+    this.reported.set(from, rounds.set(index, text))
     while (rounds.size > roundsKept) rounds.delete(Math.min(...rounds.keys()))
   }
 }
@@ -85,7 +85,7 @@ export interface HashExchangeOptions {
   readonly selfId: number
   readonly members: () => Configuration
   /** Returns f for a cluster of this size; undefined without BFT. */
-  readonly liarsAmong?: (members: number) => number | undefined
+  readonly faultyAmong?: (members: number) => number | undefined
   readonly send: (to: number, note: Uint8Array) => void
   /** Called when this node's state at `index` differs from the state of a quorum. */
   readonly diverged: (index: number) => void
@@ -106,23 +106,23 @@ export class HashExchange {
   }
 
   /** Sends this node's hash at an index to every peer. */
-  tell(index: number, hash: Uint8Array): void {
+  broadcast(index: number, hash: Uint8Array): void {
     const { selfId, members, send } = this.options
     const note = encodeHashNote(index, hash)
     for (const member of members().members) if (member.id !== selfId) send(member.id, note)
-    this.judge(index, selfId, hash)
+    this.compare(index, selfId, hash)
   }
 
   /** Takes another node's hash. Throws `MalformedFrame`. */
-  hear(from: number, payload: Uint8Array): void {
+  receive(from: number, payload: Uint8Array): void {
     const { index, hash } = decodeHashNote(payload)
-    this.judge(index, from, hash)
+    this.compare(index, from, hash)
   }
 
-  private judge(index: number, from: number, hash: Uint8Array): void {
-    const { selfId, members, diverged, liarsAmong } = this.options
+  private compare(index: number, from: number, hash: Uint8Array): void {
+    const { selfId, members, diverged, faultyAmong } = this.options
     const { voters } = members().confState
-    const verdict = this.check.add(index, from, hash, selfId, voters, liarsAmong?.(voters.length))
+    const verdict = this.check.add(index, from, hash, selfId, voters, faultyAmong?.(voters.length))
     if (verdict === 'diverged') diverged(index)
   }
 }

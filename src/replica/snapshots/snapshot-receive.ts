@@ -21,7 +21,7 @@ export interface ReceivedState {
   readonly message: Message | undefined
 }
 
-export interface ReceivingOptions {
+export interface IncomingSnapshotOptions {
   readonly id: number
   readonly from: number
   readonly message: Message | undefined
@@ -47,15 +47,15 @@ interface Target {
   readonly reader: SnapshotReceiver
 }
 
-export class Receiving {
-  readonly options: ReceivingOptions
+export class IncomingSnapshot {
+  readonly options: IncomingSnapshotOptions
   private readonly queue: { readonly number: number; readonly chunk: Uint8Array }[] = []
   private next = 0
   private working = false
   private over = false
   private target: Promise<Target> | undefined
 
-  constructor(options: ReceivingOptions) {
+  constructor(options: IncomingSnapshotOptions) {
     this.options = options
   }
 

@@ -14,7 +14,7 @@ const idleMs = 30_000
 /** After so much silence the receiver is asked again: its last message may have been lost while its control link was down. */
 const remindMs = 3_000
 
-export interface SendingOptions {
+export interface OutgoingSnapshotOptions {
   readonly id: number
   readonly to: number
   readonly index: number
@@ -35,8 +35,8 @@ export interface SendingOptions {
   readonly finished: (ok: boolean) => void
 }
 
-export class Sending {
-  readonly options: SendingOptions
+export class OutgoingSnapshot {
+  readonly options: OutgoingSnapshotOptions
   private readonly window = new Map<number, Uint8Array>()
   private begun = false
   private generated = 0
@@ -48,7 +48,7 @@ export class Sending {
   private lastMs: number
   private remindedMs: number
 
-  constructor(options: SendingOptions) {
+  constructor(options: OutgoingSnapshotOptions) {
     this.options = options
     this.lastMs = options.nowMs()
     this.remindedMs = this.lastMs
@@ -73,7 +73,7 @@ export class Sending {
     const { id, sendChunk, windowChunks = 16 } = this.options
     while (!this.over) {
       if (!this.begun) {
-        if (!this.tellBegin()) return
+        if (!this.sendBegin()) return
         this.begun = true
         this.sent = this.first
       }
@@ -90,7 +90,7 @@ export class Sending {
     }
   }
 
-  private tellBegin(): boolean {
+  private sendBegin(): boolean {
     const { id, repair, message, sendControl } = this.options
     return sendControl(encodeControl({ type: 'begin', id, repair, first: this.first, message }))
   }
@@ -125,7 +125,7 @@ export class Sending {
       return
     }
     // The receiver answers with the chunk that it wants next, or that it has everything.
-    if (this.begun && nowMs - Math.max(this.lastMs, this.remindedMs) > remindMs && this.tellBegin()) {
+    if (this.begun && nowMs - Math.max(this.lastMs, this.remindedMs) > remindMs && this.sendBegin()) {
       this.remindedMs = nowMs
     }
     this.pump()

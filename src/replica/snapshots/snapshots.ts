@@ -17,9 +17,9 @@ import type { MemberSender } from '../members/peers.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { decodeChunk, decodeControl, encodeControl } from './snapshot-frames.ts'
 import type { SnapshotControl } from './snapshot-frames.ts'
-import { Receiving } from './snapshot-receive.ts'
+import { IncomingSnapshot } from './snapshot-receive.ts'
 import type { ReceivedState } from './snapshot-receive.ts'
-import { Sending } from './snapshot-send.ts'
+import { OutgoingSnapshot } from './snapshot-send.ts'
 
 export type { ReceivedState } from './snapshot-receive.ts'
 
@@ -44,7 +44,7 @@ export interface SnapshotsOptions {
   readonly checks?: StateChecks | undefined
 }
 
-const sendingsMax = 2
+const outgoingMax = 2
 const bufferedMax = 4 << 20
 /** How long the log above a snapshot is kept after the snapshot arrived, because its receiver still needs that log. */
 const holdMs = 10_000
@@ -56,15 +56,15 @@ const resumptionMs = 3_000
 
 export class Snapshots {
   private readonly options: SnapshotsOptions
-  private readonly sendings = new Map<number, Sending>()
+  private readonly outgoing = new Map<number, OutgoingSnapshot>()
   /** Peers to which a snapshot is about to begin, and whether it is a repair. */
   private readonly starting = new Map<number, boolean>()
   private readonly holds: { readonly index: number; readonly untilMs: number }[] = []
-  private receiving: Receiving | undefined
+  private receiving: IncomingSnapshot | undefined
   /** A fully received state that has been offered to the core. */
   private staged: { readonly state: ReceivedState; accepted: boolean } | undefined
   /** The last snapshot that was received completely, in case its sender did not hear of that. */
-  private whole: { readonly from: number; readonly id: number } | undefined
+  private lastCompleted: { readonly from: number; readonly id: number } | undefined
   private cleared: Promise<void> = Promise.resolve()
   /** Starts at a random number, so that a receiver does not take this process's snapshots for those of an earlier process. */
   private nextId: number
@@ -91,7 +91,7 @@ export class Snapshots {
   /** The log must not be compacted beyond this index. */
   get neededFrom(): number {
     let index = Number.MAX_SAFE_INTEGER
-    for (const sending of this.sendings.values()) index = Math.min(index, sending.options.index)
+    for (const sending of this.outgoing.values()) index = Math.min(index, sending.options.index)
     for (const hold of this.holds) index = Math.min(index, hold.index)
     return index
   }
@@ -117,12 +117,12 @@ export class Snapshots {
     const refuse = (): void => {
       if (!repair) this.options.finished(to, false)
     }
-    const other = this.sendings.get(to)?.options.repair ?? this.starting.get(to)
+    const other = this.outgoing.get(to)?.options.repair ?? this.starting.get(to)
     // The core waits for the outcome of its snapshot. A running repair would never report one, so the request fails at
     // once.
     if (other !== undefined) return other ? refuse() : undefined
     // BFT has no such limit, because Byzantine members could occupy the slots and keep an honest one from its state.
-    const isFull = checks === undefined && this.sendings.size + this.starting.size >= sendingsMax
+    const isFull = checks === undefined && this.outgoing.size + this.starting.size >= outgoingMax
     if (isFull || this.stopped) return refuse()
     this.starting.set(to, repair)
     const term = this.options.term()
@@ -135,7 +135,7 @@ export class Snapshots {
     const { ports, send } = this.options
     const id = this.nextId++
     const chunks = chunksOf(ports.crypto, position, view)
-    const sending = new Sending({
+    const sending = new OutgoingSnapshot({
       id,
       to,
       index: position.index,
@@ -154,7 +154,7 @@ export class Snapshots {
         if (isNitroError(error, 'StateDamaged')) this.options.unable(error)
       },
     })
-    this.sendings.set(to, sending)
+    this.outgoing.set(to, sending)
     ports.logger.info({ to, index: position.index, repair }, 'sending a snapshot')
   }
 
@@ -170,7 +170,7 @@ export class Snapshots {
   }
 
   private sendingEnded(to: number, index: number, repair: boolean, ok: boolean): void {
-    this.sendings.delete(to)
+    this.outgoing.delete(to)
     if (ok) {
       this.holds.push({ index, untilMs: this.nowMs() + holdMs })
       this.options.ports.metrics.add('nitrostate_snapshots_sent_total')
@@ -180,7 +180,7 @@ export class Snapshots {
 
   /** This node does not lead any more: ends its snapshots for followers, which are of no use then. */
   stepDown(): void {
-    for (const sending of [...this.sendings.values()]) if (!sending.options.repair) sending.finish(false)
+    for (const sending of [...this.outgoing.values()]) if (!sending.options.repair) sending.finish(false)
   }
 
   // ---- receiving
@@ -224,10 +224,10 @@ export class Snapshots {
         this.offered(from, control)
         return
       case 'want':
-        if (this.sendings.get(from)?.options.id === control.id) this.sendings.get(from)?.want(control)
+        if (this.outgoing.get(from)?.options.id === control.id) this.outgoing.get(from)?.want(control)
         return
       case 'done':
-        if (this.sendings.get(from)?.options.id === control.id) this.sendings.get(from)?.finish(control.ok)
+        if (this.outgoing.get(from)?.options.id === control.id) this.outgoing.get(from)?.finish(control.ok)
         return
       case 'request':
         this.requested(from, control.minIndex)
@@ -237,7 +237,7 @@ export class Snapshots {
   /** A member without state asks for one. A node that has no whole state itself, or an older one, does not answer. */
   private requested(from: number, minIndex: number): void {
     const { flusher } = this.options
-    if (flusher.whole && flusher.durable.index >= minIndex) this.launch(from, true, minIndex)
+    if (flusher.isIntact && flusher.durable.index >= minIndex) this.launch(from, true, minIndex)
   }
 
   private offered(from: number, begin: Extract<SnapshotControl, { type: 'begin' }>): void {
@@ -247,12 +247,12 @@ export class Snapshots {
     const same = current?.options.from === from && current.options.id === id
     const send = (payload: Uint8Array): void =>
       void this.options.send(from, 'control', frameKinds.snapshotControl, payload)
-    const promise = checks?.promiseOf(from)
-    const isStrange = promise === undefined || !repair || (current !== undefined && !same)
-    if (checks !== undefined && isStrange) return send(encodeControl({ type: 'done', id, ok: false }))
+    const promise = checks?.expectedFrom(from)
+    const isUnsolicited = promise === undefined || !repair || (current !== undefined && !same)
+    if (checks !== undefined && isUnsolicited) return send(encodeControl({ type: 'done', id, ok: false }))
     this.heard()
     if (same && current.resume(begin.first)) return
-    if (this.whole?.from === from && this.whole.id === id) {
+    if (this.lastCompleted?.from === from && this.lastCompleted.id === id) {
       send(encodeControl({ type: 'done', id, ok: true }))
       return
     }
@@ -268,7 +268,7 @@ export class Snapshots {
     this.discardReceiving()
     this.discardStaged()
     this.endMs = this.nowMs() + (promise?.patienceMs ?? Infinity)
-    this.receiving = new Receiving({
+    this.receiving = new IncomingSnapshot({
       id,
       from,
       message: repair ? undefined : this.checked(from, message),
@@ -279,7 +279,7 @@ export class Snapshots {
       cleared: this.cleared,
       send,
       completed: (state) => {
-        this.whole = { from, id }
+        this.lastCompleted = { from, id }
         this.completed(state)
       },
       unable: (error) => this.options.unable(error),
@@ -367,12 +367,12 @@ export class Snapshots {
 
   /** The bulk link to a peer has room again. */
   pump(id: number): void {
-    this.sendings.get(id)?.pump()
+    this.outgoing.get(id)?.pump()
   }
 
   /** Both links to a peer are up. */
   linkUp(id: number): void {
-    this.sendings.get(id)?.linkUp()
+    this.outgoing.get(id)?.linkUp()
     if (this.receiving?.options.from === id) {
       this.silentUntilMs = Math.min(this.silentUntilMs, this.nowMs() + resumptionMs)
     }
@@ -382,7 +382,7 @@ export class Snapshots {
   /** Called once a tick: ends what is overdue, and asks again for a state that this node needs. */
   tick(): void {
     this.ticks++
-    for (const sending of [...this.sendings.values()]) sending.tick()
+    for (const sending of [...this.outgoing.values()]) sending.tick()
     const nowMs = this.nowMs()
     while ((this.holds[0]?.untilMs ?? Number.MAX_SAFE_INTEGER) < nowMs) this.holds.shift()
     if (this.receiving?.idle === true && nowMs > Math.min(this.silentUntilMs, this.endMs)) this.discardReceiving()
@@ -391,7 +391,7 @@ export class Snapshots {
 
   stop(): void {
     this.stopped = true
-    for (const sending of [...this.sendings.values()]) sending.finish(false)
+    for (const sending of [...this.outgoing.values()]) sending.finish(false)
     this.discardReceiving()
     this.discardStaged()
   }

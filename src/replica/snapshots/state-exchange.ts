@@ -40,10 +40,10 @@ export class StateExchange {
 
   /** Switches to a received state, after any replacement still in progress. */
   install(received: ReceivedState): Promise<void> {
-    return this.inTurn(() => this.switchTo(received))
+    return this.enqueue(() => this.switchTo(received))
   }
 
-  private inTurn(run: () => Promise<void>): Promise<void> {
+  private enqueue(run: () => Promise<void>): Promise<void> {
     const done = this.last.then(run)
     this.last = done.catch(() => undefined)
     return done
@@ -78,7 +78,7 @@ export class StateExchange {
     applier.abandonEntry()
     applier.exchange(undefined)
     const paused = flusher.pause()
-    await this.inTurn(async () => {
+    await this.enqueue(async () => {
       await paused
       // A snapshot that was on its way may have replaced the damaged state already.
       if (applier.machine === undefined) snapshots.fetch(reached)

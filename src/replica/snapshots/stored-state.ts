@@ -60,7 +60,7 @@ export class StoredState {
       buffered: (to) => peers.bufferedBytes(to, 'bulk'),
       askable: () => options.members().filter((id) => id !== parts.raftId && peers.connected(id)),
       received: (state) => {
-        if (state.message !== undefined) ordering.snapshotHere(state.message)
+        if (state.message !== undefined) ordering.snapshotReceived(state.message)
         else this.exchange.install(state).catch(failed)
       },
       finished: (to, ok) => ordering.snapshotSent(to, ok),

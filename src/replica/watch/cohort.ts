@@ -9,7 +9,7 @@
 import { ByteWriter, emptyBytes } from '../../../base/index.ts'
 import { writeEvent } from '../../../execution/index.ts'
 import type { Caller, EventView } from '../../../execution/index.ts'
-import type { Group, Matcher } from './matcher.ts'
+import type { WatchGroup, Matcher } from './matcher.ts'
 import type { EventBuffer, EventSource, WatchOutlet } from './types.ts'
 
 export interface PassSizes {
@@ -21,13 +21,13 @@ export interface PassSizes {
   readonly bytesMax: number
 }
 
-const usualPass: PassSizes = { events: 1024, bytes: 256 << 10, bytesMax: 1 << 20 }
+const defaultPassSizes: PassSizes = { events: 1024, bytes: 256 << 10, bytesMax: 1 << 20 }
 
 /** One open watch. */
 export class Watcher {
   readonly id: number
   readonly outlet: WatchOutlet
-  readonly group: Group
+  readonly group: WatchGroup
   readonly caller: Caller
   /** Bytes that may still be sent to the watcher; the last buffer may take this below 0. */
   creditBytes: number
@@ -38,9 +38,9 @@ export class Watcher {
   position = 0
   /** While left behind: whether the watcher has got a part of that revision. */
   midway = false
-  over = false
+  isClosed = false
 
-  constructor(id: number, outlet: WatchOutlet, group: Group, caller: Caller, creditBytes: number) {
+  constructor(id: number, outlet: WatchOutlet, group: WatchGroup, caller: Caller, creditBytes: number) {
     this.id = id
     this.outlet = outlet
     this.group = group
@@ -98,12 +98,12 @@ export class Cohort {
   revision: number
   position: number
   size = 0
-  private members = new Map<Group, Set<Watcher>>()
+  private members = new Map<WatchGroup, Set<Watcher>>()
   /** Groups that got a part of `revision`. */
-  private midway = new Set<Group>()
+  private midway = new Set<WatchGroup>()
   private readonly sizes: PassSizes
 
-  constructor(revision: number, position: number, sizes: PassSizes = usualPass) {
+  constructor(revision: number, position: number, sizes: PassSizes = defaultPassSizes) {
     this.sizes = sizes
     this.revision = revision
     this.position = position
@@ -146,7 +146,7 @@ export class Cohort {
 
   /** Makes one pass. Throws `Compacted` or `StateDamaged`; then no watcher got anything. */
   pass(source: EventSource, matcher: Matcher, events: PassEvents): void {
-    const drafts = new Map<Group, Draft>()
+    const drafts = new Map<WatchGroup, Draft>()
     const from = { revision: this.revision, position: this.position }
     const to = this.collect(source, matcher, drafts)
     const wasMidway = this.midway
@@ -187,14 +187,14 @@ export class Cohort {
   private collect(
     source: EventSource,
     matcher: Matcher,
-    drafts: Map<Group, Draft>,
+    drafts: Map<WatchGroup, Draft>,
   ): { revision: number; position: number } {
     const { revision: fromRevision, position: fromPosition, members, sizes } = this
     let to = { revision: source.revision + 1, position: 0 }
     let visited = 0
     let sizeBytes = 0
     let event: EventView
-    const take = (group: Group): void => {
+    const take = (group: WatchGroup): void => {
       if (!members.has(group)) return
       let draft = drafts.get(group)
       if (draft === undefined) {
@@ -223,7 +223,7 @@ export class Cohort {
   }
 
   private give(
-    group: Group,
+    group: WatchGroup,
     buffer: EventBuffer,
     revision: number,
     position: number,

@@ -35,7 +35,7 @@ export interface WatchHubOptions {
 }
 
 const sliceMs = 5
-const watchersPerLook = 256
+const watchersPerClockCheck = 256
 const barrierTimeoutMs = 5_000
 const watchesMax = 100_000
 /** Idle watchers get a progress notification after this many revisions, or after `progressMs`. */
@@ -63,10 +63,10 @@ export class WatchHub implements PassEvents, Watching {
   /** Cohorts inside a revision that the state does not have, because an older state replaced it. */
   private readonly ahead: Cohort[] = []
   /** Watches that requested a progress notification for when they have caught up. */
-  private readonly asked = new Set<Watcher>()
+  private readonly progressRequests = new Set<Watcher>()
   private readonly touched = new Set<WatchOutlet>()
   private scheduled = false
-  private toldRevision = 0
+  private notifiedRevision = 0
   private gateVersion = 0
   private reviewing: Generator<Watcher, undefined> | undefined
   private progressTimer: Timer | undefined
@@ -113,7 +113,7 @@ export class WatchHub implements PassEvents, Watching {
   }
 
   private begin(watcher: Watcher, fromRevision: number): void {
-    if (watcher.over) return
+    if (watcher.isClosed) return
     const refusal = this.refusal(watcher)
     if (refusal !== undefined) return this.end(watcher, refusal)
     this.touch(watcher.outlet)
@@ -137,14 +137,14 @@ export class WatchHub implements PassEvents, Watching {
     if (version !== this.gateVersion) this.reviewing = this.all()
     this.gateVersion = version
     const untilMs = clock.monotonicMs() + sliceMs
-    for (let sinceLook = 1; this.reviewing !== undefined; sinceLook++) {
+    for (let sinceClockCheck = 1; this.reviewing !== undefined; sinceClockCheck++) {
       const next = this.reviewing.next()
       if (next.done === true) this.reviewing = undefined
       else {
         const refusal = this.refusal(next.value)
         if (refusal !== undefined) this.end(next.value, refusal)
       }
-      if (sinceLook % watchersPerLook === 0 && clock.monotonicMs() >= untilMs) break
+      if (sinceClockCheck % watchersPerClockCheck === 0 && clock.monotonicMs() >= untilMs) break
     }
     return this.reviewing === undefined
   }
@@ -205,14 +205,14 @@ export class WatchHub implements PassEvents, Watching {
     const watcher = this.find(outlet, id)
     if (watcher === undefined) return
     watcher.creditBytes += bytes
-    this.goOn(watcher)
+    this.resume(watcher)
   }
 
   roomAgain(outlet: WatchOutlet): void {
-    for (const watcher of this.outlets.get(outlet)?.values() ?? []) this.goOn(watcher)
+    for (const watcher of this.outlets.get(outlet)?.values() ?? []) this.resume(watcher)
   }
 
-  private goOn(watcher: Watcher): void {
+  private resume(watcher: Watcher): void {
     if (watcher.cohort !== undefined || watcher.revision === 0 || !watcher.canTake) return
     this.left--
     this.join(watcher)
@@ -221,7 +221,7 @@ export class WatchHub implements PassEvents, Watching {
   askProgress(outlet: WatchOutlet, id: number): void {
     const watcher = this.find(outlet, id)
     if (watcher === undefined) return
-    this.asked.add(watcher)
+    this.progressRequests.add(watcher)
     this.wake()
   }
 
@@ -231,12 +231,12 @@ export class WatchHub implements PassEvents, Watching {
   }
 
   private forget(watcher: Watcher): void {
-    if (watcher.over) return
-    watcher.over = true
+    if (watcher.isClosed) return
+    watcher.isClosed = true
     if (watcher.cohort === undefined && watcher.revision > 0) this.left--
     watcher.cohort?.remove(watcher)
     this.matcher.leave(watcher.group)
-    this.asked.delete(watcher)
+    this.progressRequests.delete(watcher)
     const known = this.outlets.get(watcher.outlet)
     known?.delete(watcher.id)
     if (known?.size === 0) this.outlets.delete(watcher.outlet)
@@ -244,7 +244,7 @@ export class WatchHub implements PassEvents, Watching {
   }
 
   private end(watcher: Watcher, error: NitroError): void {
-    if (watcher.over) return
+    if (watcher.isClosed) return
     this.forget(watcher)
     this.touch(watcher.outlet)
     watcher.outlet.ended(watcher.id, error)
@@ -270,7 +270,7 @@ export class WatchHub implements PassEvents, Watching {
     if (source !== undefined && source.damage === undefined) {
       if (this.reviewed()) {
         this.advance(source)
-        this.tellProgress(source)
+        this.notifyProgress(source)
       } else this.wake()
     }
     // An outlet that hears of events may open or close watches at once, which changes `touched`.
@@ -323,28 +323,28 @@ export class WatchHub implements PassEvents, Watching {
     this.touched.add(watcher.outlet)
   }
 
-  private tellProgress(source: EventSource): void {
-    for (const watcher of this.asked) {
+  private notifyProgress(source: EventSource): void {
+    for (const watcher of this.progressRequests) {
       if (!hasAll(watcher, source) || (watcher.cohort as Cohort).revision > source.revision + 1) continue
-      this.asked.delete(watcher)
+      this.progressRequests.delete(watcher)
       watcher.outlet.progress(watcher.id, source.revision)
       this.touched.add(watcher.outlet)
     }
-    const since = source.revision - this.toldRevision
-    if (since >= progressRevisions) this.tellAll(source)
+    const since = source.revision - this.notifiedRevision
+    if (since >= progressRevisions) this.notifyAll(source)
     else if (since > 0) {
       this.progressTimer ??= this.options.scheduler.after(progressMs, () => {
         this.progressTimer = undefined
         const now = this.options.source()
         if (now === undefined || now.damage !== undefined || this.stopped !== undefined) return
-        this.tellAll(now)
+        this.notifyAll(now)
         this.wake()
       })
     }
   }
 
-  private tellAll(source: EventSource): void {
-    this.toldRevision = source.revision
+  private notifyAll(source: EventSource): void {
+    this.notifiedRevision = source.revision
     for (const [outlet, known] of this.outlets) {
       const behind = this.behind(outlet, source)
       if (behind.length === known.size) continue

@@ -11,7 +11,7 @@ import type { EventKind, EventView } from '../../../execution/index.ts'
 import type { WatchSpec } from './types.ts'
 
 /** All watchers of one {@link WatchSpec}. */
-export class Group {
+export class WatchGroup {
   readonly spec: WatchSpec
   /** Open watches. */
   size = 0
@@ -32,23 +32,23 @@ export class Group {
 }
 
 /** Groups by the length of a prefix, then by the prefix. */
-type Beginnings = Map<number, Map<string, Group[]>>
+type PrefixIndex = Map<number, Map<string, WatchGroup[]>>
 
 /** All groups, arranged by the keys that they match. */
 export class Matcher {
-  private readonly groups = new Map<string, Group>()
-  private readonly keys = new Map<string, Group[]>()
-  private readonly prefixes: Beginnings = new Map()
+  private readonly groups = new Map<string, WatchGroup>()
+  private readonly keys = new Map<string, WatchGroup[]>()
+  private readonly prefixes: PrefixIndex = new Map()
   /** Groups by the common prefix of their range. Not every key with that prefix is in the range. */
-  private readonly stems: Beginnings = new Map()
-  private readonly ranges: Group[] = []
+  private readonly stems: PrefixIndex = new Map()
+  private readonly ranges: WatchGroup[] = []
 
   /** Adds a watch to the group of a spec, and returns the group. */
-  enter(spec: WatchSpec): Group {
+  enter(spec: WatchSpec): WatchGroup {
     const name = nameOf(spec)
     let group = this.groups.get(name)
     if (group === undefined) {
-      group = new Group(spec)
+      group = new WatchGroup(spec)
       this.groups.set(name, group)
       this.place(group)
     }
@@ -56,7 +56,7 @@ export class Matcher {
     return group
   }
 
-  leave(group: Group): void {
+  leave(group: WatchGroup): void {
     group.size--
     if (group.size > 0) return
     const { spec } = group
@@ -65,25 +65,25 @@ export class Matcher {
     if (place === 'keys') drop(this.keys, spec.start, group)
     else if (place === 'ranges') this.ranges.splice(this.ranges.indexOf(group), 1)
     else {
-      const sameLength = place.beginnings.get(place.length) as Map<string, Group[]>
+      const sameLength = place.beginnings.get(place.length) as Map<string, WatchGroup[]>
       drop(sameLength, spec.start.slice(0, place.length), group)
       if (sameLength.size === 0) place.beginnings.delete(place.length)
     }
   }
 
-  private place(group: Group): void {
+  private place(group: WatchGroup): void {
     const { spec } = group
     const place = this.placeOf(spec)
     if (place === 'keys') add(this.keys, spec.start, group)
     else if (place === 'ranges') this.ranges.push(group)
     else {
-      const sameLength = place.beginnings.get(place.length) ?? new Map<string, Group[]>()
+      const sameLength = place.beginnings.get(place.length) ?? new Map<string, WatchGroup[]>()
       place.beginnings.set(place.length, sameLength)
       add(sameLength, spec.start.slice(0, place.length), group)
     }
   }
 
-  private placeOf(spec: WatchSpec): 'keys' | 'ranges' | { readonly beginnings: Beginnings; readonly length: number } {
+  private placeOf(spec: WatchSpec): 'keys' | 'ranges' | { readonly beginnings: PrefixIndex; readonly length: number } {
     if (spec.end === `${spec.start}\0`) return 'keys'
     const prefix = prefixLength(spec)
     if (prefix !== undefined) return { beginnings: this.prefixes, length: prefix }
@@ -92,7 +92,7 @@ export class Matcher {
   }
 
   /** Visits every group that an event concerns. */
-  match(event: EventView, visit: (group: Group) => void): void {
+  match(event: EventView, visit: (group: WatchGroup) => void): void {
     const { key, kind } = event
     const exact = this.keys.get(key)
     if (exact !== undefined) for (const group of exact) if (group.wants(kind)) visit(group)
@@ -127,14 +127,14 @@ function nameOf({ start, end, puts, deletes, emits, previous }: WatchSpec): stri
   return `${start.length}:${start}${end === undefined ? '' : `:${end}`}/${bits}`
 }
 
-function add(map: Map<string, Group[]>, key: string, group: Group): void {
+function add(map: Map<string, WatchGroup[]>, key: string, group: WatchGroup): void {
   const list = map.get(key)
   if (list === undefined) map.set(key, [group])
   else list.push(group)
 }
 
-function drop(map: Map<string, Group[]>, key: string, group: Group): void {
-  const list = map.get(key) as Group[]
+function drop(map: Map<string, WatchGroup[]>, key: string, group: WatchGroup): void {
+  const list = map.get(key) as WatchGroup[]
   if (list.length === 1) map.delete(key)
   else list.splice(list.indexOf(group), 1)
 }

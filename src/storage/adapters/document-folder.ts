@@ -11,15 +11,15 @@ import { levelFactory } from './level.ts'
 import { nodeFiles } from './node-files.ts'
 
 /** When this process began, by a clock that all threads and processes of the machine share. */
-const beganMs = Math.round(Number(process.hrtime.bigint()) / 1e6 - process.uptime() * 1000)
+const startedMs = Math.round(Number(process.hrtime.bigint()) / 1e6 - process.uptime() * 1000)
 const toleranceMs = 20
 
 /** Process ids are reused, in containers at every start. The id together with the start time is unique. */
 const thisProcess: ThisProcess = {
-  name: `${process.pid}-${beganMs}`,
+  name: `${process.pid}-${startedMs}`,
   has(holder) {
     const [pid, began] = holder.split('-').map(Number)
-    return pid === process.pid && Math.abs((began ?? 0) - beganMs) <= toleranceMs
+    return pid === process.pid && Math.abs((began ?? 0) - startedMs) <= toleranceMs
   },
 }
 

@@ -104,7 +104,7 @@ export function levelFactoryOf(pageRecords: number): KvFactory {
     async open(path, { create }) {
       // Loaded lazily, so that an in-memory node avoids thirty files and a native library.
       const library = await import('classic-level')
-      const location = await onePathOf(path)
+      const location = await canonicalPath(path)
       if (inUse.has(location)) {
         const details = { path, errno: 'LEVEL_LOCKED' }
         throw new NitroError('DirectoryLocked', `state database ${path}: this process has it open`, { details })
@@ -129,7 +129,7 @@ export const levelFactory: KvFactory = levelFactoryOf(1000)
  * Within one process, LevelDB refuses a second opener only if the text of the path is the same; its file lock works only between
  * processes. So every spelling of a directory must become the same text, or two nodes in one process would write one log.
  */
-async function onePathOf(path: string): Promise<string> {
+async function canonicalPath(path: string): Promise<string> {
   try {
     return join(await realpath(dirname(path)), basename(path))
   } catch {
@@ -145,14 +145,14 @@ function levelError(thrown: unknown, path: string): NitroError {
   if (thrown instanceof NitroError) return thrown
   let cause = thrown
   while (cause instanceof Error && cause.cause instanceof Error) cause = cause.cause
-  const said = messageOf(cause)
+  const message = messageOf(cause)
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const details = { path, errno: code }
   const fail = (known: 'DirectoryLocked' | 'DiskFull' | 'DirectoryUnusable' | 'StateDamaged'): NitroError =>
-    new NitroError(known, `state database ${path}: ${said}`, { details, cause: thrown })
+    new NitroError(known, `state database ${path}: ${message}`, { details, cause: thrown })
   if (code === 'LEVEL_LOCKED') return fail('DirectoryLocked')
-  if (/No space left|File too large|quota exceeded/i.test(said)) return fail('DiskFull')
-  if (/Permission denied|Read-only file system|Not a directory/i.test(said)) return fail('DirectoryUnusable')
+  if (/No space left|File too large|quota exceeded/i.test(message)) return fail('DiskFull')
+  if (/Permission denied|Read-only file system|Not a directory/i.test(message)) return fail('DirectoryUnusable')
   if (code.startsWith('E')) return diskError(cause, 'open', path)
   return fail('StateDamaged')
 }

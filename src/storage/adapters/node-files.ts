@@ -68,9 +68,10 @@ class NodeFileHandle implements FileHandle {
     })
   }
 
-  read(offset: number, length: number, room?: Uint8Array): Promise<Uint8Array> {
+  read(offset: number, length: number, buffer?: Uint8Array): Promise<Uint8Array> {
     return this.whileOpen('read', async () => {
-      const bytes = room !== undefined && room.length >= length ? room.subarray(0, length) : new Uint8Array(length)
+      const bytes =
+        buffer !== undefined && buffer.length >= length ? buffer.subarray(0, length) : new Uint8Array(length)
       let done = 0
       while (done < length) {
         const count = await call<number>('read', this.path, (settle) =>
@@ -119,7 +120,7 @@ class NodeFileHandle implements FileHandle {
           fs.writev(this.descriptor, rest, offset + done, settle),
         )
         done += count
-        rest = behind(rest, count)
+        rest = skipBytes(rest, count)
       }
     })
   }
@@ -167,7 +168,7 @@ class NodeFileHandle implements FileHandle {
 }
 
 /** The rest of the parts after the first `written` bytes. */
-function behind(parts: readonly Uint8Array[], written: number): readonly Uint8Array[] {
+function skipBytes(parts: readonly Uint8Array[], written: number): readonly Uint8Array[] {
   let rest = written
   let at = 0
   for (; at < parts.length && rest >= (parts[at] as Uint8Array).length; at++) rest -= (parts[at] as Uint8Array).length
@@ -188,7 +189,7 @@ async function attempt<T>(operation: string, path: string, run: () => Promise<T>
  * The flag that makes the system sync each write; only on Linux. macOS has the flag, too, but leaves the bytes in the drive's cache, as
  * its fsync(2) does. There, libuv's `fdatasync` and `fsync` empty that cache as well (`F_FULLFSYNC`).
  */
-function synchronous(): number {
+function syncWriteFlag(): number {
   return process.platform === 'linux' ? fs.constants.O_DSYNC : 0
 }
 
@@ -196,7 +197,7 @@ function synchronous(): number {
 export const nodeFiles: Files = {
   async open(path: string, options: OpenFileOptions = {}): Promise<FileHandle> {
     const { O_RDWR, O_CREAT, O_EXCL } = fs.constants
-    const durably = options.durableWrites === true ? synchronous() : 0
+    const durably = options.durableWrites === true ? syncWriteFlag() : 0
     const flags = O_RDWR | durably | (options.create === true ? O_CREAT | O_EXCL : 0)
     const descriptor = await call<number>('open', path, (settle) => fs.open(path, flags, 0o600, settle))
     return new NodeFileHandle(descriptor, path, durably !== 0)

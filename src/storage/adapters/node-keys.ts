@@ -42,7 +42,7 @@ export const nodeKeys: Keys = {
     }
   },
   verify(publicKeys, message, signature) {
-    return verify(null, message, verifying(publicKeys), signature)
+    return verify(null, message, verificationKey(publicKeys), signature)
   },
   seal(publicKeys, message, once) {
     const sealing = privateKey('x25519', once)
@@ -60,13 +60,13 @@ export const nodeKeys: Keys = {
  * Caches parsed public keys for as long as their bytes are alive, because members verify the same few signers
  * repeatedly.
  */
-const known = new WeakMap<Uint8Array, KeyObject>()
+const parsedKeys = new WeakMap<Uint8Array, KeyObject>()
 
-function verifying(publicKeys: Uint8Array): KeyObject {
-  let key = known.get(publicKeys)
+function verificationKey(publicKeys: Uint8Array): KeyObject {
+  let key = parsedKeys.get(publicKeys)
   if (key === undefined) {
     key = publicKey('ed25519', publicKeys.subarray(0, publicBytes))
-    known.set(publicKeys, key)
+    parsedKeys.set(publicKeys, key)
   }
   return key
 }

@@ -15,7 +15,7 @@ const itemHeadBytes = 8
 /** A head is at most this long: names have at most 4,096 bytes. */
 export const headBytesMax = 4_200
 
-export interface Content {
+export interface FileContent {
   readonly name: string
   readonly items: readonly Uint8Array[]
   /** Where the next item goes. */
@@ -39,7 +39,7 @@ export function encodeHead(name: string): Uint8Array {
 }
 
 /** Reads a file, or its beginning. Undefined if it is damaged from the start on. Throws `UnsupportedFormat`. */
-export function decodeContent(bytes: Uint8Array): Content | undefined {
+export function decodeContent(bytes: Uint8Array): FileContent | undefined {
   const reader = new ByteReader(bytes)
   let name: string
   try {

@@ -5,7 +5,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList } from '../../documents/index.ts'
 import { decodeContent, encodeItem } from './content.ts'
-import type { Content } from './content.ts'
+import type { FileContent } from './content.ts'
 import type { FolderStorage } from './folder.ts'
 
 export class FolderList implements ChangeList {
@@ -70,7 +70,7 @@ export class FolderList implements ChangeList {
     return this.folder.fileOf(this.name, this.number)
   }
 
-  private async content(): Promise<Content | undefined> {
+  private async content(): Promise<FileContent | undefined> {
     const bytes = this.end === 0 ? undefined : await this.folder.files.readFile(this.path)
     return bytes && decodeContent(bytes.subarray(0, this.end))
   }

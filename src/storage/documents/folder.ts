@@ -14,12 +14,12 @@ import type { Files } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
 import { decodeContent, encodeHead, encodeItem, headBytesMax } from './content.ts'
 import { FolderList } from './folder-list.ts'
-import { Holders, nobody } from './holders.ts'
-import type { HolderPorts } from './holders.ts'
+import { ProcessLocks, noHolder } from './holders.ts'
+import type { ProcessLockPorts } from './holders.ts'
 import { fileNameOf, nameOfFile } from './names.ts'
 
 /** The error codes that callers of a `DocumentStorage` expect. Other errors are converted to one of these. */
-const known: ReadonlySet<string> = new Set([
+const documentedCodes: ReadonlySet<string> = new Set([
   'Closed',
   'DiskFull',
   'DirectoryUnusable',
@@ -30,24 +30,24 @@ const known: ReadonlySet<string> = new Set([
 export class FolderStorage implements DocumentStorage {
   readonly files: Files
   private readonly path: string
-  private readonly holders: Holders
+  private readonly locks: ProcessLocks
   private readonly running = new Set<Promise<unknown>>()
-  private readonly made = new Set<string>()
+  private readonly createdDirectories = new Set<string>()
   private written = 0
   private begun = 0
   private isClosed = false
 
-  private constructor(path: string, files: Files, holders: Holders) {
+  private constructor(path: string, files: Files, locks: ProcessLocks) {
     this.path = path
     this.files = files
-    this.holders = holders
+    this.locks = locks
   }
 
   /** Opens a folder, and makes it if it is missing. Throws `DiskFull`, `DirectoryUnusable`, `DiskFailed`. */
-  static async open(path: string, ports: HolderPorts): Promise<FolderStorage> {
+  static async open(path: string, ports: ProcessLockPorts): Promise<FolderStorage> {
     try {
       await ports.files.makeDirectory(`${path}/documents`)
-      return new FolderStorage(path, ports.files, await Holders.enter(`${path}/processes`, ports))
+      return new FolderStorage(path, ports.files, await ProcessLocks.enter(`${path}/processes`, ports))
     } catch (error) {
       throw knownError(error, path)
     }
@@ -64,7 +64,7 @@ export class FolderStorage implements DocumentStorage {
 
   write(name: string, record: Uint8Array): Promise<void> {
     return this.run(async () => {
-      await this.place(name, [record], `${this.path}/documents`, fileNameOf(name))
+      await this.writeAtomically(name, [record], `${this.path}/documents`, fileNameOf(name))
     })
   }
 
@@ -84,7 +84,7 @@ export class FolderStorage implements DocumentStorage {
   }
 
   begin(name: string): Promise<ChangeList> {
-    const number = `${this.holders.own.slice(-8)}${(this.begun++).toString(36)}`
+    const number = `${this.locks.own.slice(-8)}${(this.begun++).toString(36)}`
     return this.run(async () => new FolderList(this, name, number, 0))
   }
 
@@ -92,13 +92,13 @@ export class FolderStorage implements DocumentStorage {
     return this.run(async () => {
       const directory = this.changesOf(name)
       const taken: ChangeList[] = []
-      for (const { file, document, number } of await this.free(directory, fileNameOf(name))) {
+      for (const { file, document, number } of await this.orphanedLists(directory, fileNameOf(name))) {
         const bytes = await this.files.readFile(`${directory}/${file}`)
         if (bytes === undefined) continue
         const { items = [], end } = decodeContent(bytes) ?? {}
         // A file without items is damaged. It is renamed to have no holder, and is ignored from then on.
-        const to = `${document}~${number}${items.length === 0 ? '' : `~${this.holders.own}`}`
-        const isMine = await this.moved(`${directory}/${file}`, `${directory}/${to}`)
+        const to = `${document}~${number}${items.length === 0 ? '' : `~${this.locks.own}`}`
+        const isMine = await this.tryRename(`${directory}/${file}`, `${directory}/${to}`)
         if (isMine && items.length > 0) taken.push(new FolderList(this, name, number, end))
       }
       return taken
@@ -110,7 +110,7 @@ export class FolderStorage implements DocumentStorage {
       const found: [directory: string, file: string, document: string][] = []
       for (const group of await this.files.list(`${this.path}/changes`)) {
         const directory = `${this.path}/changes/${group}`
-        for (const { file, document } of await this.free(directory)) found.push([directory, file, document])
+        for (const { file, document } of await this.orphanedLists(directory)) found.push([directory, file, document])
       }
       return [...new Set(await this.namesOf(found))]
     })
@@ -120,27 +120,27 @@ export class FolderStorage implements DocumentStorage {
     if (this.isClosed) return
     this.isClosed = true
     await Promise.allSettled(this.running)
-    await this.holders.leave().catch((error: unknown) => {
+    await this.locks.leave().catch((error: unknown) => {
       throw knownError(error, this.path)
     })
   }
 
   /** The file of a list that this process holds. */
   fileOf(name: string, number: string): string {
-    return `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${this.holders.own}`
+    return `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${this.locks.own}`
   }
 
   /** Releases a list so that any process can take it over. */
   async leave(name: string, number: string): Promise<void> {
-    await this.moved(this.fileOf(name, number), `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${nobody}`)
+    await this.tryRename(this.fileOf(name, number), `${this.changesOf(name)}/${fileNameOf(name)}~${number}~${noHolder}`)
   }
 
   /** Replaces the contents of a list atomically. */
   async replace(name: string, number: string, items: readonly Uint8Array[]): Promise<number> {
     const directory = this.changesOf(name)
-    if (!this.made.has(directory)) await this.files.makeDirectory(directory)
-    this.made.add(directory)
-    return this.place(name, items, directory, `${fileNameOf(name)}~${number}~${this.holders.own}`)
+    if (!this.createdDirectories.has(directory)) await this.files.makeDirectory(directory)
+    this.createdDirectories.add(directory)
+    return this.writeAtomically(name, items, directory, `${fileNameOf(name)}~${number}~${this.locks.own}`)
   }
 
   /** Runs an operation unless the storage is closed. `close` waits for running operations. */
@@ -156,21 +156,26 @@ export class FolderStorage implements DocumentStorage {
   }
 
   /** Writes a temporary file and renames it to its destination. Returns its size. */
-  private async place(name: string, items: readonly Uint8Array[], directory: string, to: string): Promise<number> {
+  private async writeAtomically(
+    name: string,
+    items: readonly Uint8Array[],
+    directory: string,
+    to: string,
+  ): Promise<number> {
     const content = concatBytes([encodeHead(name), ...items.map(encodeItem)])
-    const beside = `${this.holders.place}/${this.written++}`
+    const temporary = `${this.locks.ownDirectory}/${this.written++}`
     try {
-      const file = await this.files.open(beside, { create: true })
+      const file = await this.files.open(temporary, { create: true })
       try {
         await file.write(0, content)
         await file.sync()
       } finally {
         await file.close()
       }
-      await this.files.rename(beside, `${directory}/${to}`)
+      await this.files.rename(temporary, `${directory}/${to}`)
     } catch (error) {
       // Free the space, in case the disk is full.
-      await this.files.remove(beside).catch(() => undefined)
+      await this.files.remove(temporary).catch(() => undefined)
       throw error
     }
     await this.files.syncDirectory(directory)
@@ -186,18 +191,21 @@ export class FolderStorage implements DocumentStorage {
   }
 
   /** The lists in a directory that nobody holds, of one document or of all. */
-  private async free(directory: string, only?: string): Promise<{ file: string; document: string; number: string }[]> {
+  private async orphanedLists(
+    directory: string,
+    only?: string,
+  ): Promise<{ file: string; document: string; number: string }[]> {
     const found = []
     for (const file of await this.files.list(directory)) {
       const [document = '', number = '', holder = ''] = file.split('~')
       if (holder === '' || (only !== undefined && document !== only)) continue
-      if (await this.holders.hasEnded(holder)) found.push({ file, document, number })
+      if (await this.locks.hasEnded(holder)) found.push({ file, document, number })
     }
     return found
   }
 
   /** Whether a list could be renamed; false if another process was faster. */
-  private async moved(from: string, to: string): Promise<boolean> {
+  private async tryRename(from: string, to: string): Promise<boolean> {
     try {
       await this.files.rename(from, to)
       return true
@@ -235,7 +243,7 @@ export class FolderStorage implements DocumentStorage {
 }
 
 function knownError(error: unknown, path: string): unknown {
-  if (isNitroError(error) && known.has(error.code)) return error
+  if (isNitroError(error) && documentedCodes.has(error.code)) return error
   const code = isNitroError(error, 'NotFound') ? 'DirectoryUnusable' : 'DiskFailed'
   const what = code === 'DiskFailed' ? 'the disk failed' : 'somebody has removed a part of it'
   return new NitroError(code, `documents in ${path}: ${what}: ${messageOf(error)}`, { cause: error })

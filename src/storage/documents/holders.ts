@@ -14,7 +14,7 @@ export interface ThisProcess {
   has(holder: string): boolean
 }
 
-export interface HolderPorts {
+export interface ProcessLockPorts {
   readonly files: Files
   readonly kv: KvFactory
   readonly random: Random
@@ -22,33 +22,33 @@ export interface HolderPorts {
 }
 
 /** The holder name of a list that has been released. */
-export const nobody = 'left'
+export const noHolder = 'left'
 const attempts = 5
 
-export class Holders {
+export class ProcessLocks {
   /** The name of this holder. */
   readonly own: string
   private readonly directory: string
-  private readonly ports: HolderPorts
+  private readonly ports: ProcessLockPorts
   private readonly lock: Kv
-  private readonly asked = new Map<string, Promise<boolean>>()
+  private readonly pending = new Map<string, Promise<boolean>>()
 
-  private constructor(directory: string, ports: HolderPorts, own: string, lock: Kv) {
+  private constructor(directory: string, ports: ProcessLockPorts, own: string, lock: Kv) {
     this.directory = directory
     this.ports = ports
     this.own = own
     this.lock = lock
   }
 
-  static async enter(directory: string, ports: HolderPorts): Promise<Holders> {
+  static async enter(directory: string, ports: ProcessLockPorts): Promise<ProcessLocks> {
     const { files, kv, random, process } = ports
     await files.makeDirectory(directory)
-    await Promise.all((await files.list(directory)).map((holder) => tidy(directory, holder, ports)))
+    await Promise.all((await files.list(directory)).map((holder) => removeIfDead(directory, holder, ports)))
     for (let left = attempts; ; left--) {
       const own = `${process.name}-${hex(random.bytes(4))}`
       try {
         await files.makeDirectory(`${directory}/${own}`)
-        return new Holders(directory, ports, own, await kv.open(`${directory}/${own}/lock`, { create: true }))
+        return new ProcessLocks(directory, ports, own, await kv.open(`${directory}/${own}/lock`, { create: true }))
       } catch (error) {
         // Retry if another process's cleanup interfered with the new directory.
         if (left === 0 || !(isNitroError(error, 'DirectoryLocked') || isNitroError(error, 'StateDamaged'))) throw error
@@ -57,21 +57,21 @@ export class Holders {
   }
 
   /** This holder's directory, which is used for temporary files. */
-  get place(): string {
+  get ownDirectory(): string {
     return `${this.directory}/${this.own}`
   }
 
   /** Whether the holder named in a list's file name has ended. */
   async hasEnded(holder: string): Promise<boolean> {
-    if (holder === nobody) return true
+    if (holder === noHolder) return true
     if (holder === this.own) return false
     // A second concurrent probe from this process would find the lock taken, so callers share one probe.
-    const asked = this.asked.get(holder) ?? this.ask(holder).finally(() => this.asked.delete(holder))
-    this.asked.set(holder, asked)
-    return asked
+    const pending = this.pending.get(holder) ?? this.probe(holder).finally(() => this.pending.delete(holder))
+    this.pending.set(holder, pending)
+    return pending
   }
 
-  private async ask(holder: string): Promise<boolean> {
+  private async probe(holder: string): Promise<boolean> {
     const { files, kv, process } = this.ports
     const path = `${this.directory}/${holder}`
     for (let left = attempts; (await files.list(path)).length > 0; left--) {
@@ -91,7 +91,7 @@ export class Holders {
   }
 
   async leave(): Promise<void> {
-    await this.ports.files.remove(this.place)
+    await this.ports.files.remove(this.ownDirectory)
     await this.lock.close()
   }
 }
@@ -100,7 +100,11 @@ export class Holders {
  * Removes the directory of a killed process. A process that is still starting has no complete lock yet, and must be
  * left alone.
  */
-async function tidy(directory: string, holder: string, { files, kv, process }: HolderPorts): Promise<void> {
+async function removeIfDead(
+  directory: string,
+  holder: string,
+  { files, kv, process }: ProcessLockPorts,
+): Promise<void> {
   if (process.has(holder)) return
   try {
     const lock = await kv.open(`${directory}/${holder}/lock`, { create: false })

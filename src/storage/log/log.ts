@@ -14,7 +14,7 @@ import { RecordArena, batchSize } from './arena.ts'
 import { sectorBytes } from './bytes.ts'
 import { NextSegment } from './next-segment.ts'
 import type { RecordContext } from './record.ts'
-import type { Recovered, SegmentPlace } from './recovery.ts'
+import type { RecoveredLog, SegmentInfo } from './recovery.ts'
 import type { SegmentHeader } from './segment.ts'
 import { encodeSegmentHeader, nextSegmentName, segmentName } from './segment.ts'
 import type { EntryWindow } from './window.ts'
@@ -42,7 +42,7 @@ export interface LogBatch {
   readonly snapshot?: { readonly index: number; readonly term: number } | undefined
 }
 
-interface ActiveSegment extends SegmentPlace {
+interface ActiveSegment extends SegmentInfo {
   readonly file: FileHandle
   readonly capacity: number
   position: number
@@ -55,7 +55,7 @@ export class DurableLog {
   private readonly witness: Witness
   private state: HardState
   private active: ActiveSegment
-  private readonly closedSegments: SegmentPlace[]
+  private readonly closedSegments: SegmentInfo[]
   private readonly next: NextSegment
   private readonly arena = new RecordArena()
   /** `number` and `chain`: number and header checksum of the last record written. `durable`: number of the last record synced. */
@@ -68,7 +68,7 @@ export class DurableLog {
   private timer: Timer | undefined
   private dropping: Promise<void> = Promise.resolve()
 
-  constructor(ports: LogPorts, recovered: Recovered, file: FileHandle, witness: Witness) {
+  constructor(ports: LogPorts, recovered: RecoveredLog, file: FileHandle, witness: Witness) {
     this.ports = ports
     this.next = new NextSegment(ports, (error) => this.poison(error))
     this.window = recovered.window
@@ -129,9 +129,9 @@ export class DurableLog {
    * such an error every later call throws the same error.
    */
   async write(batch: LogBatch): Promise<void> {
-    this.refuse()
+    this.mustBeUsable()
     assert(!this.writing, 'one durable write at a time')
-    const snapshot = this.checked(batch)
+    const snapshot = this.checkBatch(batch)
     this.writing = true
     try {
       await this.perform(batch, snapshot)
@@ -145,12 +145,12 @@ export class DurableLog {
 
   /** Releases the memory reserved for new entries. Call it when the log is idle. */
   rest(): void {
-    this.window.rest()
+    this.window.releaseSpareMemory()
   }
 
   /** Forgets entries up to `index`, which must be in the log. A file is removed once it holds nothing that is needed. */
   async compact(index: number): Promise<void> {
-    this.refuse()
+    this.mustBeUsable()
     if (index <= this.window.baseIndex) return
     this.window.compact(index)
     await this.dropSegments()
@@ -174,7 +174,7 @@ export class DurableLog {
   }
 
   /** Returns the batch's snapshot if it changes the log. Asserts everything that consensus guarantees about a batch. */
-  private checked({ entries, hardState, snapshot }: LogBatch): LogBatch['snapshot'] {
+  private checkBatch({ entries, hardState, snapshot }: LogBatch): LogBatch['snapshot'] {
     const effective = snapshot !== undefined && snapshot.index > this.window.baseIndex ? snapshot : undefined
     const resets = effective !== undefined && this.window.term(effective.index) !== effective.term
     const base = effective?.index ?? this.window.baseIndex
@@ -190,21 +190,21 @@ export class DurableLog {
   }
 
   private async perform({ entries, hardState }: LogBatch, snapshot: LogBatch['snapshot']): Promise<void> {
-    const next = promiseOf(hardState ?? this.state, snapshot)
-    const promised = next.term !== this.state.term || next.vote !== this.state.vote
+    const next = hardStateAfter(hardState ?? this.state, snapshot)
+    const isTermOrVoteChanged = next.term !== this.state.term || next.vote !== this.state.vote
     const resets = snapshot !== undefined && this.window.term(snapshot.index) !== snapshot.term
     const startedMs = this.ports.clock.monotonicMs()
     const writesRecords = entries.length > 0 || resets
     // each record must name the last witness known to be synced, so the records are encoded before the next save ends
     const records = writesRecords ? this.append(entries, resets ? snapshot : undefined, next.commit) : undefined
-    if (promised) {
+    if (isTermOrVoteChanged) {
       this.notePosition()
       this.witness.update({ term: next.term, vote: next.vote })
       await Promise.all([records, this.witness.save()])
     } else {
       await records
     }
-    if (writesRecords || promised) {
+    if (writesRecords || isTermOrVoteChanged) {
       const seconds = (this.ports.clock.monotonicMs() - startedMs) / 1000
       this.ports.metrics.observe('nitrostate_disk_wal_fsync_duration_seconds', seconds)
     }
@@ -260,7 +260,7 @@ export class DurableLog {
       chain: this.chain,
     }
     const prepared = await this.next.take()
-    this.refuse()
+    this.mustBeUsable()
     const { file, capacity } = await this.next.fit(prepared, sectorBytes + size)
     const place = { sequence, maxIndex: 0, file, capacity, position: sectorBytes + size }
     const full = this.active
@@ -320,9 +320,9 @@ export class DurableLog {
     return this.dropping
   }
 
-  private async removeSegments(dropped: readonly SegmentPlace[]): Promise<void> {
+  private async removeSegments(dropped: readonly SegmentInfo[]): Promise<void> {
     const { hook, files, directory } = this.ports
-    const last = dropped.at(-1) as SegmentPlace
+    const last = dropped.at(-1) as SegmentInfo
     this.noteCompaction()
     this.witness.update({ firstSegment: last.sequence + 1 })
     await this.witness.save()
@@ -361,7 +361,7 @@ export class DurableLog {
     })
   }
 
-  private refuse(): void {
+  private mustBeUsable(): void {
     if (this.closed) throw new NitroError('Closed', 'the log is closed')
     if (this.failed === undefined) return
     if (this.failed instanceof NitroError) throw this.failed
@@ -376,7 +376,7 @@ export class DurableLog {
 }
 
 /** Term, vote and commit index after a batch. A snapshot may have a later term than any in which this node has voted. */
-function promiseOf(state: HardState, snapshot: LogBatch['snapshot']): HardState {
+function hardStateAfter(state: HardState, snapshot: LogBatch['snapshot']): HardState {
   if (snapshot === undefined) return state
   const commit = Math.max(state.commit, snapshot.index)
   if (snapshot.term > state.term) return { term: snapshot.term, vote: 0, commit }

@@ -8,12 +8,12 @@ import { sectorBytes } from './bytes.ts'
 import { prepareSegment, segmentName } from './segment.ts'
 
 /** A file of zeros that still has its temporary name. */
-export interface Prepared {
+export interface PreparedSegment {
   readonly file: FileHandle
   readonly capacity: number
 }
 
-export interface SegmentPlaceOptions {
+export interface NextSegmentOptions {
   readonly files: Files
   readonly directory: string
   readonly segmentBytes: number
@@ -21,15 +21,15 @@ export interface SegmentPlaceOptions {
 
 /** Prepares one segment at a time. */
 export class NextSegment {
-  private readonly options: SegmentPlaceOptions
-  private readonly failed: (error: unknown) => void
-  private prepared: Promise<Prepared | undefined> | undefined
+  private readonly options: NextSegmentOptions
+  private readonly onFailure: (error: unknown) => void
+  private prepared: Promise<PreparedSegment | undefined> | undefined
   /** The name of a segment whose file can be recycled, because the synced witness no longer includes it. */
-  private used: string | undefined
+  private recyclable: string | undefined
 
-  constructor(options: SegmentPlaceOptions, failed: (error: unknown) => void) {
+  constructor(options: NextSegmentOptions, onFailure: (error: unknown) => void) {
     this.options = options
-    this.failed = failed
+    this.onFailure = onFailure
   }
 
   /** Begins to prepare a file, unless one is prepared or being prepared. */
@@ -39,21 +39,21 @@ export class NextSegment {
       (file) => ({ file, capacity }),
       (error: unknown) => {
         // on a full disk there may be room again before the segment is needed; any other error is final
-        if (!isNitroError(error, 'DiskFull')) this.failed(error)
+        if (!isNitroError(error, 'DiskFull')) this.onFailure(error)
         return undefined
       },
     )
   }
 
   /** Hands the prepared file over to the caller; undefined if none was prepared, or if preparing it failed. */
-  async take(): Promise<Prepared | undefined> {
+  async take(): Promise<PreparedSegment | undefined> {
     const prepared = await this.prepared
     this.prepared = undefined
     return prepared
   }
 
   /** Returns the prepared file if it has room for `size` bytes, otherwise a new file of at least that size. */
-  async fit(prepared: Prepared | undefined, size: number): Promise<Prepared> {
+  async fit(prepared: PreparedSegment | undefined, size: number): Promise<PreparedSegment> {
     if (prepared !== undefined && prepared.capacity >= size) return prepared
     await prepared?.file.close()
     const capacity = Math.max(this.options.segmentBytes, Math.ceil(size / sectorBytes) * sectorBytes)
@@ -65,15 +65,15 @@ export class NextSegment {
     const { files, directory } = this.options
     for (const sequence of sequences) {
       const name = segmentName(sequence)
-      if (this.used === undefined) this.used = name
+      if (this.recyclable === undefined) this.recyclable = name
       else await files.remove(`${directory}/${name}`)
     }
   }
 
   private make(capacity: number): Promise<FileHandle> {
     const { files, directory } = this.options
-    const { used } = this
-    this.used = undefined
-    return prepareSegment(files, directory, capacity, used)
+    const { recyclable } = this
+    this.recyclable = undefined
+    return prepareSegment(files, directory, capacity, recyclable)
   }
 }

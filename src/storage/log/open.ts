@@ -9,7 +9,7 @@ import { damaged } from './damage.ts'
 import { DurableLog } from './log.ts'
 import type { LogPorts } from './log.ts'
 import { recover } from './recovery.ts'
-import type { Recovered, Retain } from './recovery.ts'
+import type { RecoveredLog, RetentionHint } from './recovery.ts'
 import {
   encodeSegmentHeader,
   firstChain,
@@ -19,7 +19,7 @@ import {
   segmentSequence,
 } from './segment.ts'
 import { Witness, createWitness, witnessName } from './witness.ts'
-import type { WitnessFacts } from './witness.ts'
+import type { WitnessState } from './witness.ts'
 
 export interface LogOptions {
   readonly files: Files
@@ -36,7 +36,7 @@ export interface LogOptions {
   /** Make a new log. The directory may hold only leftovers of a creation that was cut short. */
   readonly create: boolean
   /** The part of an old log that is needed; all of it by default. */
-  readonly retain?: Retain | undefined
+  readonly retain?: RetentionHint | undefined
   /** Size of a segment file, a multiple of 512; a larger batch gets a larger segment. Default 16 MiB; the first has 2 MiB at most. */
   readonly segmentBytes?: number | undefined
   /** Longest time between a write and the witness that records it. Default 20. */
@@ -76,7 +76,14 @@ export async function openLog(options: LogOptions): Promise<DurableLog> {
     const slotAt = (recovered.witnessSequence % 2) * sectorBytes
     await witnessFile.write(slotAt, await witnessFile.read(slotAt, sectorBytes))
     await witnessFile.sync()
-    const witness = new Witness(witnessFile, crypto, incarnation, hook, recovered.witnessSequence, factsOf(recovered))
+    const witness = new Witness(
+      witnessFile,
+      crypto,
+      incarnation,
+      hook,
+      recovered.witnessSequence,
+      witnessStateOf(recovered),
+    )
     await witness.save()
     return new DurableLog(portsOf(options, directory, segmentBytes, hook), recovered, active, witness)
   } catch (error) {
@@ -85,7 +92,7 @@ export async function openLog(options: LogOptions): Promise<DurableLog> {
   }
 }
 
-function factsOf({ hardState, window, number, facts, active }: Recovered): WitnessFacts {
+function witnessStateOf({ hardState, window, number, facts, active }: RecoveredLog): WitnessState {
   return {
     ...hardState,
     durableNumber: number,

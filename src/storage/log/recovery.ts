@@ -22,36 +22,36 @@ import type { RecordHeader } from './record.ts'
 import type { SegmentHeader } from './segment.ts'
 import { decodeSegmentHeader, firstChain, nextSegmentName, segmentName, segmentSequence } from './segment.ts'
 import { EntryWindow } from './window.ts'
-import type { WitnessFacts } from './witness.ts'
+import type { WitnessState } from './witness.ts'
 import { readWitness, witnessName } from './witness.ts'
 
 /** One segment of an open log. */
-export interface SegmentPlace {
+export interface SegmentInfo {
   readonly sequence: number
   /** Highest index of any record in the segment; the segment may be removed once that index is compacted. */
   maxIndex: number
 }
 
-export interface Recovered {
+export interface RecoveredLog {
   readonly hardState: HardState
   readonly window: EntryWindow
   /** Header checksum and number of the last record. */
   readonly chain: number
   readonly number: number
-  readonly closed: readonly SegmentPlace[]
-  readonly active: SegmentPlace & { readonly capacity: number; readonly position: number }
+  readonly closed: readonly SegmentInfo[]
+  readonly active: SegmentInfo & { readonly capacity: number; readonly position: number }
   /** Bytes after `position` that must be zeroed before anything is written, up to this offset. */
   readonly tornEnd: number
   /** The bytes of the active segment from `at` to `position`: they are not known to be on the disk, but may only be in a cache. */
   readonly unsure: { readonly at: number; readonly bytes: Uint8Array }
   readonly witnessSequence: number
-  readonly facts: WitnessFacts
+  readonly facts: WitnessState
   /** Names of files that are not needed any more. */
   readonly obsolete: readonly string[]
 }
 
 /** Of the entries up to `index`, only about the newest `bytes` bytes need to be kept in memory. */
-export interface Retain {
+export interface RetentionHint {
   readonly index: number
   readonly bytes: number
 }
@@ -62,7 +62,7 @@ const slack = 1.25
 /** Replays records in order; its fields describe the log up to the last record taken. */
 class Replay {
   readonly window: EntryWindow
-  readonly facts: WitnessFacts
+  readonly facts: WitnessState
   readonly witnessSequence: number
   chain: number
   number = 0
@@ -74,11 +74,11 @@ class Replay {
   /** The term of the last record seen at the witness's compaction point. */
   private compactedTerm: number | undefined
   private readonly terms: { number: number; term: number }[] = []
-  private readonly retain: Retain | undefined
+  private readonly retain: RetentionHint | undefined
   /** Whether the log rewrites entries that `retain` had already dropped here. Then the log must be read again without `retain`. */
   isRewritten = false
 
-  constructor(facts: WitnessFacts, witnessSequence: number, chain: number, retain: Retain | undefined) {
+  constructor(facts: WitnessState, witnessSequence: number, chain: number, retain: RetentionHint | undefined) {
     this.retain = retain
     this.facts = facts
     this.witnessSequence = witnessSequence
@@ -186,8 +186,8 @@ export async function recover(
   directory: string,
   crypto: Crypto,
   incarnation: Uint8Array,
-  retain?: Retain,
-): Promise<Recovered> {
+  retain?: RetentionHint,
+): Promise<RecoveredLog> {
   const witness = readWitness(await files.readFile(`${directory}/${witnessName}`), crypto, incarnation)
   const { facts } = witness
   const names = await files.list(directory)
@@ -202,7 +202,7 @@ export async function recover(
   if (newest > facts.lastSegment + 1) throw damaged('the witness is older than the log', segmentName(newest))
 
   const replay = new Replay(facts, witness.sequence, firstChain(crypto, incarnation), retain)
-  const places: SegmentPlace[] = []
+  const segments: SegmentInfo[] = []
   let position = 0
   let capacity = 0
   let tornEnd = 0
@@ -217,11 +217,11 @@ export async function recover(
     if (header.capacity !== bytes.length) {
       throw damaged(`the segment has ${bytes.length} bytes instead of ${header.capacity}`, name)
     }
-    replay.enter(header, places.length === 0, name)
-    const place = { sequence, maxIndex: 0 }
-    places.push(place)
+    replay.enter(header, segments.length === 0, name)
+    const segment = { sequence, maxIndex: 0 }
+    segments.push(segment)
     starts = []
-    position = replayRecords(replay, place, crypto, bytes, name, starts)
+    position = replayRecords(replay, segment, crypto, bytes, name, starts)
     if (replay.isRewritten) return recover(files, directory, crypto, incarnation)
     replay.window.own()
     capacity = bytes.length
@@ -229,7 +229,7 @@ export async function recover(
     if (sequence === newest) tornEnd = endOfTorn(replay, crypto, bytes, position, name)
   }
   replay.finish(segmentName(newest))
-  const active = { ...(places.pop() as SegmentPlace), capacity, position }
+  const active = { ...(segments.pop() as SegmentInfo), capacity, position }
   const { window, chain, number } = replay
   const hardState = replay.hardState()
   const unsureAt = unsureFrom(starts, replay.durable, position)
@@ -240,7 +240,7 @@ export async function recover(
     window,
     chain,
     number,
-    closed: places,
+    closed: segments,
     active,
     tornEnd,
     facts,
@@ -250,10 +250,10 @@ export async function recover(
 }
 
 /** Reads a whole file, reusing `buffer` if it is large enough. */
-async function readWhole(files: Files, path: string, room: Uint8Array): Promise<Uint8Array> {
+async function readWhole(files: Files, path: string, buffer: Uint8Array): Promise<Uint8Array> {
   const file = await files.open(path)
   try {
-    return await file.read(0, await file.size(), room)
+    return await file.read(0, await file.size(), buffer)
   } finally {
     await file.close()
   }
@@ -279,7 +279,7 @@ function unsureFrom(starts: readonly RecordStart[], durable: number, position: n
 /** Takes records up to the first invalid one, and notes their offsets in `starts`; returns the offset of the invalid one. */
 function replayRecords(
   replay: Replay,
-  place: SegmentPlace,
+  segment: SegmentInfo,
   crypto: Crypto,
   bytes: Uint8Array,
   name: string,
@@ -293,7 +293,7 @@ function replayRecords(
     starts.push({ number: header.number, at })
     const start = at + recordHeaderBytes
     replay.take(header, bytes.subarray(start, start + header.length), `${name} at ${at}`)
-    place.maxIndex = Math.max(place.maxIndex, header.index)
+    segment.maxIndex = Math.max(segment.maxIndex, header.index)
     at += recordSize(header.length)
   }
 }

@@ -17,7 +17,7 @@ interface Piece {
 /** A queue of byte strings: added at the end, dropped at the start, or at the end when a suffix of the log is replaced. */
 export class RetainedBytes {
   /** The piece of each byte string, the oldest first; undefined for a byte string with memory of its own. */
-  private readonly places: (Piece | undefined)[] = []
+  private readonly pieces: (Piece | undefined)[] = []
   private readonly spare: Piece[] = []
   /** The piece that is being filled; made with the first byte string. */
   private piece: Piece | undefined
@@ -31,14 +31,14 @@ export class RetainedBytes {
 
   /** Number of byte strings. */
   get count(): number {
-    return this.places.length
+    return this.pieces.length
   }
 
   /** Copies `data`, and returns a view of the copy that is valid until it is dropped. */
   add(data: Uint8Array): Uint8Array {
     const { length } = data
     if (length > this.pieceBytes) {
-      this.places.push(undefined)
+      this.pieces.push(undefined)
       return data.slice()
     }
     const piece = this.pieceFor(length)
@@ -46,27 +46,27 @@ export class RetainedBytes {
     piece.bytes.set(data, at)
     piece.count++
     this.at = at + length
-    this.places.push(piece)
+    this.pieces.push(piece)
     return piece.bytes.subarray(at, at + length)
   }
 
   dropFirst(count: number): void {
-    for (const piece of this.places.splice(0, count)) this.free(piece)
+    for (const piece of this.pieces.splice(0, count)) this.free(piece)
   }
 
   dropLast(count: number): void {
-    for (const piece of this.places.splice(this.places.length - count)) this.free(piece)
+    for (const piece of this.pieces.splice(this.pieces.length - count)) this.free(piece)
   }
 
   /** Releases the spare pieces. */
-  rest(): void {
+  releaseSpareMemory(): void {
     this.spare.length = 0
   }
 
   private pieceFor(length: number): Piece {
     const { piece } = this
     if (piece !== undefined && this.at + length <= this.pieceBytes) return piece
-    if (piece?.count === 0) this.giveBack(piece)
+    if (piece?.count === 0) this.recycle(piece)
     this.at = 0
     this.piece = this.spare.pop() ?? { bytes: new Uint8Array(this.pieceBytes), count: 0 }
     return this.piece
@@ -75,10 +75,10 @@ export class RetainedBytes {
   private free(piece: Piece | undefined): void {
     if (piece === undefined) return
     piece.count--
-    if (piece.count === 0 && piece !== this.piece) this.giveBack(piece)
+    if (piece.count === 0 && piece !== this.piece) this.recycle(piece)
   }
 
-  private giveBack(piece: Piece): void {
+  private recycle(piece: Piece): void {
     if (this.spare.length < spareMax) this.spare.push(piece)
   }
 }

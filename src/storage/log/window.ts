@@ -111,8 +111,8 @@ export class EntryWindow {
   }
 
   /** Releases the memory reserved for new entries. */
-  rest(): void {
-    this.retained.rest()
+  releaseSpareMemory(): void {
+    this.retained.releaseSpareMemory()
   }
 
   /** Forgets all entries up to `index`, which must be in the window or be its base. */

@@ -25,7 +25,7 @@ const format = 1
 /** Name of the witness in the log's directory. */
 export const witnessName = 'witness'
 
-export interface WitnessFacts {
+export interface WitnessState {
   readonly term: number
   readonly vote: number
   readonly commit: number
@@ -42,7 +42,7 @@ export interface WitnessFacts {
 }
 
 /** The state of a log without records. */
-export const emptyFacts: WitnessFacts = {
+export const emptyWitnessState: WitnessState = {
   term: 0,
   vote: 0,
   commit: 0,
@@ -66,13 +66,13 @@ const fields = [
   'lastSegment',
   'compactedIndex',
   'compactedTerm',
-] as const satisfies readonly (keyof WitnessFacts)[]
+] as const satisfies readonly (keyof WitnessState)[]
 
 function encodeSlot(
   crypto: Crypto,
   incarnation: Uint8Array,
   sequence: number,
-  facts: WitnessFacts,
+  facts: WitnessState,
   slot: Uint8Array,
 ): void {
   const view = dataView(slot)
@@ -87,7 +87,7 @@ function encodeSlot(
 
 interface Slot {
   readonly sequence: number
-  readonly facts: WitnessFacts
+  readonly facts: WitnessState
 }
 
 function decodeSlot(crypto: Crypto, incarnation: Uint8Array, slot: Uint8Array): Slot | string {
@@ -130,8 +130,8 @@ export async function createWitness(
   incarnation: Uint8Array,
 ): Promise<void> {
   const both = new Uint8Array(2 * sectorBytes)
-  encodeSlot(crypto, incarnation, 0, emptyFacts, both.subarray(0, sectorBytes))
-  encodeSlot(crypto, incarnation, 1, emptyFacts, both.subarray(sectorBytes))
+  encodeSlot(crypto, incarnation, 0, emptyWitnessState, both.subarray(0, sectorBytes))
+  encodeSlot(crypto, incarnation, 1, emptyWitnessState, both.subarray(sectorBytes))
   await replaceFile(files, directory, witnessName, both)
 }
 
@@ -154,7 +154,7 @@ export function readWitness(bytes: Uint8Array | undefined, crypto: Crypto, incar
 /** Writes slots, one at a time. */
 export class Witness {
   /** The state for the next write. Change it before calling {@link save}. */
-  facts: WitnessFacts
+  facts: WitnessState
   /** Sequence of the newest slot that is synced. */
   sequence: number
   private readonly file: FileHandle
@@ -171,7 +171,7 @@ export class Witness {
     incarnation: Uint8Array,
     hook: (point: string) => void,
     sequence: number,
-    facts: WitnessFacts,
+    facts: WitnessState,
   ) {
     this.file = file
     this.crypto = crypto
@@ -187,7 +187,7 @@ export class Witness {
   }
 
   /** Changes some fields for the next write. */
-  update(facts: Partial<WitnessFacts>): void {
+  update(facts: Partial<WitnessState>): void {
     this.facts = { ...this.facts, ...facts }
   }
 

@@ -91,7 +91,7 @@ export function encodeHead(head: SnapshotHead): Uint8Array {
 
 /** The inverse of {@link encodeHead}. Throws `SnapshotInvalid`, `UnsupportedFormat`. */
 export function decodeHead(bytes: Uint8Array): SnapshotHead {
-  return reading(() => {
+  return decodePart(() => {
     const reader = new ByteReader(bytes)
     const found = reader.u8()
     if (found !== format) throw new NitroError('UnsupportedFormat', `the snapshot has format ${found}`)
@@ -115,7 +115,7 @@ export function encodeTrailer(trailer: SnapshotTrailer): Uint8Array {
 
 /** The inverse of {@link encodeTrailer}. Throws `SnapshotInvalid`. */
 export function decodeTrailer(bytes: Uint8Array): SnapshotTrailer {
-  return reading(() => {
+  return decodePart(() => {
     const reader = new ByteReader(bytes)
     const trailer = { records: reader.u64(), bytes: reader.u64(), sha256: reader.raw(32) }
     reader.finish()
@@ -123,7 +123,7 @@ export function decodeTrailer(bytes: Uint8Array): SnapshotTrailer {
   })
 }
 
-function reading<T>(read: () => T): T {
+function decodePart<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {

@@ -32,7 +32,7 @@ export class SnapshotSender {
   /** Number of the chunk that the iterator gives next. */
   private next = 0
   private total: number | undefined
-  private turn: Promise<unknown> = Promise.resolve()
+  private queue: Promise<unknown> = Promise.resolve()
   private closed = false
 
   constructor(options: SnapshotSource) {
@@ -45,8 +45,8 @@ export class SnapshotSender {
 
   /** The chunk of this number, or undefined after the last chunk. Calls are answered in order. */
   chunk(number: number): Promise<Uint8Array | undefined> {
-    const answer = this.turn.then(() => this.find(number))
-    this.turn = answer.catch(() => undefined)
+    const answer = this.queue.then(() => this.find(number))
+    this.queue = answer.catch(() => undefined)
     return answer
   }
 
@@ -63,19 +63,19 @@ export class SnapshotSender {
   async close(): Promise<void> {
     if (this.closed) return
     this.closed = true
-    await this.turn
+    await this.queue
     await this.chunks?.return?.()
     await this.view.close()
   }
 
   private async find(number: number): Promise<Uint8Array | undefined> {
     if (this.closed) throw new NitroError('Closed', 'the snapshot is closed')
-    const kept = this.recent.get(number)
-    if (kept !== undefined) return kept
+    const cached = this.recent.get(number)
+    if (cached !== undefined) return cached
     if (this.total !== undefined && number >= this.total) return undefined
     if (this.chunks === undefined || number < this.next) {
       await this.chunks?.return?.()
-      this.chunks = this.cut()[Symbol.asyncIterator]()
+      this.chunks = this.generateChunks()[Symbol.asyncIterator]()
       this.next = 0
       this.recent.clear()
     }
@@ -91,7 +91,7 @@ export class SnapshotSender {
     }
   }
 
-  private async *cut(): AsyncIterable<Uint8Array> {
+  private async *generateChunks(): AsyncIterable<Uint8Array> {
     const { payloadBytes } = this
     const sha = this.crypto.createSha256()
     let number = 0

@@ -44,7 +44,7 @@ const magic = 0x3144534e
 const format = 2
 
 /** The database is considered damaged after this many consecutive starts have crashed while opening it. */
-const deathsMax = 3
+const crashedStartsMax = 3
 
 function databaseName(number: number): string {
   return `db-${String(number).padStart(6, '0')}`
@@ -117,7 +117,7 @@ export function openState(options: StateOptions): Promise<StateDirectory> {
  * Opens an empty database beside the current one, for a node that can't use the current one. The next open removes the new database and
  * opens the current one again, unless a replacement was committed meanwhile. Throws as {@link openState} does.
  */
-export function openAside(options: StateOptions): Promise<StateDirectory> {
+export function openTemporaryState(options: StateOptions): Promise<StateDirectory> {
   return withLock(options, async (own, lock) => {
     const { files, directory } = own
     const numbers = (await files.list(directory)).map((name) => databaseNumber(name) ?? 0)
@@ -144,15 +144,15 @@ async function withLock(
 }
 
 async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirectory> {
-  const { files, crypto, directory, expected, logger = silentLogger, hooks: hook = nothing } = options
+  const { files, crypto, directory, expected, logger = silentLogger, hooks: hook = noop } = options
   const names = await files.list(directory)
   const marker = await files.readFile(`${directory}/${markerName}`)
   // An unreadable marker counts as one crashed start.
-  const deaths = marker === undefined ? 0 : (decodePointer(crypto, marker) ?? 1)
-  if (deaths >= deathsMax && options.ignoreMarker !== true) {
+  const crashedStarts = marker === undefined ? 0 : (decodePointer(crypto, marker) ?? 1)
+  if (crashedStarts >= crashedStartsMax && options.ignoreMarker !== true) {
     // If no peer has another state, the next start tries this database again.
     await removeMarker(files, directory)
-    throw damaged(directory, `${deaths} starts in a row died while opening it`)
+    throw damaged(directory, `${crashedStarts} starts in a row died while opening it`)
   }
   const pointer = await files.readFile(`${directory}/${pointerName}`)
   if (pointer === undefined && expected) throw damaged(directory, 'the pointer to the database is missing')
@@ -177,7 +177,7 @@ async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirecto
     hook('state:after-pointer')
     return new StateDirectory(options, lock, number, database, 'new')
   }
-  await replaceFile(files, directory, markerName, encodePointer(crypto, deaths + 1))
+  await replaceFile(files, directory, markerName, encodePointer(crypto, crashedStarts + 1))
   hook('state:after-marker')
   try {
     const database = await openDatabase(options, path, { create: false })
@@ -190,14 +190,14 @@ async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirecto
 }
 
 function openDatabase(
-  { files, kv, crypto, longValueBytes, valueFileBytes, hooks: hook = nothing }: StateOptions,
+  { files, kv, crypto, longValueBytes, valueFileBytes, hooks: hook = noop }: StateOptions,
   path: string,
   options: { readonly create: boolean },
 ): Promise<SeparatedKv> {
   return openSeparated({ files, kv, crypto, longValueBytes, valueFileBytes, hook }, path, options)
 }
 
-const nothing = (): void => undefined
+const noop = (): void => undefined
 
 const closed = (): NitroError => new NitroError('Closed', 'the state was closed')
 
@@ -232,7 +232,7 @@ export class StateDirectory {
 
   constructor(options: StateOptions, lock: Kv, number: number, current: SeparatedKv, status: 'new' | 'existing') {
     this.options = options
-    this.hook = options.hooks ?? nothing
+    this.hook = options.hooks ?? noop
     this.lock = lock
     this.number = number
     this.current = current
@@ -257,7 +257,7 @@ export class StateDirectory {
   async verified(): Promise<void> {
     if (!this.marked) return
     await this.unmark()
-    await this.current.tidy()
+    await this.current.removeOrphanFiles()
   }
 
   private async unmark(): Promise<void> {

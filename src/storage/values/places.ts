@@ -27,7 +27,7 @@ export interface ValueLocation {
  */
 export function valuesToMove(
   files: readonly ValueFile[],
-  places: ReadonlyMap<string, ValueLocation>,
+  locations: ReadonlyMap<string, ValueLocation>,
   slackBytes: number,
   bytesMax: number,
 ): string[] {
@@ -43,7 +43,7 @@ export function valuesToMove(
   }
   const keys: string[] = []
   bytes = 0
-  for (const [key, { file, length }] of places) {
+  for (const [key, { file, length }] of locations) {
     if (bytes >= bytesMax) break
     if (!chosen.has(file)) continue
     keys.push(key)

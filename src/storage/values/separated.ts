@@ -74,7 +74,7 @@ export class SeparatedKv implements Kv {
   private readonly kv: Kv
   private readonly files = new Map<number, ValueFile>()
   /** By key, the locations of all known values that are stored in files. */
-  private readonly places = new Map<string, ValueLocation>()
+  private readonly locations = new Map<string, ValueLocation>()
   /** The file to which values are appended. */
   private current: ValueFile | undefined
   /** Values that have been assigned offsets at the end of the current file but are not written yet. */
@@ -95,7 +95,7 @@ export class SeparatedKv implements Kv {
   }
 
   batch(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
-    return this.inTurn(() => this.write(changes, options))
+    return this.enqueue(() => this.write(changes, options))
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -106,7 +106,7 @@ export class SeparatedKv implements Kv {
     if (found instanceof Uint8Array) return found
     const file = this.files.get(found.file)
     if (file === undefined) throw this.damaged(`file ${found.file} of its values is not there`)
-    this.checkPlace(file, found)
+    this.checkBounds(file, found)
     return this.checkValue(found, file.handle.readSync(found.offset, found.length))
   }
 
@@ -116,7 +116,7 @@ export class SeparatedKv implements Kv {
    */
   getPartSync(key: Uint8Array, offset: number, length: number): Uint8Array | undefined {
     this.checkOpen()
-    const place = this.places.get(latin1(key))
+    const place = this.locations.get(latin1(key))
     if (place === undefined) return this.getSync(key)?.subarray(offset, offset + length)
     const rest = Math.max(0, place.length - offset)
     return place.file.handle.readSync(place.offset + offset, Math.min(length, rest))
@@ -124,7 +124,7 @@ export class SeparatedKv implements Kv {
 
   /** The bytes of a page are valid until the next page is asked for. */
   pages(range?: KvRange): AsyncIterable<readonly KvRecord[]> {
-    return this.resolved(this.kv.pages(range), true)
+    return this.resolvePointers(this.kv.pages(range), true)
   }
 
   snapshot(): KvSnapshot {
@@ -132,20 +132,20 @@ export class SeparatedKv implements Kv {
     this.views++
     let isOpen = true
     return {
-      pages: (range) => this.resolved(view.pages(range), false),
+      pages: (range) => this.resolvePointers(view.pages(range), false),
       close: async () => {
         if (!isOpen) return
         isOpen = false
         this.views--
         await view.close()
-        await this.inTurn(() => this.removeUnused())
+        await this.enqueue(() => this.removeUnused())
       },
     }
   }
 
   /** Removes the files that no record refers to. To be called only when all records were read and accepted. */
-  tidy(): Promise<void> {
-    return this.inTurn(async () => {
+  removeOrphanFiles(): Promise<void> {
+    return this.enqueue(async () => {
       for (const name of await this.ports.files.list(this.path)) {
         const number = fileNumber(name)
         if (number !== undefined && !this.files.has(number)) await this.ports.files.remove(`${this.path}/${name}`)
@@ -154,7 +154,7 @@ export class SeparatedKv implements Kv {
   }
 
   async close(): Promise<void> {
-    await this.inTurn(async () => {
+    await this.enqueue(async () => {
       if (this.isClosed) return
       this.isClosed = true
       for (const { handle } of this.files.values()) await handle.close()
@@ -163,7 +163,7 @@ export class SeparatedKv implements Kv {
   }
 
   /** Runs writes one after the other, because each write begins at the end that the last one has left. */
-  private inTurn(run: () => Promise<void>): Promise<void> {
+  private enqueue(run: () => Promise<void>): Promise<void> {
     const done = this.writing.then(run)
     this.writing = done.catch(() => undefined)
     return done
@@ -173,16 +173,16 @@ export class SeparatedKv implements Kv {
     this.checkOpen()
     const changes = options.sync ? [...this.moves(given), ...given] : given
     const stored: KvChange[] = []
-    const places: (ValueLocation | undefined)[] = []
+    const locations: (ValueLocation | undefined)[] = []
     for (const { key, value } of changes) {
       const file =
         value !== undefined && value.length >= this.ports.longValueBytes ? await this.fileForMore() : undefined
       if (value === undefined || file === undefined) {
-        places.push(undefined)
+        locations.push(undefined)
         stored.push({ key, value: value === undefined ? undefined : encodeInline(value) })
       } else {
         const pointer = await this.append(file, value)
-        places.push({ file, offset: pointer.offset, length: pointer.length })
+        locations.push({ file, offset: pointer.offset, length: pointer.length })
         stored.push({ key, value: encodePointer(pointer) })
       }
     }
@@ -192,7 +192,7 @@ export class SeparatedKv implements Kv {
       this.ports.hook('state:after-values')
     }
     await this.kv.batch(stored, options)
-    for (const [at, { key }] of changes.entries()) this.place(latin1(key), places[at])
+    for (const [at, { key }] of changes.entries()) this.place(latin1(key), locations[at])
     await this.removeUnused()
   }
 
@@ -203,7 +203,7 @@ export class SeparatedKv implements Kv {
   private moves(changes: readonly KvChange[]): KvChange[] {
     const full = [...this.files.values()].filter((file) => file !== this.current)
     const bytes = changes.reduce((sum, { value }) => sum + (value?.length ?? 0), this.pieceBytes)
-    const keys = valuesToMove(full, this.places, slackFiles * this.ports.valueFileBytes, bytes).map(fromLatin1)
+    const keys = valuesToMove(full, this.locations, slackFiles * this.ports.valueFileBytes, bytes).map(fromLatin1)
     return keys.map((key) => ({ key, value: this.movable(key) }))
   }
 
@@ -253,11 +253,11 @@ export class SeparatedKv implements Kv {
 
   /** Records the new location of a key's value; undefined if the value is not in a file. */
   private place(key: string, place: ValueLocation | undefined): void {
-    const before = this.places.get(key)
+    const before = this.locations.get(key)
     if (before !== undefined) before.file.usedBytes -= before.length
-    if (place === undefined) this.places.delete(key)
+    if (place === undefined) this.locations.delete(key)
     else {
-      this.places.set(key, place)
+      this.locations.set(key, place)
       place.file.usedBytes += place.length
     }
   }
@@ -273,12 +273,12 @@ export class SeparatedKv implements Kv {
   }
 
   /** Records with their values, read in pieces. */
-  private async *resolved(
+  private async *resolvePointers(
     pages: AsyncIterable<readonly KvRecord[]>,
     isNow: boolean,
   ): AsyncGenerator<readonly KvRecord[]> {
     const { pieceBytes } = this
-    let room = isNow ? new Uint8Array(2 * pieceBytes) : undefined
+    let buffer = isNow ? new Uint8Array(2 * pieceBytes) : undefined
     for await (const page of pages) {
       for (let from = 0, to = 0; from < page.length; from = to) {
         const found: (Uint8Array | Pointer)[] = []
@@ -288,8 +288,8 @@ export class SeparatedKv implements Kv {
           found.push(one)
           bytes += one.length
         }
-        if (room !== undefined && room.length < bytes) room = new Uint8Array(bytes)
-        yield await this.readPiece(page.slice(from, to), found, room)
+        if (buffer !== undefined && buffer.length < bytes) buffer = new Uint8Array(bytes)
+        yield await this.readPiece(page.slice(from, to), found, buffer)
       }
     }
   }
@@ -298,7 +298,7 @@ export class SeparatedKv implements Kv {
   private async readPiece(
     records: readonly KvRecord[],
     found: readonly (Uint8Array | Pointer)[],
-    room: Uint8Array | undefined,
+    buffer: Uint8Array | undefined,
   ): Promise<KvRecord[]> {
     const out: KvRecord[] = []
     let used = 0
@@ -312,14 +312,14 @@ export class SeparatedKv implements Kv {
       const file = this.files.get(first.file) ?? (await this.openFile(first.file))
       const run = runOf(found, out.length)
       for (const [at, pointer] of run.entries()) {
-        this.checkPlace(file, pointer)
+        this.checkBounds(file, pointer)
         const name = latin1((records[out.length + at] as KvRecord)[0])
         const { offset, length } = pointer
-        if (room !== undefined && !this.places.has(name)) this.place(name, { file, offset, length })
+        if (buffer !== undefined && !this.locations.has(name)) this.place(name, { file, offset, length })
       }
       const last = run.at(-1) as Pointer
       const length = last.offset + last.length - first.offset
-      const bytes = await file.handle.read(first.offset, length, room?.subarray(used))
+      const bytes = await file.handle.read(first.offset, length, buffer?.subarray(used))
       used += length
       for (const pointer of run) {
         const start = pointer.offset - first.offset
@@ -354,7 +354,7 @@ export class SeparatedKv implements Kv {
     return found
   }
 
-  private checkPlace(file: ValueFile, { offset, length }: Pointer): void {
+  private checkBounds(file: ValueFile, { offset, length }: Pointer): void {
     if (offset + length > file.end) throw this.damaged(`a value lies beyond the end of file ${file.number}`)
   }
 

@@ -7,14 +7,14 @@ import type { Machine } from '../../../execution/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 import { factsOf } from '../trust/certificates.ts'
 import type { Checker, Report } from './checker.ts'
-import { endingMs, isFarewell, isWelcome } from './said.ts'
-import type { Said } from './said.ts'
+import { closeGraceMs, isClosingFrame, isHello } from './said.ts'
+import type { SentFrame } from './said.ts'
 
 /**
  * Compares the frames that a node sends with the validity period of the peer's certificate, and with the revocations in
  * the node's state.
  */
-export class CertificatesEnd implements Checker {
+export class CertificateValidity implements Checker {
   readonly property = 'void certificates open nothing'
   private readonly machines = new Map<string, Machine>()
   /** For each link, when the node first sent a frame after the link's certificate was revoked. */
@@ -37,12 +37,12 @@ export class CertificatesEnd implements Checker {
     this.machines.delete(node)
   }
 
-  said(node: string, said: Said): void {
+  said(node: string, said: SentFrame): void {
     const { security, wallMs, nowMs, awakeMs } = said
     const [shown] = security?.certificates ?? []
-    if (security === undefined || shown === undefined || isFarewell(said)) return
+    if (security === undefined || shown === undefined || isClosingFrame(said)) return
     const { holder = '', serial, startMs, endMs } = factsOf(shown)
-    const isIn = isWelcome(said)
+    const isIn = isHello(said)
     if (isIn && (wallMs < startMs || wallMs > endMs)) {
       this.report(`${node} lets ${holder} in, whose certificate is out of date`)
     }
@@ -50,7 +50,7 @@ export class CertificatesEnd implements Checker {
     const firstMs = this.late.get(security) ?? nowMs
     this.late.set(security, firstMs)
     if (isIn) this.report(`${node} lets ${holder} in, whose certificate was revoked`)
-    else if (nowMs > Math.max(firstMs, awakeMs) + endingMs)
+    else if (nowMs > Math.max(firstMs, awakeMs) + closeGraceMs)
       this.report(`${node} goes on with ${holder}, who was revoked`)
   }
 }

@@ -14,7 +14,7 @@ import type { LogBatch } from '../../storage/index.ts'
 import type { BftAction } from './bft/action.ts'
 import type { Fact } from './facts.ts'
 import type { History, Operation } from './history.ts'
-import type { Passed, Said } from './said.ts'
+import type { InterceptedFrame, SentFrame } from './said.ts'
 import type { Violations } from './violations.ts'
 
 /** The names of the checked properties. Violations and the table of mutants use them. */
@@ -156,9 +156,9 @@ export interface Observations {
   /** A client reports a fact, such as the response to a read or the grant of a lock. */
   told(fact: Fact): void
   /** A node has sent a frame on a link that it has accepted. Only encrypted clusters report this. */
-  said(node: string, said: Said): void
+  said(node: string, said: SentFrame): void
   /** A man in the middle has relayed a frame. */
-  passed(what: Passed): void
+  passed(what: InterceptedFrame): void
   /** The run has finished. */
   finished(run: FinishedRun): void
 }
@@ -299,12 +299,12 @@ export class Checkers {
   }
 
   /** Reports a frame that a node has sent on a link that it has accepted. */
-  said(node: string, said: Said): void {
+  said(node: string, said: SentFrame): void {
     for (const each of this.listeners.said) each(node, said)
   }
 
   /** Reports a frame that a man in the middle has relayed. */
-  passed(what: Passed): void {
+  passed(what: InterceptedFrame): void {
     for (const each of this.listeners.passed) each(what)
   }
 

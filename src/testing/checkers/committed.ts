@@ -12,7 +12,7 @@ export interface CommittedEntry {
   readonly byTerm: number
 }
 
-export class Committed implements Picture {
+export class CommittedEntries implements Picture {
   /** The highest index that is known to be committed. */
   highest = 0
   private readonly entries: (CommittedEntry | undefined)[] = []

@@ -3,21 +3,21 @@ import { ByteReader, equalHash, hash128, hashText } from '../../../base/index.ts
 import type { Hash128 } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 
-export interface Content {
+export interface EntryContent {
   readonly type: Entry['type']
   readonly hash: Hash128
 }
 
 /** The current content of an entry. A later change of the entry's bytes is detected by a comparison with it. */
-export function contentOf({ type, data }: Entry): Content {
+export function contentOf({ type, data }: Entry): EntryContent {
   // The votes stored after a block may differ between members, so only the block is hashed.
   return { type, hash: hash128(type === 'block' ? new ByteReader(data).blob() : data) }
 }
 
-export function sameContent(a: Content, b: Content): boolean {
+export function sameContent(a: EntryContent, b: EntryContent): boolean {
   return a.type === b.type && equalHash(a.hash, b.hash)
 }
 
-export function describeContent({ type, hash }: Content): string {
+export function describeContent({ type, hash }: EntryContent): string {
   return `${type} ${hashText(hash)}`
 }

@@ -37,12 +37,12 @@ export class CountedCopiesExist implements Checker {
     const one = this.logs.of(node)
     if (one?.role === 'leader') {
       const { core } = one.member
-      for (const id of heard) this.judge(node, id, core.matchOf(id))
+      for (const id of heard) this.verify(node, id, core.matchOf(id))
     }
     heard.clear()
   }
 
-  private judge(node: string, id: NodeId, match: number): void {
+  private verify(node: string, id: NodeId, match: number): void {
     const leader = this.logs.of(node)
     const follower = this.logs.member(id)
     // A follower in a later term may rightly have replaced entries that this leader still counts.

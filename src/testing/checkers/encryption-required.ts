@@ -5,8 +5,8 @@
 import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Checker, Report } from './checker.ts'
-import { endingMs, isFarewell, isWelcome } from './said.ts'
-import type { Said } from './said.ts'
+import { closeGraceMs, isClosingFrame, isHello } from './said.ts'
+import type { SentFrame } from './said.ts'
 
 /** Compares the frames that a node sends on unencrypted links with the requirement in its own state. */
 export class EncryptionIsRequired implements Checker {
@@ -39,10 +39,10 @@ export class EncryptionIsRequired implements Checker {
     this.since.delete(node)
   }
 
-  said(node: string, said: Said): void {
+  said(node: string, said: SentFrame): void {
     const sinceMs = this.since.get(node)
-    if (said.security !== undefined || sinceMs === undefined || isFarewell(said)) return
-    if (isWelcome(said)) this.report(`${node} lets somebody in who uses plain text`)
-    else if (said.nowMs > Math.max(sinceMs, said.awakeMs) + endingMs) this.report(`${node} goes on in plain text`)
+    if (said.security !== undefined || sinceMs === undefined || isClosingFrame(said)) return
+    if (isHello(said)) this.report(`${node} lets somebody in who uses plain text`)
+    else if (said.nowMs > Math.max(sinceMs, said.awakeMs) + closeGraceMs) this.report(`${node} goes on in plain text`)
   }
 }

@@ -18,7 +18,7 @@ export interface KeyedRecord extends SeenRecord {
  * The oldest state that a linearizable read may see: the newest revision that any client had received, and the newest
  * compaction that any node had applied.
  */
-export interface Known {
+export interface KnownRevisions {
   readonly revision: number
   readonly compactRevision: number
 }
@@ -32,7 +32,7 @@ export type ReadAnswer =
 export interface ReadFact {
   readonly kind: 'read'
   readonly client: string
-  readonly known: Known
+  readonly known: KnownRevisions
   readonly start: string
   readonly end: string
   /** The requested revision; 0 for the current one. */
@@ -59,7 +59,7 @@ export interface UndoneFact {
 export interface WriteFact {
   readonly kind: 'write'
   readonly client: string
-  readonly known: Known
+  readonly known: KnownRevisions
   readonly revision: number
   /** The changes that its answer reports, in order. */
   readonly changes: readonly Change[]

@@ -5,7 +5,7 @@ import { decodeConfiguration } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
 
 /** Compares the keys in each member table with those in the tables before. */
-export class FirstKeysCount implements Checker {
+export class StableMemberKeys implements Checker {
   readonly property = 'first keys count'
   private readonly seen = new WeakSet<Uint8Array>()
   private newest = 0

@@ -8,7 +8,7 @@ import { decodeConfiguration } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
 
 /** Compares each newly activated flag with the flags that the running members support. */
-export class FlagsWait implements Checker {
+export class FlagActivation implements Checker {
   readonly property = 'flags wait for all'
   private readonly offered = new Map<string, readonly number[]>()
   private readonly inForce = new Set<number>()

@@ -7,7 +7,7 @@ import type { Machine } from '../../../execution/index.ts'
 import type { Picture } from './checker.ts'
 
 /** Watches for the first state machine that waits for no program and no flag. */
-export class InForce implements Picture {
+export class ActivationStatus implements Picture {
   /** Whether there was such a state machine. */
   whole = false
 

@@ -6,7 +6,7 @@ import type { Ready } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
 
-interface Standing {
+interface LogStatus {
   leads: boolean
   last: number
 }
@@ -14,7 +14,7 @@ interface Standing {
 /** Checks the entries in each `Ready` of a leader. */
 export class LeaderAppendOnly implements Checker {
   readonly property = 'leader append-only'
-  private readonly nodes = new Map<string, Standing>()
+  private readonly nodes = new Map<string, LogStatus>()
   private readonly report: Report
 
   constructor(report: Report) {
@@ -26,13 +26,13 @@ export class LeaderAppendOnly implements Checker {
   }
 
   handsOut(node: string, { softState, entries, snapshot }: Ready): void {
-    const standing = this.nodes.get(node)
-    if (standing === undefined) return
-    if (softState !== undefined) standing.leads = softState.role === 'leader'
-    const { leads, last } = standing
+    const status = this.nodes.get(node)
+    if (status === undefined) return
+    if (softState !== undefined) status.leads = softState.role === 'leader'
+    const { leads, last } = status
     if (snapshot !== undefined) {
       if (leads) this.report(`${node} leads and replaces its log by a snapshot at ${snapshot.meta.index}`)
-      standing.last = snapshot.meta.index
+      status.last = snapshot.meta.index
     }
     const first = entries[0]
     if (first === undefined) return
@@ -41,6 +41,6 @@ export class LeaderAppendOnly implements Checker {
         `${node} leads and writes entry ${first.index} of term ${first.term} over its log, which ends at ${last}`,
       )
     }
-    standing.last = first.index + entries.length - 1
+    status.last = first.index + entries.length - 1
   }
 }

@@ -4,17 +4,17 @@
  */
 import type { Ready } from '../../../consensus/index.ts'
 import type { Checker, Report } from './checker.ts'
-import type { Committed } from './committed.ts'
+import type { CommittedEntries } from './committed.ts'
 import type { MemberLogs } from './member-logs.ts'
 
 /** Checks the log of every new leader. */
 export class LeaderCompleteness implements Checker {
   readonly property = 'leader completeness'
   private readonly logs: MemberLogs
-  private readonly committed: Committed
+  private readonly committed: CommittedEntries
   private readonly report: Report
 
-  constructor(logs: MemberLogs, committed: Committed, report: Report) {
+  constructor(logs: MemberLogs, committed: CommittedEntries, report: Report) {
     this.logs = logs
     this.committed = committed
     this.report = report

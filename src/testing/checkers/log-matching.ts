@@ -7,13 +7,13 @@ import type { Entry, Ready } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
 import { contentOf, describeContent, sameContent } from './content.ts'
-import type { Content } from './content.ts'
+import type { EntryContent } from './content.ts'
 import { entriesOf } from './member-logs.ts'
 import type { MemberLogs } from './member-logs.ts'
 
-interface Known {
+interface SeenEntry {
   readonly node: string
-  readonly content: Content
+  readonly content: EntryContent
   /** The term of the previous entry; undefined if the log begins with this entry and does not have that term. */
   readonly before: number | undefined
 }
@@ -21,7 +21,7 @@ interface Known {
 /** Compares every entry of every log, when the entry is appended and when it is read back. */
 export class LogMatching implements Checker {
   readonly property = 'log matching'
-  private readonly known = new Map<string, Known>()
+  private readonly known = new Map<string, SeenEntry>()
   private readonly logs: MemberLogs
   private readonly report: Report
 
@@ -48,7 +48,7 @@ export class LogMatching implements Checker {
     }
   }
 
-  private compare({ index, term }: Entry, mine: Known): void {
+  private compare({ index, term }: Entry, mine: SeenEntry): void {
     const key = `${index} ${term}`
     const other = this.known.get(key)
     if (other?.before === undefined) this.known.set(key, mine)

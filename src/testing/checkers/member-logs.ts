@@ -39,7 +39,7 @@ export interface MemberLog {
 }
 
 /** A member before and after its process was started again. */
-export interface Reopened {
+export interface MemberRestart {
   readonly before: MemberLog
   readonly after: MemberLog
 }
@@ -48,7 +48,7 @@ export class MemberLogs implements Picture {
   private readonly byId = new Map<NodeId, MemberLog>()
   private readonly byNode = new Map<string, MemberLog>()
   /** The member that opened last, before and after its restart; undefined if the member is new. */
-  reopened: Reopened | undefined
+  reopened: MemberRestart | undefined
 
   /** The current member of this node. */
   of(node: string): MemberLog | undefined {

@@ -5,10 +5,10 @@
 import { clientFrames } from '../../../base/index.ts'
 import { firstFreeKind, frameKinds, handshakeFormat } from '../../../net/index.ts'
 import type { Checker, Report } from './checker.ts'
-import type { Passed } from './said.ts'
+import type { InterceptedFrame } from './said.ts'
 
 /** Inspects the frames that reach the simulated intruder. */
-export class MembersProve implements Checker {
+export class MemberAuthentication implements Checker {
   readonly property = 'members prove themselves'
   private readonly report: Report
 
@@ -20,7 +20,7 @@ export class MembersProve implements Checker {
    * Leader hints are exempt: a node sends one to every new link at once, before the other end has authenticated the
    * node.
    */
-  passed({ from, to, frame, isPretended }: Passed): void {
+  passed({ from, to, frame, isPretended }: InterceptedFrame): void {
     const [version, kind = 0] = frame
     if (isPretended) {
       if (version === handshakeFormat && kind === frameKinds.hello) this.report(`${from} takes a thief for ${to}`)

@@ -8,7 +8,7 @@ import type { Checker, Report } from './checker.ts'
 import type { MemberLog, MemberLogs } from './member-logs.ts'
 
 /** Compares each sent message with the content of the disk at that moment. */
-export class PromisesBeforeAnswers implements Checker {
+export class PersistBeforeSend implements Checker {
   readonly property = 'promises before answers'
   private readonly logs: MemberLogs
   private readonly report: Report

@@ -3,12 +3,12 @@
  * committed.
  */
 import type { Checker, Report } from './checker.ts'
-import type { Committed } from './committed.ts'
+import type { CommittedEntries } from './committed.ts'
 import type { CommittedIsDurable } from './committed-is-durable.ts'
 import { describeOperation } from './history.ts'
 import type { Operation } from './history.ts'
 
-interface Awaited {
+interface PendingWrite {
   readonly operation: Operation
   readonly revision: number
   /** The highest committed index at the moment of the acknowledgement. */
@@ -21,12 +21,12 @@ interface Awaited {
  */
 export class RepliesAfterDurability implements Checker {
   readonly property = 'replies after durability'
-  private readonly committed: Committed
+  private readonly committed: CommittedEntries
   private readonly durable: CommittedIsDurable
   private readonly report: Report
-  private awaited: Awaited[] = []
+  private awaited: PendingWrite[] = []
 
-  constructor(committed: Committed, durable: CommittedIsDurable, report: Report) {
+  constructor(committed: CommittedEntries, durable: CommittedIsDurable, report: Report) {
     this.committed = committed
     this.durable = durable
     this.report = report
@@ -36,11 +36,11 @@ export class RepliesAfterDurability implements Checker {
     const { outcome, kind, revision } = operation
     if (outcome !== 'ok' || kind === 'get' || revision === undefined || revision === 0) return
     this.awaited.push({ operation, revision, durable: this.durable.highest })
-    this.judge()
+    this.verify()
   }
 
   applied(): void {
-    if (this.awaited.length > 0) this.judge()
+    if (this.awaited.length > 0) this.verify()
   }
 
   finished(): void {
@@ -49,7 +49,7 @@ export class RepliesAfterDurability implements Checker {
     }
   }
 
-  private judge(): void {
+  private verify(): void {
     this.awaited = this.awaited.filter(({ operation, revision, durable }) => {
       const index = this.committed.indexOf(revision)
       if (index === undefined) return true

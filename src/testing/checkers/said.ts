@@ -6,7 +6,7 @@ import { frameKinds, handshakeFormat } from '../../../net/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
 
 /** A frame that a node sends on a link that it has accepted. */
-export interface Said {
+export interface SentFrame {
   /** What the node knows of the other end; undefined for a plain link. */
   readonly security: LinkSecurity | undefined
   /** The first two bytes of the frame. */
@@ -20,7 +20,7 @@ export interface Said {
 }
 
 /** A frame that the intruder has relayed or received. */
-export interface Passed {
+export interface InterceptedFrame {
   readonly from: string
   readonly to: string
   readonly frame: Uint8Array
@@ -29,14 +29,14 @@ export interface Passed {
 }
 
 /** How long a node may keep using a link that it has to close. */
-export const endingMs = 1_000
+export const closeGraceMs = 1_000
 
 /** Whether the frame accepts the peer: the node answers a hello with its own. */
-export function isWelcome({ version, kind }: Said): boolean {
+export function isHello({ version, kind }: SentFrame): boolean {
   return version === handshakeFormat && kind === frameKinds.hello
 }
 
 /** Whether the frame only ends the link. */
-export function isFarewell({ version, kind }: Said): boolean {
+export function isClosingFrame({ version, kind }: SentFrame): boolean {
   return version === handshakeFormat ? kind === frameKinds.refusal : kind === frameKinds.goodbye
 }

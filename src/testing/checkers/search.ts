@@ -120,7 +120,7 @@ class Search<State, Op> {
       if (needed - left > best.explained) best = { explained: needed - left, stuck: openCalls(this.head) }
       const last = order.pop()
       if (last === undefined) return { kind: 'violation', ...best }
-      this.takeBack(last.node, last.state)
+      this.backtrack(last.node, last.state)
       if (last.node.match !== undefined) left++
       at = last.forced ? undefined : this.next(last.node)
     }
@@ -166,7 +166,7 @@ class Search<State, Op> {
     return true
   }
 
-  private takeBack(node: Node, state: State): void {
+  private backtrack(node: Node, state: State): void {
     const bits = node.match === undefined ? this.used : this.answered
     bits.clear(node.op)
     if (node.match !== undefined) relink(node.match)

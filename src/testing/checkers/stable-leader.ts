@@ -8,7 +8,7 @@ import type { Message, Ready } from '../../../consensus/index.ts'
 import type { ObservedMember } from '../../replica/index.ts'
 import type { Checker, Report } from './checker.ts'
 
-interface Ear {
+interface LeaderContact {
   readonly self: number
   leader: number
   term: number
@@ -25,7 +25,7 @@ interface Ear {
 /** Watches the answers to vote requests. */
 export class StableLeader implements Checker {
   readonly property = 'stable leader'
-  private readonly ears = new Map<string, Ear>()
+  private readonly contacts = new Map<string, LeaderContact>()
   private readonly nowMs: () => number
   /** Less than this time since the last message is surely less than an election timeout, even if the node's clock is wrong. */
   private readonly recentMs: number
@@ -38,7 +38,7 @@ export class StableLeader implements Checker {
   }
 
   opened(node: string, { raftId, core }: ObservedMember): void {
-    this.ears.set(node, {
+    this.contacts.set(node, {
       self: raftId,
       leader: 0,
       term: core.term,
@@ -49,56 +49,58 @@ export class StableLeader implements Checker {
   }
 
   received(node: string, { type, from, term, force, reject }: Message): void {
-    const ear = this.ears.get(node)
-    if (ear === undefined) return
-    if (type === 'MsgVote' && force) ear.forced.add(from)
+    const contact = this.contacts.get(node)
+    if (contact === undefined) return
+    if (type === 'MsgVote' && force) contact.forced.add(from)
     const asks = type === 'MsgVote' || type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !reject)
-    if (term > ear.term && !asks) {
+    if (term > contact.term && !asks) {
       // Any other message of a later term moves the node to that term, in which it knows no leader yet.
-      ear.term = term
-      ear.leader = 0
+      contact.term = term
+      contact.leader = 0
     }
-    if ((type !== 'MsgHeartbeat' && type !== 'MsgApp') || term < ear.term) return
-    ear.heardNow ||= ear.leader !== from || ear.term !== term || ear.heardMs + this.recentMs <= this.nowMs()
-    ear.leader = from
-    ear.term = term
-    ear.heardMs = this.nowMs()
+    if ((type !== 'MsgHeartbeat' && type !== 'MsgApp') || term < contact.term) return
+    contact.heardNow ||=
+      contact.leader !== from || contact.term !== term || contact.heardMs + this.recentMs <= this.nowMs()
+    contact.leader = from
+    contact.term = term
+    contact.heardMs = this.nowMs()
   }
 
   handsOut(node: string, { messages, hardState, softState }: Ready): void {
-    const ear = this.ears.get(node)
-    if (ear === undefined) return
+    const contact = this.contacts.get(node)
+    if (contact === undefined) return
     // If a transfer began in this turn, the answers after it are not checked.
-    const disturbed = hardState !== undefined && hardState.term > ear.term && ear.forced.size > 0
-    if (!disturbed) for (const { responses } of messages) for (const answer of responses) this.judge(node, ear, answer)
-    ear.heardNow = false
-    if (hardState !== undefined && hardState.term > ear.term) {
-      ear.term = hardState.term
-      ear.leader = 0
-      ear.forced.clear()
+    const disturbed = hardState !== undefined && hardState.term > contact.term && contact.forced.size > 0
+    if (!disturbed)
+      for (const { responses } of messages) for (const answer of responses) this.verify(node, contact, answer)
+    contact.heardNow = false
+    if (hardState !== undefined && hardState.term > contact.term) {
+      contact.term = hardState.term
+      contact.leader = 0
+      contact.forced.clear()
     }
-    if (softState?.lead === 0) ear.leader = 0
+    if (softState?.lead === 0) contact.leader = 0
   }
 
-  private judge(node: string, ear: Ear, answer: Message): void {
+  private verify(node: string, contact: LeaderContact, answer: Message): void {
     // Only answers count. A node that votes for itself was told to, or has waited long enough by its own clock.
     if (answer.type !== 'MsgVoteResp' && answer.type !== 'MsgPreVoteResp') return
     const { to, reject, term } = answer
     if (
       reject ||
-      to === ear.self ||
-      to === ear.leader ||
-      term <= ear.term ||
-      ear.leader === 0 ||
-      ear.heardNow ||
-      ear.forced.has(to)
+      to === contact.self ||
+      to === contact.leader ||
+      term <= contact.term ||
+      contact.leader === 0 ||
+      contact.heardNow ||
+      contact.forced.has(to)
     )
       return
-    const agoMs = this.nowMs() - ear.heardMs
+    const agoMs = this.nowMs() - contact.heardMs
     if (agoMs >= this.recentMs) return
     this.report(
       `${node} gives ${to} a ${answer.type} for term ${term}, ${agoMs.toFixed(0)} ms after it heard from ` +
-        `${ear.leader}, who leads in term ${ear.term}`,
+        `${contact.leader}, who leads in term ${contact.term}`,
     )
   }
 }

@@ -2,10 +2,10 @@
 import { leaseGraceMs } from '../../replica/index.ts'
 import { AcknowledgedKept } from './acknowledged-kept.ts'
 import { BatchesOnce } from './batches-once.ts'
-import { CertificatesEnd } from './certificates-end.ts'
+import { CertificateValidity } from './certificates-end.ts'
 import type { Checkers } from './checker.ts'
 import { CommittedIsDurable } from './committed-is-durable.ts'
-import { Committed } from './committed.ts'
+import { CommittedEntries } from './committed.ts'
 import { CountedCopiesExist } from './counted-copies-exist.ts'
 import { addDocumentCheckers } from './documents/standard.ts'
 import type { DocumentCheckers } from './documents/standard.ts'
@@ -16,18 +16,18 @@ import { EncryptionIsRequired } from './encryption-required.ts'
 import { EndedLeases } from './ended-leases.ts'
 import { EqualState } from './equal-state.ts'
 import { ExactlyOnce } from './exactly-once.ts'
-import { FirstKeysCount } from './first-keys-count.ts'
-import { FlagsWait } from './flags-wait.ts'
-import { InForce } from './in-force.ts'
+import { StableMemberKeys } from './first-keys-count.ts'
+import { FlagActivation } from './flags-wait.ts'
+import { ActivationStatus } from './in-force.ts'
 import { LeaderAppendOnly } from './leader-append-only.ts'
 import { LeaderCompleteness } from './leader-completeness.ts'
 import { LeaseBound } from './lease-bound.ts'
 import { Linearizable } from './linearizable.ts'
 import { LogMatching } from './log-matching.ts'
 import { MemberLogs } from './member-logs.ts'
-import { MembersProve } from './members-prove.ts'
+import { MemberAuthentication } from './members-prove.ts'
 import { OneHistory } from './one-history.ts'
-import { PromisesBeforeAnswers } from './promises-before-answers.ts'
+import { PersistBeforeSend } from './promises-before-answers.ts'
 import { ReadsAgree } from './reads-agree.ts'
 import { RepliesAfterDurability } from './replies-after-durability.ts'
 import { RevisionsRise } from './revisions-rise.ts'
@@ -45,13 +45,13 @@ import type { SyncCheckers } from './sync/standard.ts'
 import { TransactionsAtomic } from './transactions-atomic.ts'
 import type { Violations } from './violations.ts'
 import { WatchGuarantees } from './watch-guarantees.ts'
-import { WrittenStays } from './written-stays.ts'
+import { LogDurability } from './written-stays.ts'
 
 /** The checkers and shared models that a simulation reads directly. */
 export interface StandardCheckers {
   readonly logs: MemberLogs
-  readonly committed: Committed
-  readonly inForce: InForce
+  readonly committed: CommittedEntries
+  readonly inForce: ActivationStatus
   readonly elections: ElectionSafety
   readonly machines: StateMachineSafety
   readonly history: OneHistory
@@ -79,19 +79,19 @@ export interface CheckedRun {
 export function addStandardCheckers(checkers: Checkers, run: CheckedRun): StandardCheckers {
   const report = checkers.reportOf.bind(checkers)
   const logs = checkers.add(new MemberLogs())
-  const committed = checkers.add(new Committed(logs))
-  const inForce = checkers.add(new InForce())
+  const committed = checkers.add(new CommittedEntries(logs))
+  const inForce = checkers.add(new ActivationStatus())
   const elections = new ElectionSafety(logs, report('election safety'))
   const machines = checkers.add(new StateMachineSafety(report('state machine safety')))
   if (run.consensus === 'bft') {
     checkers.add(new BatchesOnce(report('batches come once')))
     checkers.add(new SignedOnce(report('members sign once')))
   } else addRaftCheckers(checkers, run, { logs, committed, elections })
-  checkers.add(new FlagsWait(report('flags wait for all')))
-  checkers.add(new FirstKeysCount(report('first keys count')))
-  checkers.add(new MembersProve(report('members prove themselves')))
+  checkers.add(new FlagActivation(report('flags wait for all')))
+  checkers.add(new StableMemberKeys(report('first keys count')))
+  checkers.add(new MemberAuthentication(report('members prove themselves')))
   checkers.add(new EncryptionIsRequired(() => run.nowMs(), report('no plain text once encryption is required')))
-  checkers.add(new CertificatesEnd(report('void certificates open nothing')))
+  checkers.add(new CertificateValidity(report('void certificates open nothing')))
   checkers.add(new EqualState(report('equal state')))
   checkers.add(new StateSurvivesCrashes(report('state survives crashes')))
   checkers.add(new Linearizable(report('linearizable'), report('run')))
@@ -125,8 +125,8 @@ function addRaftCheckers(
   checkers.add(new LeaderCompleteness(logs, committed, report('leader completeness')))
   const durable = checkers.add(new CommittedIsDurable(logs, report('committed is durable')))
   checkers.add(new CountedCopiesExist(logs, report('counted copies exist')))
-  checkers.add(new WrittenStays(logs, committed, report('what is written stays')))
-  checkers.add(new PromisesBeforeAnswers(logs, report('promises before answers')))
+  checkers.add(new LogDurability(logs, committed, report('what is written stays')))
+  checkers.add(new PersistBeforeSend(logs, report('promises before answers')))
   checkers.add(new StableLeader(() => run.nowMs(), run.recentMs, report('stable leader')))
   checkers.add(new RepliesAfterDurability(committed, durable, report('replies after durability')))
 }

@@ -6,13 +6,13 @@ import type { Entry } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Checker, Report } from './checker.ts'
 import { contentOf, describeContent, sameContent } from './content.ts'
-import type { Content } from './content.ts'
+import type { EntryContent } from './content.ts'
 
-interface Applied {
+interface AppliedEntry {
   readonly node: string
   readonly term: number
   /** Type and data of the entry; undefined if only a loaded state was seen. */
-  readonly content: Content | undefined
+  readonly content: EntryContent | undefined
 }
 
 /** Watches the entries that nodes apply. */
@@ -20,7 +20,7 @@ export class StateMachineSafety implements Checker {
   readonly property = 'state machine safety'
   /** The highest index that any node has applied. */
   highest = 0
-  private readonly known = new Map<number, Applied>()
+  private readonly known = new Map<number, AppliedEntry>()
   private readonly positions = new Map<string, number>()
   private readonly report: Report
 
@@ -40,7 +40,7 @@ export class StateMachineSafety implements Checker {
     this.compare(entry.index, { node, term: entry.term, content: contentOf(entry) })
   }
 
-  private compare(index: number, mine: Applied): void {
+  private compare(index: number, mine: AppliedEntry): void {
     this.highest = Math.max(this.highest, index)
     const other = this.known.get(index)
     if (other?.content === undefined) this.known.set(index, mine)

@@ -18,7 +18,7 @@ export class TransactionsAtomic implements Checker {
   readonly property = 'transactions are atomic'
   private readonly attempts: AttemptFact[] = []
   private readonly undone = new Set<string>()
-  private awaited: { readonly revision: number; readonly judge: () => void }[] = []
+  private awaited: { readonly revision: number; readonly verify: () => void }[] = []
   private readonly history: OneHistory
   private readonly report: Report
 
@@ -45,16 +45,16 @@ export class TransactionsAtomic implements Checker {
     })
   }
 
-  private whenApplied(revision: number, judge: () => void): void {
-    if (revision <= this.history.revision) judge()
-    else this.awaited.push({ revision, judge })
+  private whenApplied(revision: number, verify: () => void): void {
+    if (revision <= this.history.revision) verify()
+    else this.awaited.push({ revision, verify })
   }
 
   applied(): void {
     if (this.awaited.length === 0) return
     const ready = this.awaited.filter(({ revision }) => revision <= this.history.revision)
     this.awaited = this.awaited.filter(({ revision }) => revision > this.history.revision)
-    for (const { judge } of ready) judge()
+    for (const { verify } of ready) verify()
   }
 
   private write(fact: WriteFact): void {
@@ -86,7 +86,7 @@ export class TransactionsAtomic implements Checker {
   }
 
   finished(): void {
-    for (const { judge } of this.awaited.splice(0)) judge()
+    for (const { verify } of this.awaited.splice(0)) verify()
     const places = new Map<string, { readonly revision: number; readonly keys: Set<string> }[]>()
     for (const [revision, { events }] of this.history.all()) {
       for (const { type, key, value } of events) {

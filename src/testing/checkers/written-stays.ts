@@ -5,18 +5,18 @@
  * fault has damaged its disk.
  */
 import type { Checker, Report } from './checker.ts'
-import type { Committed } from './committed.ts'
+import type { CommittedEntries } from './committed.ts'
 import type { MemberLog, MemberLogs } from './member-logs.ts'
 
 /** Compares every opened log with its previous content. */
-export class WrittenStays implements Checker {
+export class LogDurability implements Checker {
   readonly property = 'what is written stays'
   private readonly logs: MemberLogs
-  private readonly committed: Committed
+  private readonly committed: CommittedEntries
   private readonly report: Report
   private readonly damagedNodes = new Set<string>()
 
-  constructor(logs: MemberLogs, committed: Committed, report: Report) {
+  constructor(logs: MemberLogs, committed: CommittedEntries, report: Report) {
     this.logs = logs
     this.committed = committed
     this.report = report

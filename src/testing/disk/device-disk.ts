@@ -10,7 +10,7 @@ import type { Life } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
 
 /** The range of each of the two delays. */
-const wayMs = [0.02, 4] as const
+const latencyMs = [0.02, 4] as const
 
 export class DeviceDisk {
   /** Which disk this is, counted from 1. */
@@ -117,6 +117,6 @@ class DeviceStorage implements DocumentStorage {
   }
 
   private pass(): Promise<void> {
-    return new Promise((resolve) => this.life.enter('device disk', this.random.between(...wayMs), resolve))
+    return new Promise((resolve) => this.life.enter('device disk', this.random.between(...latencyMs), resolve))
   }
 }

@@ -9,11 +9,11 @@ import { dataDir } from '../member.ts'
 import { VirtualProcess } from '../process.ts'
 import { shareAt } from './sharing.ts'
 
-const lookMs = 250
+const inspectEveryMs = 250
 /** How many disk stalls are allowed for between the end of a round and the erasure. */
 const stalls = 4
 
-export class Disks {
+export class ShareInspector {
   private readonly cluster: Cluster
   /** By member: its life and the round, and since when it has been running with that round applied. */
   private readonly calm = new Map<string, { readonly state: string; sinceMs: number }>()
@@ -33,14 +33,14 @@ export class Disks {
     cluster.watched.draws.log.listen(() => (this.index = cluster.watched.machines.highest))
     const look = (): void => {
       for (const name of cluster.names) this.look(name)
-      scheduler.after(lookMs, look)
+      scheduler.after(inspectEveryMs, look)
     }
     look()
   }
 
   /** Lets enough time pass for all disks to be searched, provided that no fault or new round intervenes. */
   searchAll(): Promise<void> {
-    return this.cluster.run(this.graceMs + 2 * lookMs)
+    return this.cluster.run(this.graceMs + 2 * inspectEveryMs)
   }
 
   private look(name: string): void {

@@ -11,18 +11,18 @@ import type { Member } from '../member.ts'
 import type { Life } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
 import { falseDealings } from '../reached/draw-rows.ts'
-import type { Habit } from '../reached/draw-rows.ts'
-import type { Tongue } from '../socket.ts'
+import type { DrawMisbehaviour } from '../reached/draw-rows.ts'
+import type { FrameInterceptor } from '../socket.ts'
 import { simulatedSharing } from './sharing.ts'
 
 export interface DrawPorts {
   readonly sharing: () => Promise<Sharing>
   readonly keys: Keys
-  readonly tongue: Tongue
+  readonly interceptor: FrameInterceptor
 }
 
 /** The name of the draw with this number. */
-export const lotName = (number: number): string => `lot/${number}`
+export const drawName = (number: number): string => `lot/${number}`
 
 const stepMsMax = 8
 /**
@@ -30,7 +30,7 @@ const stepMsMax = 8
  */
 const askRate = 0.02
 
-const spoiled = (bytes: Uint8Array): Uint8Array => bytes.map((byte, at) => (at === 7 ? byte ^ 1 : byte))
+const corrupted = (bytes: Uint8Array): Uint8Array => bytes.map((byte, at) => (at === 7 ? byte ^ 1 : byte))
 
 /** Creates the ports for one life of a member. */
 export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life, random: SeededRandom): DrawPorts {
@@ -38,7 +38,7 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
   const honest = simulatedSharing(
     () => new Promise((resolve) => void scheduler.after(random.between(0, stepMsMax), resolve)),
   )
-  const does = (habit: Habit, rate = 1): boolean => {
+  const does = (habit: DrawMisbehaviour, rate = 1): boolean => {
     const isSo = member.habits.includes(habit) && random.chance(rate)
     if (isSo) cluster.coverage.hit(`draw: ${habit}`)
     return isSo
@@ -59,7 +59,7 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
         task.names.map((name) => latin1(name)),
       )
       const bytes = await honest.parts(task)
-      return does('false parts', 0.7) ? spoiled(bytes) : bytes
+      return does('false parts', 0.7) ? corrupted(bytes) : bytes
     },
   }
   const derive: Keys['derive'] = (secret, purpose) => {
@@ -67,12 +67,12 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
     if (purpose === 'keys') erased.had(member.name, secret)
     return nodeKeys.derive(secret, purpose)
   }
-  const says: Tongue['says'] = (link, [header]) => {
+  const onSend: FrameInterceptor['onSend'] = (link, [header]) => {
     const round = log.ceremony?.shared?.round
     if (round === undefined || header?.[1] !== frameKinds.raft || !does('curious member', askRate)) return undefined
     let number = 1
-    while (log.has(lotName(number))) number++
-    const names = [lotName(1), lotName(number)].slice(random.pick([0, 1])).map((name) => utf8(name))
+    while (log.has(drawName(number))) number++
+    const names = [drawName(1), drawName(number)].slice(random.pick([0, 1])).map((name) => utf8(name))
     const ask = encodeValue({ kind: 'ask', id: 0, round, names })
     link.send(concatBytes([Uint8Array.of(header[0] ?? 0, frameKinds.draws), ask]))
     return undefined
@@ -80,7 +80,7 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
   return {
     sharing: () => Promise.resolve(sharing),
     keys: { ...nodeKeys, derive },
-    tongue: { says, hears: () => undefined },
+    interceptor: { onSend, onReceive: () => undefined },
   }
 }
 
@@ -92,10 +92,10 @@ async function falseDealing({ coverage, random, watched }: Cluster, honest: Shar
   const isAccused = watched.draws.log.ceremony?.round?.phase === 'reveal'
   coverage.hit(`draw: ${way}`)
   if (way === 'wrong share, not revealed' && isAccused) throw new Error('this dealer reveals nothing')
-  if (way === 'another secret dealt') return honest.deal({ ...task, share: task.share && spoiled(task.share) })
+  if (way === 'another secret dealt') return honest.deal({ ...task, share: task.share && corrupted(task.share) })
   const dealing = await honest.deal(task)
-  if (way === 'bad commitments') return { ...dealing, commitments: spoiled(dealing.commitments) }
+  if (way === 'bad commitments') return { ...dealing, commitments: corrupted(dealing.commitments) }
   if (way === 'wrong share, revealed rightly' && isAccused) return dealing
   const victim = lots.pick(dealing.shares)
-  return { ...dealing, shares: dealing.shares.map((share) => (share === victim ? spoiled(share) : share)) }
+  return { ...dealing, shares: dealing.shares.map((share) => (share === victim ? corrupted(share) : share)) }
 }

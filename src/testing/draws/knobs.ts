@@ -3,7 +3,7 @@
  * so that they do not affect the other knobs of a seed.
  */
 import type { SeededRandom } from '../random.ts'
-import type { DrawFaultKind, Habit } from '../reached/draw-rows.ts'
+import type { DrawFaultKind, DrawMisbehaviour } from '../reached/draw-rows.ts'
 
 export interface DrawKnobs {
   /** How many clients draw; 0 for runs without draws. They work throughout the fault phase. */
@@ -12,7 +12,7 @@ export interface DrawKnobs {
   readonly drawEveryMs: number
   readonly renewRate: number
   /** How the cheating members misbehave. */
-  readonly habits: readonly Habit[]
+  readonly habits: readonly DrawMisbehaviour[]
   /** The time between two faults of dealings, and how often each kind is chosen. */
   readonly drawPauseMs: readonly [min: number, max: number]
   readonly drawWeights: Readonly<Record<DrawFaultKind, number>>

@@ -7,32 +7,32 @@ import { isNitroError, messageOf, present } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { Property } from '../checkers/checker.ts'
 import { thresholdFor } from '../checkers/draws/log.ts'
-import { KeyStays, OneValue, falseIn } from '../checkers/draws/values.ts'
+import { KeyStays, OneValue, drawError } from '../checkers/draws/values.ts'
 import type { ClusterClient } from '../cluster-options.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
 import { countRounds } from '../reached/draw-picture.ts'
-import { Disks } from './disks.ts'
-import { lotName } from './habits.ts'
+import { ShareInspector } from './disks.ts'
+import { drawName } from './habits.ts'
 
-type Asked = Pick<Client, 'admin' | 'draws'>
+type Target = Pick<Client, 'admin' | 'draws'>
 
 /** After an unsuccessful request for dealings a member waits for up to a minute, by a clock that may be slow. */
 const settleMs = 90_000
 const calmMs = 30_000
 const callMs = 10_000
-const againMs = 200
+const retryMs = 200
 /** How many of the names are asked of every member in the end. */
 const lastNames = 5
 
-export class DrawWork {
+export class DrawWorkload {
   readonly key: KeyStays
   private readonly values: OneValue
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly random: SeededRandom
-  private readonly disks: Disks
+  private readonly disks: ShareInspector
   private names = 0
   private isOver = false
 
@@ -42,7 +42,7 @@ export class DrawWork {
     this.random = cluster.random.split('draw work')
     this.key = new KeyStays(cluster.checkers.reportOf('the key stays'))
     this.values = new OneValue(cluster.checkers.reportOf('one value for a name'))
-    this.disks = new Disks(cluster, knobs.disk.stallMs)
+    this.disks = new ShareInspector(cluster, knobs.disk.stallMs)
   }
 
   /** Makes the callers, which also know nodes that may be added later. */
@@ -68,7 +68,7 @@ export class DrawWork {
   }
 
   /** Ends the fault phase: callers send no new requests, and members stop cheating. */
-  calm(): void {
+  endFaults(): void {
     const { cluster, knobs } = this
     this.isOver = true
     this.cheat(false)
@@ -89,34 +89,34 @@ export class DrawWork {
       if (this.isOver) return
       if (client === undefined) await process.connect().then((one) => (client = one), failed)
       const name = random.chance(0.5) ? random.pick(cluster.names) : undefined
-      const asked = name === undefined ? client : cluster.node(name)
+      const target = name === undefined ? client : cluster.node(name)
       // The response is not awaited, because a killed node never sends one.
-      if (asked !== undefined && !this.isOver) this.ask(name ?? process.name, asked).catch(failed)
+      if (target !== undefined && !this.isOver) this.ask(name ?? process.name, target).catch(failed)
     }
   }
 
-  private async ask(by: string, asked: Asked): Promise<void> {
+  private async ask(by: string, target: Target): Promise<void> {
     const { cluster, key, random } = this
     const timeoutMs = random.pick([100, 2_000, callMs])
-    if (random.chance(this.knobs.renewRate)) return this.renew(asked)
+    if (random.chance(this.knobs.renewRate)) return this.renew(target)
     if (random.chance(0.15)) {
       const known = key.keys.length
-      key.got(by, await asked.draws.key({ timeoutMs }), known)
+      key.got(by, await target.draws.key({ timeoutMs }), known)
       return cluster.coverage.hit('draw: key read')
     }
     const number = random.chance(0.6) ? ++this.names : 1 + Math.floor(random.between(0, this.names))
-    return this.draw(by, asked, lotName(number), timeoutMs)
+    return this.draw(by, target, drawName(number), timeoutMs)
   }
 
-  private renew({ admin }: Asked): Promise<void> {
+  private renew({ admin }: Target): Promise<void> {
     this.key.renews()
     return admin.newDrawKey({ timeoutMs: callMs })
   }
 
-  private async draw(by: string, { draws }: Asked, name: string, timeoutMs = callMs): Promise<void> {
+  private async draw(by: string, { draws }: Target, name: string, timeoutMs = callMs): Promise<void> {
     const { cluster, values } = this
     const draw = await draws.draw(name, { timeoutMs })
-    const wrong = falseIn(name, draw, this.key.keys)
+    const wrong = drawError(name, draw, this.key.keys)
     if (wrong !== undefined) cluster.violations.add('draws are true', `${by} got ${wrong} for ${name}`)
     cluster.coverage.hit(values.first.has(name) ? 'draw: old name' : 'draw: new name')
     values.got(by, name, draw, cluster.watched.draws.log.revision)
@@ -127,7 +127,7 @@ export class DrawWork {
     const { cluster, disks, knobs } = this
     if (knobs.drawers === 0) return
     const [first = ''] = cluster.names
-    const isWhole = await this.persist('draws come', 'after the faults', settleMs, async (nodeOf) => {
+    const isWhole = await this.retryUntil('draws come', 'after the faults', settleMs, async (nodeOf) => {
       if (disks.isKeyLost) await this.renew(nodeOf(first))
       await nodeOf(first).draws.key({ timeoutMs: 2_000 })
       const lacking = cluster.names.filter((name) => cluster.node(name)?.status().draws?.hasShare !== true)
@@ -140,7 +140,7 @@ export class DrawWork {
     this.cheat(true)
     const where = `against ${knobs.habits.join(', ')}`
     // No retries, because a later round might avoid the cheater by luck.
-    if (await this.persist('honest dealers stay', `no key ${where}`, 0, (nodeOf) => this.renew(nodeOf(first))))
+    if (await this.retryUntil('honest dealers stay', `no key ${where}`, 0, (nodeOf) => this.renew(nodeOf(first))))
       await this.askAll(where)
     this.cheat(false)
   }
@@ -148,9 +148,9 @@ export class DrawWork {
   private askAll(when: string): Promise<boolean> {
     const { cluster, random } = this
     const old = Array.from({ length: lastNames }, () => 1 + Math.floor(random.between(0, this.names)))
-    return this.persist('draws come', when, calmMs, async (nodeOf) => {
+    return this.retryUntil('draws come', when, calmMs, async (nodeOf) => {
       const askOne = (name: string): Promise<void>[] =>
-        [...old, ++this.names].map((number) => this.draw(name, nodeOf(name), lotName(number)))
+        [...old, ++this.names].map((number) => this.draw(name, nodeOf(name), drawName(number)))
       await Promise.all(cluster.names.flatMap(askOne))
     })
   }
@@ -159,15 +159,15 @@ export class DrawWork {
    * Checks a cluster that was restored at a revision. It must return the earlier draws, and make new ones with a key of
    * its own.
    */
-  async restored({ draws }: Asked, revision: number): Promise<void> {
+  async restored({ draws }: Target, revision: number): Promise<void> {
     const { cluster, values } = this
     if (this.knobs.drawers === 0) return
     for (const [name] of [...values.first].filter(([, first]) => first.revision <= revision).slice(-lastNames)) {
       values.got('the restored cluster', name, await draws.draw(name), revision)
       cluster.coverage.hit('draw: old name after a restore')
     }
-    const name = lotName(++this.names)
-    const wrong = falseIn(name, await draws.draw(name), [await draws.key()])
+    const name = drawName(++this.names)
+    const wrong = drawError(name, await draws.draw(name), [await draws.key()])
     if (wrong !== undefined) cluster.violations.add('draws are true', `the restored cluster gave ${wrong}`)
   }
 
@@ -175,15 +175,15 @@ export class DrawWork {
    * Retries `attempt` for up to `limitMs`, and resolves with whether it succeeded. If not, reports a violation of
    * `property`.
    */
-  private async persist(
+  private async retryUntil(
     property: Property,
     when: string,
     limitMs: number,
-    attempt: (nodeOf: (name: string) => Asked) => Promise<void>,
+    attempt: (nodeOf: (name: string) => Target) => Promise<void>,
   ): Promise<boolean> {
     const { cluster } = this
-    const nodeOf = (name: string): Asked => present(cluster.node(name), name)
-    for (const endMs = cluster.time.nowMs + limitMs; ; await cluster.run(againMs)) {
+    const nodeOf = (name: string): Target => present(cluster.node(name), name)
+    for (const endMs = cluster.time.nowMs + limitMs; ; await cluster.run(retryMs)) {
       const why = await cluster.answer(attempt(nodeOf), 3 * callMs).catch(messageOf)
       if (why === undefined) return true
       if (cluster.time.nowMs < endMs) continue

@@ -8,11 +8,11 @@ import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
 import { appFaultKinds } from '../reached/rows.ts'
 import type { AppFaultKind } from '../reached/rows.ts'
-import { planGuestFaults } from './guests.ts'
+import { planWorkloadFaults } from './guests.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The context of an app's fault. */
-export interface AppStrike {
+export interface AppFaultContext {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly app: AppProcess
@@ -20,7 +20,7 @@ export interface AppStrike {
   readonly after: (delayMs: number, run: () => void) => void
 }
 
-type AppFault = (strike: AppStrike) => boolean | void
+type AppFault = (context: AppFaultContext) => boolean | void
 
 const lengthMs = (random: SeededRandom): number => random.between(20, random.pick([300, 2_000, 8_000]))
 
@@ -66,17 +66,17 @@ const fromTheCluster: AppFault = ({ cluster, app, random, after }) => {
 const restarts: AppFault = ({ cluster, app, after }) => {
   const instances = cluster.guests.apps.filter(({ service, running }) => service === app.service && running)
   // No further instance is stopped once the fault phase has ended.
-  void restartInTurn(instances, () => new Promise<void>((resolve) => after(0, resolve)))
+  void rollingRestart(instances, () => new Promise<void>((resolve) => after(0, resolve)))
   return instances.length > 1
 }
 
 /** Stops and starts apps one after the other, and awaits `beforeEach` before each. */
-export async function restartInTurn(
+export async function rollingRestart(
   apps: readonly AppProcess[],
-  turn: () => Promise<void> = () => Promise.resolve(),
+  beforeEach: () => Promise<void> = () => Promise.resolve(),
 ): Promise<void> {
   for (const app of apps) {
-    await turn()
+    await beforeEach()
     await app.stop()
     // Faults may kill it before it has started.
     await app.start().catch(() => undefined)
@@ -96,5 +96,5 @@ export function planAppFaults(cluster: Cluster, knobs: Knobs, before: number): P
   const { instances, streamApps, appWeights: weights, appPauseMs: pauseMs, callMs: workMs } = knobs
   if (instances + streamApps === 0) return []
   const faults = { kinds: appFaultKinds, weights, workMs, firstMs: 2 * pauseMs[0], pauseMs }
-  return planGuestFaults(cluster.random.split('faults of apps'), knobs, faults, before)
+  return planWorkloadFaults(cluster.random.split('faults of apps'), knobs, faults, before)
 }

@@ -7,18 +7,18 @@ import { faultyOf } from '../../../consensus/simplex/index.ts'
 import type { Cluster } from '../cluster.ts'
 import type { DamageRule } from '../knobs.ts'
 
-interface Wound {
+interface DamageRecord {
   readonly member: string
   /** The node's life at the time of the damage. This life may have read the damaged place before; a later life reads it afterwards. */
   readonly life: number
 }
 
-export class Atlas {
+export class DamageBudget {
   /** Whether members are being changed. Meanwhile nothing may be damaged. */
   changing = false
   private readonly cluster: Cluster
   private readonly rule: DamageRule
-  private readonly wounds = new Map<string, Wound>()
+  private readonly damaged = new Map<string, DamageRecord>()
 
   constructor(cluster: Cluster, rule: DamageRule) {
     this.cluster = cluster
@@ -50,17 +50,17 @@ export class Atlas {
     return Math.floor((names.length - 1) / 2)
   }
 
-  wounded(name: string): void {
-    this.wounds.set(name, { member: name, life: this.cluster.member(name).lives })
+  recordDamage(name: string): void {
+    this.damaged.set(name, { member: name, life: this.cluster.member(name).lives })
   }
 
   /** The nodes that are permanently damaged or have not recovered yet. */
   broken(): string[] {
-    for (const [name, wound] of this.wounds) if (this.healed(name, wound)) this.wounds.delete(name)
-    return [...new Set([...this.wounds.keys(), ...this.cluster.ruined])]
+    for (const [name, record] of this.damaged) if (this.healed(name, record)) this.damaged.delete(name)
+    return [...new Set([...this.damaged.keys(), ...this.cluster.ruined])]
   }
 
-  private healed(name: string, { life }: Wound): boolean {
+  private healed(name: string, { life }: DamageRecord): boolean {
     if (!this.cluster.names.includes(name)) return true
     const member = this.cluster.member(name)
     const status = member.node?.status()

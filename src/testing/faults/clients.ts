@@ -8,11 +8,11 @@ import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
 import { clientFaultKinds } from '../reached/rows.ts'
 import type { ClientFaultKind } from '../reached/rows.ts'
-import { planGuestFaults } from './guests.ts'
+import { planWorkloadFaults } from './guests.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The context of a client's fault. */
-export interface ClientStrike {
+export interface ClientFaultContext {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly client: ClientProcess
@@ -20,7 +20,7 @@ export interface ClientStrike {
   readonly after: (delayMs: number, run: () => void) => void
 }
 
-type ClientFault = (strike: ClientStrike) => boolean | void
+type ClientFault = (context: ClientFaultContext) => boolean | void
 
 const lengthMs = (random: SeededRandom): number => random.between(50, random.pick([500, 2_000, 8_000]))
 
@@ -93,5 +93,5 @@ export function planClientFaults(cluster: Cluster, knobs: Knobs, before: number)
   const { syncClients, syncWeights: weights, syncPauseMs: pauseMs, syncMs: workMs } = knobs
   if (syncClients === 0) return []
   const faults = { kinds: clientFaultKinds, weights, workMs, firstMs: pauseMs[0], pauseMs }
-  return planGuestFaults(cluster.random.split('faults of clients'), knobs, faults, before)
+  return planWorkloadFaults(cluster.random.split('faults of clients'), knobs, faults, before)
 }

@@ -7,11 +7,11 @@ import type { Knobs } from '../knobs.ts'
 import { deviceFaultKinds } from '../reached/rows.ts'
 import type { DeviceFaultKind } from '../reached/rows.ts'
 import { clientFaults } from './clients.ts'
-import type { ClientStrike } from './clients.ts'
-import { planGuestFaults } from './guests.ts'
+import type { ClientFaultContext } from './clients.ts'
+import { planWorkloadFaults } from './guests.ts'
 import type { PlannedFault } from './schedule.ts'
 
-type DeviceFault = (strike: ClientStrike) => boolean | void
+type DeviceFault = (context: ClientFaultContext) => boolean | void
 
 /** Cuts the device off from all nodes, often for long, while it keeps editing. */
 const asleep: DeviceFault = ({ cluster, client, random, after }) => {
@@ -19,10 +19,10 @@ const asleep: DeviceFault = ({ cluster, client, random, after }) => {
   after(random.between(50, random.pick([1_000, 5_000, 15_000])), () => cluster.heal(client.name, cluster.names))
 }
 
-const withoutDisk: DeviceFault = (strike) => {
-  const { client } = strike
+const withoutDisk: DeviceFault = (context) => {
+  const { client } = context
   if (client.disk === undefined || !client.running) return false
-  const struck = clientFaults['client kill'](strike)
+  const struck = clientFaults['client kill'](context)
   client.disk.wipe()
   return struck
 }
@@ -39,5 +39,5 @@ export function planDeviceFaults(cluster: Cluster, knobs: Knobs, before: number)
   const { devices, deviceWeights: weights, devicePauseMs: pauseMs, documentMs: workMs } = knobs
   if (devices === 0) return []
   const faults = { kinds: deviceFaultKinds, weights, workMs, firstMs: 2 * pauseMs[0], pauseMs }
-  return planGuestFaults(cluster.random.split('faults of devices'), knobs, faults, before)
+  return planWorkloadFaults(cluster.random.split('faults of devices'), knobs, faults, before)
 }

@@ -28,16 +28,16 @@ export const fullDisk: Fault = ({ cluster, random, name, after }) => {
 /** Damages files at once. The damage shows when they are read next, which is mostly soon. */
 const damageFiles =
   (damage: Damage, choose: (path: string) => boolean): Fault =>
-  (strike) => {
-    const { cluster, atlas, random, name } = strike
-    if (!atlas.allows(name) || cluster.ruined.has(name)) return false
+  (context) => {
+    const { cluster, damageBudget, random, name } = context
+    if (!damageBudget.allows(name) || cluster.ruined.has(name)) return false
     const path = cluster.damageFile(name, damage, choose, random)
     if (path === undefined) return false
-    atlas.wounded(name)
+    damageBudget.recordDamage(name)
     cluster.member(name).ruin = 'maybe'
     cluster.note(name, `damaged ${path}`)
     if (random.chance(0.8)) cluster.crash(name)
-    startWithin(strike, 1_500)
+    startWithin(context, 1_500)
     return true
   }
 
@@ -51,25 +51,25 @@ export const misdirectedLogWrite: Fault = damageFiles('misdirected', isLogFile)
 export const rotInAnotherFile: Fault = damageFiles('rot', (path) => !isLogFile(path) && !path.endsWith('/CURRENT'))
 
 /** Removes the data directory, and starts the node as if nothing had happened. The old member must not come back. */
-export const wipedDirectory: Fault = (strike) => {
-  const { cluster, atlas, name } = strike
-  if (!atlas.allowsLoss(name) || cluster.ruined.has(name)) return false
-  atlas.wounded(name)
+export const wipedDirectory: Fault = (context) => {
+  const { cluster, damageBudget, name } = context
+  if (!damageBudget.allowsLoss(name) || cluster.ruined.has(name)) return false
+  damageBudget.recordDamage(name)
   cluster.wipe(name)
-  startWithin(strike, 1_500)
+  startWithin(context, 1_500)
   return true
 }
 
 /** Damages the state, which shows at the next start. */
 const damageState =
   (damage: KvDamage): Fault =>
-  (strike) => {
-    const { cluster, atlas, random, name } = strike
-    if (!atlas.allows(name) || cluster.ruined.has(name)) return false
-    atlas.wounded(name)
+  (context) => {
+    const { cluster, damageBudget, random, name } = context
+    if (!damageBudget.allows(name) || cluster.ruined.has(name)) return false
+    damageBudget.recordDamage(name)
     cluster.damageState(name, damage)
     cluster.crash(name)
-    startWithin(strike, random.pick([500, 5_000]))
+    startWithin(context, random.pick([500, 5_000]))
     return true
   }
 
@@ -89,12 +89,12 @@ export const shortIterator: Fault = damageState('short iterator')
 export const emptyDatabase: Fault = damageState('empty')
 
 /** The next value that is read is wrong, perhaps while the node runs. */
-export const rotInTheState: Fault = (strike) => {
-  const { cluster, atlas, random, name } = strike
-  if (!atlas.allows(name) || cluster.ruined.has(name)) return false
-  atlas.wounded(name)
+export const rotInTheState: Fault = (context) => {
+  const { cluster, damageBudget, random, name } = context
+  if (!damageBudget.allows(name) || cluster.ruined.has(name)) return false
+  damageBudget.recordDamage(name)
   cluster.rotState(name)
   if (random.chance(0.1)) cluster.crash(name)
-  startWithin(strike, 1_500)
+  startWithin(context, 1_500)
   return true
 }

@@ -8,17 +8,17 @@ import { drawFaultKinds } from '../reached/draw-rows.ts'
 import type { DrawFaultKind } from '../reached/draw-rows.ts'
 import { startWithin } from './fault.ts'
 import type { Fault } from './fault.ts'
-import { planGuestFaults } from './guests.ts'
+import { planWorkloadFaults } from './guests.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The member loses power at some step of the next round. */
-const crashWhileDealing: Fault = (strike) => {
-  const { cluster, name, random, after } = strike
+const crashWhileDealing: Fault = (context) => {
+  const { cluster, name, random, after } = context
   let steps = random.between(0, 12)
   const crash = (): void => {
     cluster.note(name, 'loses power while the key is dealt')
     cluster.crash(name)
-    startWithin(strike, random.pick([100, 3_000]))
+    startWithin(context, random.pick([100, 3_000]))
   }
   cluster.watched.draws.log.listen((_, { round }) => {
     if (round === null || --steps > 0) return
@@ -31,15 +31,15 @@ const crashWhileDealing: Fault = (strike) => {
  * Corrupts a member's share file, mostly while all members have a share. Otherwise the key may be lost, which leaves
  * little to test.
  */
-const damagedShares: Fault = (strike) => {
-  const { cluster, name, random } = strike
+const damagedShares: Fault = (context) => {
+  const { cluster, name, random } = context
   const { log } = cluster.watched.draws
   if (log.ceremony?.shared?.holders.length !== cluster.names.length && random.chance(0.9)) return false
   if (cluster.member(name).disk.damageFile('rot', random, (path) => path.endsWith('/shares')) === undefined)
     return false
   log.damaged(name)
   cluster.crash(name)
-  startWithin(strike, 500)
+  startWithin(context, 500)
   return true
 }
 
@@ -53,5 +53,5 @@ export function planDrawFaults(cluster: Cluster, knobs: Knobs, before: number): 
   const { drawers, drawWeights: weights, drawPauseMs: pauseMs, faultsMs: workMs } = knobs
   if (drawers === 0) return []
   const faults = { kinds: drawFaultKinds, weights, workMs, firstMs: pauseMs[0], pauseMs }
-  return planGuestFaults(cluster.random.split('faults of draws'), knobs, faults, before)
+  return planWorkloadFaults(cluster.random.split('faults of draws'), knobs, faults, before)
 }

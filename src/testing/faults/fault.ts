@@ -4,12 +4,12 @@
  */
 import type { Cluster } from '../cluster.ts'
 import type { SeededRandom } from '../random.ts'
-import type { Atlas } from './atlas.ts'
+import type { DamageBudget } from './atlas.ts'
 
 /** The context of one fault. All its random numbers come from `random`, which belongs to this fault alone. */
-export interface Strike {
+export interface FaultContext {
   readonly cluster: Cluster
-  readonly atlas: Atlas
+  readonly damageBudget: DamageBudget
   readonly random: SeededRandom
   /** The node that the fault hits. */
   readonly name: string
@@ -18,9 +18,9 @@ export interface Strike {
 }
 
 /** Injects the fault. Returns false if there was nothing that it could hit. */
-export type Fault = (strike: Strike) => boolean | void
+export type Fault = (context: FaultContext) => boolean | void
 
-export function startWithin(strike: Strike, withinMs: number): void {
-  const { cluster, name, random } = strike
-  strike.after(random.between(5, withinMs), () => cluster.start(name))
+export function startWithin(context: FaultContext, withinMs: number): void {
+  const { cluster, name, random } = context
+  context.after(random.between(5, withinMs), () => cluster.start(name))
 }

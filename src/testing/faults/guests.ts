@@ -8,7 +8,7 @@ import { itemAt } from '../weights.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The faults of one workload. */
-export interface GuestFaults<Kind extends PlannedFault['kind']> {
+export interface WorkloadFaults<Kind extends PlannedFault['kind']> {
   readonly kinds: readonly [Kind, ...Kind[]]
   readonly weights: Readonly<Record<Kind, number>>
   /** How long the workload runs before the fault phase ends. */
@@ -19,10 +19,10 @@ export interface GuestFaults<Kind extends PlannedFault['kind']> {
 }
 
 /** Plans the faults at random. Their numbers continue after `before`. */
-export function planGuestFaults<Kind extends PlannedFault['kind']>(
+export function planWorkloadFaults<Kind extends PlannedFault['kind']>(
   random: SeededRandom,
   { faultsMs }: Knobs,
-  { kinds, weights, workMs, firstMs, pauseMs }: GuestFaults<Kind>,
+  { kinds, weights, workMs, firstMs, pauseMs }: WorkloadFaults<Kind>,
   before: number,
 ): PlannedFault[] {
   const total = kinds.reduce((sum, kind) => sum + weights[kind], 0)

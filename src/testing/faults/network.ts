@@ -4,7 +4,7 @@
  */
 import type { PartitionMode } from '../../../net/index.ts'
 import type { SeededRandom } from '../random.ts'
-import type { Fault, Strike } from './fault.ts'
+import type { Fault, FaultContext } from './fault.ts'
 
 const modeOf = (random: SeededRandom): PartitionMode => (random.chance(0.5) ? 'cut' : 'blackhole')
 
@@ -45,14 +45,14 @@ export const split: Fault = ({ cluster, random, after }) => {
 }
 
 /** Delays all traffic between one node and its peers, or loses parts that are then sent again. */
-export const slowRoute: Fault = (strike) => {
-  const { cluster, random, after } = strike
+export const slowRoute: Fault = (context) => {
+  const { cluster, random, after } = context
   const maxMs = random.between(20, 600)
-  setRoutes(strike, [maxMs / 4, maxMs], random.chance(0.5) ? 0.2 : 0)
-  after(random.between(200, 5_000), () => setRoutes(strike, cluster.delayMs, 0))
+  setRoutes(context, [maxMs / 4, maxMs], random.chance(0.5) ? 0.2 : 0)
+  after(random.between(200, 5_000), () => setRoutes(context, cluster.delayMs, 0))
 }
 
-function setRoutes({ cluster, name }: Strike, [min, max]: readonly [number, number], loss: number): void {
+function setRoutes({ cluster, name }: FaultContext, [min, max]: readonly [number, number], loss: number): void {
   for (const other of cluster.names) {
     if (other === name) continue
     for (const [from, to] of [

@@ -6,26 +6,26 @@ import { startWithin } from './fault.ts'
 import type { Fault } from './fault.ts'
 
 /** Cuts the power. Data that was not synced is lost or torn. */
-export const crash: Fault = (strike) => {
-  if (!strike.cluster.isRunning(strike.name)) return false
-  strike.cluster.crash(strike.name)
-  startWithin(strike, strike.random.chance(0.2) ? 10_000 : 1_500)
+export const crash: Fault = (context) => {
+  if (!context.cluster.isRunning(context.name)) return false
+  context.cluster.crash(context.name)
+  startWithin(context, context.random.chance(0.2) ? 10_000 : 1_500)
   return true
 }
 
 /** Kills only the process. Written data survives. */
-export const kill: Fault = (strike) => {
-  if (!strike.cluster.isRunning(strike.name)) return false
-  strike.cluster.kill(strike.name)
-  startWithin(strike, 500)
+export const kill: Fault = (context) => {
+  if (!context.cluster.isRunning(context.name)) return false
+  context.cluster.kill(context.name)
+  startWithin(context, 500)
   return true
 }
 
 /** A clean restart. */
-export const stop: Fault = (strike) => {
-  if (strike.cluster.node(strike.name) === undefined) return false
-  strike.cluster.stop(strike.name)
-  startWithin(strike, 500)
+export const stop: Fault = (context) => {
+  if (context.cluster.node(context.name) === undefined) return false
+  context.cluster.stop(context.name)
+  startWithin(context, 500)
   return true
 }
 
@@ -53,13 +53,13 @@ const replacing: ReadonlySet<DurabilityPoint> = new Set([
 const chosen: readonly DurabilityPoint[] = [...durabilityPoints, ...replacing]
 
 /** Cuts the power soon, in the middle of a durable step: at the next durability point with a given name, or at any point. */
-export const crashAtPoint: Fault = ({ cluster, atlas, random, name, after }) => {
+export const crashAtPoint: Fault = ({ cluster, damageBudget, random, name, after }) => {
   const point = random.chance(0.7) ? random.pick(chosen) : undefined
   if (point === undefined) cluster.crashAtPoint(name, 1 + below(random, random.pick([5, 30, 150])))
   else cluster.crashAtPoint(name, 1 + below(random, 2), point)
-  const damages = point !== undefined && replacing.has(point) && atlas.allows(name)
+  const damages = point !== undefined && replacing.has(point) && damageBudget.allows(name)
   if (damages) {
-    atlas.wounded(name)
+    damageBudget.recordDamage(name)
     cluster.damageState(name, 'empty')
   }
   if (damages || (point !== undefined && starting.has(point)) || random.chance(0.2)) cluster.crash(name)

@@ -8,11 +8,11 @@ import type { SeededRandom } from '../random.ts'
 import { runnerFaultKinds } from '../reached/rows.ts'
 import type { RunnerFaultKind } from '../reached/rows.ts'
 import type { RunnerMachine } from '../workload/runners/machine.ts'
-import { planGuestFaults } from './guests.ts'
+import { planWorkloadFaults } from './guests.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The context of a machine's fault. */
-export interface RunnerStrike {
+export interface RunnerFaultContext {
   readonly cluster: Cluster
   readonly random: SeededRandom
   readonly machine: RunnerMachine
@@ -20,7 +20,7 @@ export interface RunnerStrike {
   readonly after: (delayMs: number, run: () => void) => void
 }
 
-type RunnerFault = (strike: RunnerStrike) => boolean | void
+type RunnerFault = (context: RunnerFaultContext) => boolean | void
 
 function lengthMs(random: SeededRandom): number {
   return random.chance(0.25) ? random.between(28_000, 45_000) : random.between(20, random.pick([1_000, 5_000, 20_000]))
@@ -34,8 +34,8 @@ const kill: RunnerFault = ({ machine, random, after }) => {
 }
 
 /** Kills the runner after it has started a process and before it has recorded it. */
-const killAmidStart: RunnerFault = (strike) => {
-  strike.machine.atNext.start = () => strike.after(0, () => kill(strike))
+const killAmidStart: RunnerFault = (context) => {
+  context.machine.atNext.start = () => context.after(0, () => kill(context))
 }
 
 const pause: RunnerFault = ({ machine: { runner }, random }) => {
@@ -51,16 +51,16 @@ const pauseAmidWrite: RunnerFault = ({ cluster, random }) => {
   return planner !== undefined
 }
 
-function cutOff({ cluster, random, after }: RunnerStrike, names: readonly string[], forMs: number): void {
+function cutOff({ cluster, random, after }: RunnerFaultContext, names: readonly string[], forMs: number): void {
   cluster.partition(names, cluster.names, random.chance(0.5) ? 'cut' : 'blackhole')
   after(forMs, () => cluster.heal(names, cluster.names))
 }
 
 /** Prefers the machine that runs the single service. On any other machine this fault would only cut off the runner. */
-const machineCutOff: RunnerFault = (strike) => {
-  const { cluster, machine, random } = strike
+const machineCutOff: RunnerFault = (context) => {
+  const { cluster, machine, random } = context
   const { names } = cluster.guests.machines.find(({ system }) => system.holdsLock) ?? machine
-  cutOff(strike, names, random.between(5_000, random.pick([15_000, 45_000])))
+  cutOff(context, names, random.between(5_000, random.pick([15_000, 45_000])))
 }
 
 const reboot: RunnerFault = ({ machine, random, after }) => {
@@ -73,7 +73,7 @@ export const runnerFaults: Readonly<Record<RunnerFaultKind, RunnerFault>> = {
   'runner kill amid a start': killAmidStart,
   'runner pause': pause,
   'planner pause amid a write': pauseAmidWrite,
-  'runner cut off': (strike) => cutOff(strike, [strike.machine.name], lengthMs(strike.random)),
+  'runner cut off': (context) => cutOff(context, [context.machine.name], lengthMs(context.random)),
   'machine cut off': machineCutOff,
   'machine reboot': reboot,
   'service kill': ({ machine, random }) => machine.system.killOne(random, 'program'),
@@ -86,5 +86,5 @@ export function planRunnerFaults(cluster: Cluster, knobs: Knobs, before: number)
   const { runners, runnerWeights: weights, runnerPauseMs: pauseMs, faultsMs: workMs } = knobs
   if (runners === 0) return []
   const faults = { kinds: runnerFaultKinds, weights, workMs, firstMs: 2 * pauseMs[0], pauseMs }
-  return planGuestFaults(cluster.random.split('faults of runners'), knobs, faults, before)
+  return planWorkloadFaults(cluster.random.split('faults of runners'), knobs, faults, before)
 }

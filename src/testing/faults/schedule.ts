@@ -20,15 +20,15 @@ import type {
 } from '../reached/rows.ts'
 import { faultKinds } from '../reached/rows.ts'
 import { appFaults } from './apps.ts'
-import type { Atlas } from './atlas.ts'
+import type { DamageBudget } from './atlas.ts'
 import { clientFaults } from './clients.ts'
 import { deviceFaults } from './devices.ts'
 import { drawFaults } from './draws.ts'
-import type { Strike } from './fault.ts'
+import type { FaultContext } from './fault.ts'
 import { runnerFaults } from './runners.ts'
 import { standardFaults } from './standard.ts'
 import { trustFaults } from './trust.ts'
-import { Thief } from '../trust/thief.ts'
+import { Intruder } from '../trust/thief.ts'
 import { itemAt } from '../weights.ts'
 
 const ofMembers = { ...standardFaults, ...drawFaults }
@@ -67,22 +67,22 @@ export function planFaults(cluster: Cluster, knobs: Knobs): PlannedFault[] {
 }
 
 /** Injects the planned faults, from {@link begin} until {@link end}. */
-export class Faults {
+export class FaultInjector {
   private readonly cluster: Cluster
-  private readonly atlas: Atlas
+  private readonly damageBudget: DamageBudget
   private readonly process: VirtualProcess
-  private thief: Thief | undefined
+  private intruder: Intruder | undefined
 
-  constructor(cluster: Cluster, atlas: Atlas) {
+  constructor(cluster: Cluster, damageBudget: DamageBudget) {
     this.cluster = cluster
-    this.atlas = atlas
+    this.damageBudget = damageBudget
     this.process = new VirtualProcess('faults', cluster.time)
   }
 
   begin(planned: readonly PlannedFault[]): void {
     const { scheduler } = this.process.begin()
     const after = (delayMs: number, run: () => void): void => void scheduler.after(delayMs, run)
-    for (const fault of planned) after(fault.atMs, () => this.strike(fault, after))
+    for (const fault of planned) after(fault.atMs, () => this.inject(fault, after))
   }
 
   /** Ends the fault phase. The effects of faults end for all nodes, or only for the nodes in `names`. */
@@ -92,27 +92,27 @@ export class Faults {
     this.cluster.healAll(names)
   }
 
-  private strike(
+  private inject(
     { number, kind, atLeader, lot }: PlannedFault,
     after: (delayMs: number, run: () => void) => void,
   ): void {
-    const { cluster, atlas } = this
+    const { cluster, damageBudget } = this
     const random = cluster.random.split(`fault ${number}`)
     if (kind in clientFaults || kind in appFaults || kind in deviceFaults || kind in runnerFaults)
-      return this.strikeGuest(number, kind, lot, random, after)
+      return this.injectIntoProcess(number, kind, lot, random, after)
     const leader = atLeader ? cluster.leader() : undefined
     const name = leader ?? present(cluster.names[Math.floor(lot * cluster.names.length)], 'a node')
-    const strike: Strike = { cluster, atlas, random, name, after }
+    const strike: FaultContext = { cluster, damageBudget, random, name, after }
     const struck =
       kind in trustFaults
-        ? trustFaults[kind as TrustFaultKind]({ ...strike, thief: (this.thief ??= new Thief(cluster)) })
+        ? trustFaults[kind as TrustFaultKind]({ ...strike, intruder: (this.intruder ??= new Intruder(cluster)) })
         : ofMembers[kind as keyof typeof ofMembers](strike)
     if (struck === false) return
     cluster.note(name, `fault ${number}: ${kind}`)
     cluster.coverage.hit(`fault: ${kind}`)
   }
 
-  private strikeGuest(
+  private injectIntoProcess(
     number: number,
     kind: PlannedFault['kind'],
     lot: number,
@@ -122,7 +122,8 @@ export class Faults {
     const { cluster } = this
     const { mortals, apps, devices, machines } = cluster.guests
     const strike = { cluster, random, after }
-    const oneOf = <T>(guests: readonly T[]): T => present(guests[Math.floor(lot * guests.length)], 'a client or an app')
+    const oneOf = <T>(targets: readonly T[]): T =>
+      present(targets[Math.floor(lot * targets.length)], 'a client or an app')
     const told = ({ name }: { readonly name: string }, struck: boolean | void): void => {
       if (struck === false) return
       cluster.note(name, `fault ${number}: ${kind}`)
@@ -132,14 +133,14 @@ export class Faults {
       const machine = oneOf(machines)
       return told(machine, runnerFaults[kind as RunnerFaultKind]({ ...strike, machine }))
     }
-    const guest = kind in appFaults ? oneOf(apps) : oneOf(kind in deviceFaults ? devices : mortals)
+    const target = kind in appFaults ? oneOf(apps) : oneOf(kind in deviceFaults ? devices : mortals)
     const struck =
-      guest instanceof AppProcess
-        ? appFaults[kind as AppFaultKind]({ ...strike, app: guest })
+      target instanceof AppProcess
+        ? appFaults[kind as AppFaultKind]({ ...strike, app: target })
         : (kind in deviceFaults ? deviceFaults[kind as DeviceFaultKind] : clientFaults[kind as ClientFaultKind])({
             ...strike,
-            client: guest,
+            client: target,
           })
-    told(guest, struck)
+    told(target, struck)
   }
 }

@@ -7,13 +7,13 @@ import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
 import { trustFaultKinds } from '../reached/rows.ts'
 import type { TrustFaultKind } from '../reached/rows.ts'
-import type { Thief } from '../trust/thief.ts'
+import type { Intruder } from '../trust/thief.ts'
 import type { PlannedFault } from './schedule.ts'
 
 /** The context of one such fault. */
-export interface TrustStrike {
+export interface TrustFaultContext {
   readonly cluster: Cluster
-  readonly thief: Thief
+  readonly intruder: Intruder
   readonly random: SeededRandom
   /** The node that the fault hits. */
   readonly name: string
@@ -21,24 +21,24 @@ export interface TrustStrike {
   readonly after: (delayMs: number, run: () => void) => void
 }
 
-type TrustFault = (strike: TrustStrike) => boolean | void
+type TrustFault = (context: TrustFaultContext) => boolean | void
 
 /** The intruder intercepts the links to a node from another node or a client. */
-const manInTheMiddle: TrustFault = ({ cluster, thief, random, name, after }) => {
+const manInTheMiddle: TrustFault = ({ cluster, intruder, random, name, after }) => {
   const others = [...cluster.names, ...cluster.clientNames].filter((one) => one !== name)
   const from = random.pick(others)
   const lengthMs = random.between(300, 6_000)
-  thief.standBetween(from, name, (leave) => after(lengthMs, leave))
+  intruder.intercept(from, name, (leave) => after(lengthMs, leave))
 }
 
 /** The intruder impersonates a member, of which it knows everything but the keys. */
-const stolenIncarnation: TrustFault = ({ thief, name }) => thief.pretend(name)
+const stolenIncarnation: TrustFault = ({ intruder, name }) => intruder.impersonate(name)
 
-const plainStranger: TrustFault = ({ thief, name }) => thief.enter(name, 'plain text')
+const plainStranger: TrustFault = ({ intruder, name }) => intruder.enter(name, 'plain text')
 
-const endedCertificate: TrustFault = ({ thief, name }) => thief.enter(name, 'an ended certificate')
+const endedCertificate: TrustFault = ({ intruder, name }) => intruder.enter(name, 'an ended certificate')
 
-const revokedCertificate: TrustFault = ({ thief, name }) => thief.enter(name, 'a revoked certificate')
+const revokedCertificate: TrustFault = ({ intruder, name }) => intruder.enter(name, 'a revoked certificate')
 
 /** Requires encryption from now on, or allows unencrypted links again. */
 const encryptionRequired: TrustFault = ({ cluster, random, name }) => {

@@ -100,9 +100,9 @@ export class Adversary {
     const { liars, names, network } = this.cluster
     for (const name of names) {
       for (const other of names) if (other !== name) network.delay(name, other, 10, 15)
-      for (const liar of liars) {
-        network.delay(name, liar, 0.1)
-        network.delay(liar, name, 0.1)
+      for (const byzantine of liars) {
+        network.delay(name, byzantine, 0.1)
+        network.delay(byzantine, name, 0.1)
       }
     }
   }

@@ -5,17 +5,17 @@
 import { voteIn } from '../../../consensus/simplex/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Checkers } from '../checkers/checker.ts'
-import type { Tongue } from '../socket.ts'
-import { hostOf, messagesIn, posts } from './liar.ts'
+import type { FrameInterceptor } from '../socket.ts'
+import { hostOf, messagesIn, payloadKinds } from './liar.ts'
 
-export function earFor(node: string, checkers: Checkers): Tongue {
+export function honestObserver(node: string, checkers: Checkers): FrameInterceptor {
   let self = 0
   return {
-    says(link, [header, payload]) {
+    onSend(link, [header, payload]) {
       if (header?.[1] !== frameKinds.bft || payload === undefined) return undefined
-      if (payload[0] === posts.batch)
+      if (payload[0] === payloadKinds.batch)
         checkers.acted(node, { kind: 'served', peer: hostOf(link), bytes: payload.length })
-      if (payload[0] !== posts.messages) return undefined
+      if (payload[0] !== payloadKinds.messages) return undefined
       for (const message of messagesIn(payload)) {
         if (message.type === 'batch') checkers.acted(node, { kind: 'submitted', batch: message.bytes })
         // A member sends only its own votes, but forwards the blocks of any member.
@@ -29,7 +29,7 @@ export function earFor(node: string, checkers: Checkers): Tongue {
       }
       return undefined
     },
-    hears: () => undefined,
-    closes: (link, error) => checkers.acted(node, { kind: 'closed', peer: hostOf(link), error }),
+    onReceive: () => undefined,
+    onClose: (link, error) => checkers.acted(node, { kind: 'closed', peer: hostOf(link), error }),
   }
 }

@@ -8,16 +8,16 @@ import { EntryBuilder, Machine, writePut } from '../../../execution/index.ts'
 import { SnapshotReceiver, SnapshotSender, nodeCrypto } from '../../storage/index.ts'
 import type { SnapshotHead } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
-import { posts } from './liar.ts'
-import type { Lie } from './liar.ts'
+import { payloadKinds } from './liar.ts'
+import type { ByzantineBehaviour } from './liar.ts'
 
 const answer = 1
 
-export function falseSnapshots(): Lie {
+export function falseSnapshots(): ByzantineBehaviour {
   const receivers = new Map<number, SnapshotReceiver>()
   return {
-    frames(link, header, payload) {
-      if (header[1] === frameKinds.bft && payload[0] === posts.state && payload[1] === answer)
+    rewriteFrame(link, header, payload) {
+      if (header[1] === frameKinds.bft && payload[0] === payloadKinds.state && payload[1] === answer)
         return [concatBytes([header, shortened(payload)])]
       if (header[1] !== frameKinds.snapshotChunk) return undefined
       const reader = new ByteReader(payload)

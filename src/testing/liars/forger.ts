@@ -13,21 +13,21 @@
 import { medianOf, nextIndexOf, quorumOf, voteIn } from '../../../consensus/simplex/index.ts'
 import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../../../consensus/simplex/index.ts'
 import { hashOf } from './liar.ts'
-import type { Lie, Liar } from './liar.ts'
+import type { ByzantineBehaviour, ByzantineMember } from './liar.ts'
 
 /** After this many views a member has written its vote log, because its reserved views are used up. */
 const viewsUntilNoted = 5
 const attemptMsMax = 25_000
 
-export function forger(liar: Liar): Lie {
+export function forger(byzantine: ByzantineMember): ByzantineBehaviour {
   let attempt: ForkAttempt | undefined
   return {
-    says(message) {
+    rewriteMessage(message) {
       if (attempt?.isRunning === true) return []
-      if (message.type !== 'proposal' || !liar.isOwn(message.proposal.vote)) return [message]
+      if (message.type !== 'proposal' || !byzantine.isOwn(message.proposal.vote)) return [message]
       const { proposal } = message
-      if (liar.adversary.isActive && proposal.block.batches.length > 0 && liar.random.chance(0.1)) {
-        attempt = new ForkAttempt(liar, proposal)
+      if (byzantine.adversary.isActive && proposal.block.batches.length > 0 && byzantine.random.chance(0.1)) {
+        attempt = new ForkAttempt(byzantine, proposal)
         attempt.begin()
         return []
       }
@@ -35,15 +35,15 @@ export function forger(liar: Liar): Lie {
       const forged = proposal.proof.slice(0, 1).map((certificate) => ({ ...certificate, votes: [] }))
       return [{ type: 'proposal', proposal: { ...proposal, proof: [...forged, ...proposal.proof] } }]
     },
-    hears(message) {
+    onMessage(message) {
       const vote = voteIn(message)
-      if (attempt?.isRunning === true && vote !== undefined && !liar.isOwn(vote)) attempt.hear(vote)
+      if (attempt?.isRunning === true && vote !== undefined && !byzantine.isOwn(vote)) attempt.hear(vote)
     },
   }
 }
 
 class ForkAttempt {
-  private readonly liar: Liar
+  private readonly byzantine: ByzantineMember
   /** The proposal that becomes final at the witnesses. */
   private readonly first: Proposal
   private readonly victims: readonly string[]
@@ -56,27 +56,27 @@ class ForkAttempt {
   private hasRestarted = false
   private isOver = false
 
-  constructor(liar: Liar, first: Proposal) {
-    this.liar = liar
+  constructor(byzantine: ByzantineMember, first: Proposal) {
+    this.byzantine = byzantine
     this.first = first
     this.view = first.block.view
-    const honest = liar.adversary.honestAfter(first.vote.signer)
-    this.victims = honest.slice(0, quorumOf(liar.adversary.memberCount) - 1)
+    const honest = byzantine.adversary.honestAfter(first.vote.signer)
+    this.victims = honest.slice(0, quorumOf(byzantine.adversary.memberCount) - 1)
     this.witnesses = honest.slice(this.victims.length)
   }
 
   get isRunning(): boolean {
-    return !this.isOver && this.liar.adversary.isActive
+    return !this.isOver && this.byzantine.adversary.isActive
   }
 
   begin(): void {
-    const { first, liar, victims, witnesses } = this
-    liar.adversary.block(witnesses, victims)
-    liar.adversary.after(attemptMsMax, () => {
+    const { first, byzantine, victims, witnesses } = this
+    byzantine.adversary.block(witnesses, victims)
+    byzantine.adversary.after(attemptMsMax, () => {
       this.isOver = true
-      liar.adversary.heal(witnesses, victims)
+      byzantine.adversary.heal(witnesses, victims)
     })
-    for (const to of liar.peers) liar.tell(to, { type: 'proposal', proposal: first })
+    for (const to of byzantine.peers) byzantine.send(to, { type: 'proposal', proposal: first })
   }
 
   hear(vote: Vote): void {
@@ -84,28 +84,32 @@ class ForkAttempt {
     if (epoch !== this.first.block.epoch || view < this.first.block.view) return
     const key = `${kind} ${view}`
     this.votes.set(key, (this.votes.get(key) ?? new Map<number, Vote>()).set(signer, vote))
-    if (kind === 'nullify' || this.children.has(hash)) this.tell({ type: 'vote', vote: this.liar.signed(vote) })
+    if (kind === 'nullify' || this.children.has(hash))
+      this.sendToVictims({ type: 'vote', vote: this.byzantine.signed(vote) })
     const nullified = kind === 'nullify' ? this.certificateOf(kind, view) : undefined
     if (nullified === undefined) return
-    this.tell({ type: 'certificate', certificate: nullified })
+    this.sendToVictims({ type: 'certificate', certificate: nullified })
     if (view >= this.view) this.enter(view + 1)
   }
 
   private enter(view: number): void {
-    const { first, liar, planted } = this
+    const { first, byzantine, planted } = this
     this.view = view
-    const isOwnTurn = (view - first.block.view) % liar.adversary.memberCount === 0
+    const isOwnTurn = (view - first.block.view) % byzantine.adversary.memberCount === 0
     if (planted === undefined) {
       if (isOwnTurn) this.plant()
     } else if (this.hasRestarted && isOwnTurn) {
       const proposal = this.childOf(planted.rival)
       this.children.add(proposal.vote.hash)
-      this.tell({ type: 'proposal', proposal }, { type: 'chain', blocks: [planted.rival], certificate: undefined })
+      this.sendToVictims(
+        { type: 'proposal', proposal },
+        { type: 'chain', blocks: [planted.rival], certificate: undefined },
+      )
     } else if (!this.hasRestarted && view > planted.inView + viewsUntilNoted) {
       this.hasRestarted = true
-      for (const name of this.victims) liar.adversary.restart(name)
+      for (const name of this.victims) byzantine.adversary.restart(name)
     } else {
-      this.tell(this.nullification())
+      this.sendToVictims(this.nullification())
     }
   }
 
@@ -116,12 +120,12 @@ class ForkAttempt {
   private plant(): void {
     const { block } = this.first
     const [genuine] = this.certificatesAfter('notarize', block.view)
-    if (genuine === undefined) return this.tell(this.nullification())
+    if (genuine === undefined) return this.sendToVictims(this.nullification())
     const rival = { ...block, view: genuine.view, batches: [] }
     const carrier = this.childOf(block)
     const proof = [{ ...genuine, hash: hashOf(rival), votes: [] }, ...carrier.proof]
     this.planted = { rival, inView: this.view }
-    this.tell(
+    this.sendToVictims(
       { type: 'certificate', certificate: genuine },
       { type: 'proposal', proposal: { ...carrier, proof } },
       this.nullification(),
@@ -130,18 +134,21 @@ class ForkAttempt {
 
   /** An empty block for the present view. */
   private childOf(parent: Block): Proposal {
-    const { first, liar, view } = this
+    const { first, byzantine, view } = this
     const proof = this.certificatesAfter('nullify', parent.view)
     const votes = proof.at(-1)?.votes ?? []
     const logTime = Math.max(parent.logTime, medianOf(votes, 'clock'))
     const wallTime = Math.max(parent.wallTime, medianOf(votes, 'wall'))
     const place = { view, parentView: parent.view, parentHash: hashOf(parent), index: nextIndexOf(parent) }
     const vote = { ...first.vote, view, clock: logTime }
-    return liar.proposed({ ...first, vote }, { ...parent, ...place, logTime, wallTime, batches: [] }, proof)
+    return byzantine.proposed({ ...first, vote }, { ...parent, ...place, logTime, wallTime, batches: [] }, proof)
   }
 
   private nullification(): Message {
-    return { type: 'vote', vote: this.liar.signed({ ...this.first.vote, kind: 'nullify', view: this.view, hash: '' }) }
+    return {
+      type: 'vote',
+      vote: this.byzantine.signed({ ...this.first.vote, kind: 'nullify', view: this.view, hash: '' }),
+    }
   }
 
   private certificatesAfter(kind: VoteKind, view: number): readonly Certificate[] {
@@ -154,12 +161,12 @@ class ForkAttempt {
     const heard = [...(this.votes.get(`${kind} ${view}`)?.values() ?? [])]
     const [one] = heard
     if (one === undefined) return undefined
-    const votes = [...heard.filter(({ hash }) => hash === one.hash), this.liar.signed(one)]
-    if (votes.length < quorumOf(this.liar.adversary.memberCount)) return undefined
+    const votes = [...heard.filter(({ hash }) => hash === one.hash), this.byzantine.signed(one)]
+    if (votes.length < quorumOf(this.byzantine.adversary.memberCount)) return undefined
     return { kind, epoch: one.epoch, view, hash: one.hash, votes }
   }
 
-  private tell(...messages: readonly Message[]): void {
-    for (const to of this.victims) this.liar.tell(to, ...messages)
+  private sendToVictims(...messages: readonly Message[]): void {
+    for (const to of this.victims) this.byzantine.send(to, ...messages)
   }
 }

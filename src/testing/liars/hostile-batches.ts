@@ -6,7 +6,7 @@ import { ByteWriter, flagNumbers } from '../../../base/index.ts'
 import { EntryBuilder, encodeCommand, maxEntryCommands, writeProgramSet } from '../../../execution/index.ts'
 import { batchesPerBlock } from '../../replica/simplex/index.ts'
 import { batchOf, idOf } from './liar.ts'
-import type { Lie, Liar } from './liar.ts'
+import type { ByzantineBehaviour, ByzantineMember } from './liar.ts'
 
 class UnlimitedEntryBuilder extends EntryBuilder {
   override fits(): boolean {
@@ -24,11 +24,15 @@ function entryOf(count: number, program: string, method: string, args: Uint8Arra
 }
 
 /** Attacks at the first vote of a view, with pauses in between. */
-function periodically({ adversary }: Liar, pauseMs: number, attack: (view: number) => void): Lie {
+function periodically(
+  { adversary }: ByzantineMember,
+  pauseMs: number,
+  attack: (view: number) => void,
+): ByzantineBehaviour {
   let view = 0
   let nextMs = 0
   return {
-    hears(message) {
+    onMessage(message) {
       if (message.type !== 'vote' || message.vote.view <= view) return
       view = message.vote.view
       if (adversary.nowMs < nextMs) return
@@ -39,32 +43,32 @@ function periodically({ adversary }: Liar, pauseMs: number, attack: (view: numbe
 }
 
 /** Switches the newest flag on, whether or not all members have it. */
-export function activator(liar: Liar): Lie {
+export function activator(byzantine: ByzantineMember): ByzantineBehaviour {
   const args = new ByteWriter(16)
   writeProgramSet(args, { programs: [], flags: [flagNumbers.streams] })
   const entry = entryOf(1, 'system', 'activate', args.take())
-  return periodically(liar, 1_000, (view) => {
-    const batch = batchOf(entry, view, liar)
-    for (const to of liar.peers) liar.give(to, batch)
+  return periodically(byzantine, 1_000, (view) => {
+    const batch = batchOf(entry, view, byzantine)
+    for (const to of byzantine.peers) byzantine.sendBatch(to, batch)
   })
 }
 
 /** Sends a batch with too many commands, fills blocks with batches of its own, and requests one large batch over and over. */
-export function overloader(liar: Liar): Lie {
+export function overloader(byzantine: ByzantineMember): ByzantineBehaviour {
   const empty = new EntryBuilder().finish(0, 0)
   const tooMany = entryOf(maxEntryCommands + 1, 'none', 'run', new Uint8Array(0))
   const large = entryOf(1, 'none', 'run', new Uint8Array(16 << 10))
-  return periodically(liar, 2_000, (view) => {
-    if (!liar.adversary.isActive || liar.peers.length === 0) return
-    const bait = batchOf(large, view, liar)
-    const batches = [bait, batchOf(tooMany, view, liar)]
-    for (const to of liar.peers) {
-      for (const batch of batches) liar.give(to, batch)
+  return periodically(byzantine, 2_000, (view) => {
+    if (!byzantine.adversary.isActive || byzantine.peers.length === 0) return
+    const bait = batchOf(large, view, byzantine)
+    const batches = [bait, batchOf(tooMany, view, byzantine)]
+    for (const to of byzantine.peers) {
+      for (const batch of batches) byzantine.sendBatch(to, batch)
       // Each member gets different batches, so they fill the next block of every leader.
-      for (let left = batchesPerBlock; left > 0; left--) liar.give(to, batchOf(empty, view, liar))
+      for (let left = batchesPerBlock; left > 0; left--) byzantine.sendBatch(to, batchOf(empty, view, byzantine))
     }
-    liar.request(
-      liar.random.pick(liar.peers),
+    byzantine.request(
+      byzantine.random.pick(byzantine.peers),
       Array.from({ length: 256 }, () => idOf(bait)),
     )
   })

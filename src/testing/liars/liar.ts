@@ -11,36 +11,36 @@ import type { NodeStatus } from '../../api/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { SeededRandom } from '../random.ts'
-import type { Tongue } from '../socket.ts'
+import type { FrameInterceptor } from '../socket.ts'
 import type { Adversary } from './adversary.ts'
 import { simulatedKeys } from './keys.ts'
 
 /** One Byzantine behaviour. Where a hook is omitted, the member behaves honestly. */
-export interface Lie {
+export interface ByzantineBehaviour {
   /** Returns the messages that a peer receives in place of `message`. */
-  readonly says?: (message: Message, to: string) => readonly Message[]
+  readonly rewriteMessage?: (message: Message, to: string) => readonly Message[]
   /** Whether a peer gets a batch of commands. */
-  readonly gives?: (to: string) => boolean
+  readonly sendsBatchTo?: (to: string) => boolean
   /**
    * Whether a peer gets the remaining kinds of frames, such as requests for missing data and replies that data is
    * unavailable.
    */
-  readonly asks?: (to: string) => boolean
+  readonly sendsOtherTo?: (to: string) => boolean
   /** Returns the frames to send in place of a frame of any kind, or undefined to leave the frame to the other hooks. */
-  readonly frames?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
+  readonly rewriteFrame?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
   /** A peer has sent a message. */
-  readonly hears?: (message: Message) => void
+  readonly onMessage?: (message: Message) => void
   /** A peer has sent a batch. */
-  readonly gets?: (batch: Uint8Array) => void
+  readonly onBatch?: (batch: Uint8Array) => void
 }
 
 /** The first payload byte of a BFT frame, which gives its kind. */
-export const posts = { messages: 0, batch: 1, wanted: 2, state: 8 } as const
+export const payloadKinds = { messages: 0, batch: 1, wanted: 2, state: 8 } as const
 
 /** For how many views a crafted batch can be ordered. */
 export const viewsAhead = 20
 
-export interface LiarOptions {
+export interface ByzantineMemberOptions {
   readonly adversary: Adversary
   readonly random: SeededRandom
   /** The member's status, once it runs. */
@@ -49,19 +49,19 @@ export interface LiarOptions {
   readonly lied: () => void
 }
 
-export class Liar implements Tongue {
+export class ByzantineMember implements FrameInterceptor {
   readonly adversary: Adversary
   readonly random: SeededRandom
   /** The member's port for keys. It captures the key pair, so that altered messages can be signed. */
   readonly keys: Keys
-  private readonly options: LiarOptions
-  private readonly lie: Lie
+  private readonly options: ByzantineMemberOptions
+  private readonly behaviour: ByzantineBehaviour
   private readonly links = new Map<string, Link>()
   private pair: KeyPair | undefined
   private known: Pick<NodeStatus, 'clusterId' | 'id'> | undefined
   private version = 0
 
-  constructor(options: LiarOptions, lie: (liar: Liar) => Lie) {
+  constructor(options: ByzantineMemberOptions, behaviour: (byzantine: ByzantineMember) => ByzantineBehaviour) {
     this.options = options
     this.adversary = options.adversary
     this.random = options.random
@@ -69,7 +69,7 @@ export class Liar implements Tongue {
       ...simulatedKeys,
       pair: (seed) => (this.pair = simulatedKeys.pair(seed)),
     }
-    this.lie = lie(this)
+    this.behaviour = behaviour(this)
   }
 
   /** The members that are linked. */
@@ -102,20 +102,20 @@ export class Liar implements Tongue {
     return { block, proof, vote: this.signed({ ...proposal.vote, hash }) }
   }
 
-  tell(to: string, ...messages: readonly Message[]): void {
+  send(to: string, ...messages: readonly Message[]): void {
     this.options.lied()
     this.links.get(to)?.send(this.frameOf(messages))
   }
 
-  give(to: string, batch: Uint8Array): void {
+  sendBatch(to: string, batch: Uint8Array): void {
     this.options.lied()
-    this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, frameKinds.bft, posts.batch), batch]))
+    this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, frameKinds.bft, payloadKinds.batch), batch]))
   }
 
   /** Asks a peer for batches. */
   request(to: string, ids: readonly string[]): void {
     const writer = new ByteWriter(1024)
-    for (const byte of [this.version, frameKinds.bft, posts.wanted]) writer.u8(byte)
+    for (const byte of [this.version, frameKinds.bft, payloadKinds.wanted]) writer.u8(byte)
     writer.uint(ids.length)
     for (const id of ids) writer.raw(fromLatin1(id))
     this.links.get(to)?.send(writer.take())
@@ -123,30 +123,30 @@ export class Liar implements Tongue {
 
   private frameOf(messages: readonly Message[]): Uint8Array {
     const writer = new ByteWriter(1024)
-    for (const byte of [this.version, frameKinds.bft, posts.messages]) writer.u8(byte)
+    for (const byte of [this.version, frameKinds.bft, payloadKinds.messages]) writer.u8(byte)
     for (const message of messages) writeMessage(writer, message)
     return writer.take()
   }
 
-  says(link: Link, [header, payload]: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
+  onSend(link: Link, [header, payload]: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
     if (header === undefined || payload === undefined) return undefined
-    const instead = this.lie.frames?.(link, header, payload)
+    const instead = this.behaviour.rewriteFrame?.(link, header, payload)
     if (instead !== undefined) this.options.lied()
     if (instead !== undefined || header[1] !== frameKinds.bft) return instead
     this.version = header[0] ?? 0
     const to = hostOf(link)
     this.links.set(to, link)
-    const { lie } = this
-    if (payload[0] !== posts.messages) {
-      const isTold = (payload[0] === posts.batch ? lie.gives : lie.asks)?.(to) ?? true
+    const { behaviour } = this
+    if (payload[0] !== payloadKinds.messages) {
+      const isTold = (payload[0] === payloadKinds.batch ? behaviour.sendsBatchTo : behaviour.sendsOtherTo)?.(to) ?? true
       if (!isTold) this.options.lied()
       return isTold ? undefined : []
     }
-    if (lie.says === undefined && lie.gives === undefined) return undefined
+    if (behaviour.rewriteMessage === undefined && behaviour.sendsBatchTo === undefined) return undefined
     const honest = messagesIn(payload)
     const told = honest.map((message) => {
-      if (message.type === 'batch') return lie.gives?.(to) === false ? [] : [message]
-      return lie.says?.(message, to) ?? [message]
+      if (message.type === 'batch') return behaviour.sendsBatchTo?.(to) === false ? [] : [message]
+      return behaviour.rewriteMessage?.(message, to) ?? [message]
     })
     if (told.every((instead, at) => instead.length === 1 && instead[0] === honest[at])) return undefined
     this.options.lied()
@@ -154,14 +154,14 @@ export class Liar implements Tongue {
     return messages.length === 0 ? [] : [this.frameOf(messages)]
   }
 
-  hears(frame: Uint8Array): void {
+  onReceive(frame: Uint8Array): void {
     if (frame[1] !== frameKinds.bft) return
     const payload = frame.subarray(2)
-    if (payload[0] === posts.batch) this.lie.gets?.(payload.slice(1))
-    if (payload[0] !== posts.messages) return
+    if (payload[0] === payloadKinds.batch) this.behaviour.onBatch?.(payload.slice(1))
+    if (payload[0] !== payloadKinds.messages) return
     for (const message of messagesIn(payload)) {
-      if (message.type === 'batch') this.lie.gets?.(message.bytes.slice())
-      else this.lie.hears?.(message)
+      if (message.type === 'batch') this.behaviour.onBatch?.(message.bytes.slice())
+      else this.behaviour.onMessage?.(message)
     }
   }
 }
@@ -174,7 +174,7 @@ export function hashOf(block: Block): string {
   return idOf(encodeBlock(block))
 }
 
-export function batchOf(entry: Uint8Array, view: number, { random }: Liar): Uint8Array {
+export function batchOf(entry: Uint8Array, view: number, { random }: ByzantineMember): Uint8Array {
   const writer = new ByteWriter(16 + entry.length)
   writer.u64(view + viewsAhead)
   writer.u64(random.u32())

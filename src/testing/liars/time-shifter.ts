@@ -7,32 +7,32 @@
  */
 import { voteIn } from '../../../consensus/simplex/index.ts'
 import type { Message } from '../../../consensus/simplex/index.ts'
-import type { Lie, Liar } from './liar.ts'
+import type { ByzantineBehaviour, ByzantineMember } from './liar.ts'
 
 const farAhead = 2 ** 50
 const jumpMs = 1_500
 /** The share of the members' timeout by which proposals are late. */
 const lateShare = 0.75
 
-export function timeShifter(liar: Liar): Lie {
-  const { adversary, random } = liar
+export function timeShifter(byzantine: ByzantineMember): ByzantineBehaviour {
+  const { adversary, random } = byzantine
   const pullMs = random.between(6_000, 16_000)
   let order: readonly string[] = []
   return {
-    says(message, to) {
+    rewriteMessage(message, to) {
       const honest = voteIn(message)
-      if (honest === undefined || !liar.isOwn(honest) || !adversary.isActive) return [message]
+      if (honest === undefined || !byzantine.isOwn(honest) || !adversary.isActive) return [message]
       if (order.length < 2) adversary.favourLiars()
       if (order.length < 2 || message.type === 'proposal') order = adversary.honestAfter(honest.signer)
       const isJumping = adversary.nowMs % (pullMs + jumpMs) > pullMs
       const isAhead = isJumping || (to === order[0] && message.type === 'vote')
-      const vote = liar.signed({ ...honest, clock: isAhead ? farAhead : 0 })
+      const vote = byzantine.signed({ ...honest, clock: isAhead ? farAhead : 0 })
       if (message.type !== 'proposal') return [{ type: 'vote', vote }]
       // Without a proof the next leader votes against the block, which then needs the late member's vote.
       const proof = !isJumping && to === order[0] ? [] : message.proposal.proof
       const told: Message = { type: 'proposal', proposal: { ...message.proposal, proof, vote } }
       if (isJumping || to !== order.at(-1)) return [told]
-      adversary.after(lateShare * adversary.timeoutMs, () => liar.tell(to, told))
+      adversary.after(lateShare * adversary.timeoutMs, () => byzantine.send(to, told))
       return []
     },
   }

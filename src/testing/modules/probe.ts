@@ -24,12 +24,12 @@ const binary = [
 ].join('')
 
 /** The result of every method of the probe. */
-export type Found = Readonly<
+export type ProbeResult = Readonly<
   Record<'count' | 'edition' | 'revision' | 'time' | 'global' | 'zero' | 'fill' | 'nan', number>
 >
 
 /** No call has the fuel for this many iterations, and every call has it for a tenth of them. */
-export const tooManyTurns = 5_000_000
+export const tooManyIterations = 5_000_000
 
 /** Returns one edition (version) of the probe. The edition is in the last four bytes, and every method returns it. */
 export function probe(edition: number): Uint8Array {

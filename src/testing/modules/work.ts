@@ -5,7 +5,7 @@
  */
 import { isNitroError, messageOf, present } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { ModuleAnswers } from '../checkers/modules/answers.ts'
+import { ModuleResultChecker } from '../checkers/modules/answers.ts'
 import type { Request } from '../checkers/modules/answers.ts'
 import { ModuleLog, programNames } from '../checkers/modules/log.ts'
 import type { Change, Reports } from '../checkers/modules/log.ts'
@@ -13,17 +13,17 @@ import type { ClusterClient } from '../cluster-options.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Knobs } from '../knobs.ts'
 import type { SeededRandom } from '../random.ts'
-import { ModulePicture } from '../reached/module-picture.ts'
+import { ModuleCoverage } from '../reached/module-picture.ts'
 import type { ModuleRow } from '../reached/module-rows.ts'
-import { invalidProbe, probe, tooManyTurns } from './probe.ts'
-import type { Found } from './probe.ts'
+import { invalidProbe, probe, tooManyIterations } from './probe.ts'
+import type { ProbeResult } from './probe.ts'
 
-type Asked = Pick<Client, 'admin' | 'leases' | 'programs' | 'store'>
+type Target = Pick<Client, 'admin' | 'leases' | 'programs' | 'store'>
 
 /** A deploy may have to wait until the previous one has become active, by a clock that may be slow. */
 const settleMs = 60_000
 const callMs = 10_000
-const againMs = 200
+const retryMs = 200
 /** This many calls that run out of fuel exceed the fuel of one entry. */
 const burst = 6
 const strayKeys = ['../outside', '/outside', '../probe2/count', '..', '', '\0mhprobe', 'a/../../outside']
@@ -34,13 +34,13 @@ const rowsOfCodes: Readonly<Record<string, ModuleRow>> = {
   UnknownProgram: 'module: unknown program',
 }
 
-export class ModuleWork {
+export class ModuleWorkload {
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly random: SeededRandom
   private readonly report: Reports = (property, what) => this.cluster.violations.add(property, what)
   private readonly log = new ModuleLog(this.report)
-  private readonly answers = new ModuleAnswers(this.log, this.report)
+  private readonly answers = new ModuleResultChecker(this.log, this.report)
   /** The editions whose deploys have returned. */
   private readonly deployed: number[] = []
   private editions = 0
@@ -57,13 +57,13 @@ export class ModuleWork {
   start(laterNames: readonly string[]): void {
     const { cluster, knobs, random } = this
     if (knobs.moduleCallers === 0) return
-    for (const one of [this.log, this.answers, new ModulePicture(cluster.coverage)]) cluster.checkers.add(one)
+    for (const one of [this.log, this.answers, new ModuleCoverage(cluster.coverage)]) cluster.checkers.add(one)
     for (let i = 1; i <= knobs.moduleCallers; i++)
       void this.work(cluster.client(`prober${i}`, laterNames, random.chance(0.5)))
   }
 
   /** Ends the fault phase: callers send no new requests, and engines stop failing. */
-  calm(): void {
+  endFaults(): void {
     this.isOver = true
     for (const name of this.cluster.names) this.cluster.member(name).engineFaults = undefined
   }
@@ -76,37 +76,37 @@ export class ModuleWork {
       if (client === undefined && !this.isOver) await process.connect().then((one) => (client = one), expected)
       if (this.isOver) return
       for (const name of cluster.names) cluster.member(name).engineFaults = knobs.engineFaults
-      const asked = random.chance(0.5) ? cluster.node(random.pick(cluster.names)) : client
+      const target = random.chance(0.5) ? cluster.node(random.pick(cluster.names)) : client
       // The response is not awaited, because a killed node never sends one.
-      if (asked !== undefined) this.ask(asked, random.pick(programNames)).catch(expected)
+      if (target !== undefined) this.ask(target, random.pick(programNames)).catch(expected)
     }
   }
 
-  private async ask(asked: Asked, name: string): Promise<unknown> {
+  private async ask(target: Target, name: string): Promise<unknown> {
     const { knobs, random } = this
     const isThere = this.log.changesOf(name).at(-1)?.edition !== undefined
-    if (random.chance(isThere ? knobs.moduleChangeRate : 0.5)) return this.change(asked, name, isThere)
+    if (random.chance(isThere ? knobs.moduleChangeRate : 0.5)) return this.change(target, name, isThere)
     const timeoutMs = random.pick([100, 2_000, callMs])
     const call = (method: Request['method'], more = {}): Promise<unknown> =>
-      this.request(asked, { name, method, isQuery: false }, more, timeoutMs)
+      this.request(target, { name, method, isQuery: false }, more, timeoutMs)
     const lot = random.between(0, 1)
     if (lot < 0.35)
-      return this.request(asked, { name, method: lot < 0.3 ? 'read' : 'add', isQuery: true }, {}, timeoutMs)
+      return this.request(target, { name, method: lot < 0.3 ? 'read' : 'add', isQuery: true }, {}, timeoutMs)
     if (lot < 0.7) return call('add')
     if (lot < 0.8) return call('put', { key: random.pick(strayKeys) })
     if (lot < 0.85) return call('lease', { key: `leased/${this.ids}` })
-    if (lot < 0.9) return call('loop', { n: random.pick([1, tooManyTurns / 10]) })
-    if (lot < 0.93) return call('loop', { n: knobs.endlessLoops ? 0 : tooManyTurns })
+    if (lot < 0.9) return call('loop', { n: random.pick([1, tooManyIterations / 10]) })
+    if (lot < 0.93) return call('loop', { n: knobs.endlessLoops ? 0 : tooManyIterations })
     if (lot < 0.95) {
-      const calls = Array.from({ length: burst }, () => call('loop', { n: tooManyTurns }))
+      const calls = Array.from({ length: burst }, () => call('loop', { n: tooManyIterations }))
       return Promise.all([...calls, call('add')])
     }
-    const { id } = await asked.leases.grant({ ttl: 2_000 })
-    await asked.store.put(`${name}-neighbour/${id}`, '', { lease: id })
+    const { id } = await target.leases.grant({ ttl: 2_000 })
+    await target.store.put(`${name}-neighbour/${id}`, '', { lease: id })
     return call('revoke', { n: id })
   }
 
-  private async change({ admin }: Asked, name: string, isThere: boolean): Promise<void> {
+  private async change({ admin }: Target, name: string, isThere: boolean): Promise<void> {
     const { cluster, random } = this
     const lot = isThere ? random.between(0, 1) : 0
     const options = { timeoutMs: callMs }
@@ -122,7 +122,7 @@ export class ModuleWork {
     }
   }
 
-  private async deploy(admin: Asked['admin'], name: string, timeoutMs: number): Promise<void> {
+  private async deploy(admin: Target['admin'], name: string, timeoutMs: number): Promise<void> {
     const edition = ++this.editions
     await admin.deployProgram(name, probe(edition), { timeoutMs })
     this.deployed.push(edition)
@@ -131,7 +131,7 @@ export class ModuleWork {
 
   /** Rejects unless the method has run. */
   private async request(
-    { programs }: Asked,
+    { programs }: Target,
     what: Pick<Request, 'name' | 'method' | 'isQuery'>,
     more: Omit<Request['args'], 'id'>,
     timeoutMs: number,
@@ -145,7 +145,7 @@ export class ModuleWork {
       const found = await (isQuery
         ? programs.query(name, method, args, { timeoutMs, consistency: mayLag ? 'committed' : 'linearizable' })
         : programs.call(name, method, args, { timeoutMs }))
-      answers.got(request, { found: found as Found })
+      answers.got(request, { found: found as ProbeResult })
       cluster.coverage.hit(isQuery ? 'module: query answered' : 'module: call answered')
     } catch (error) {
       if (!isNitroError(error)) throw error
@@ -163,7 +163,7 @@ export class ModuleWork {
   async settle(): Promise<void> {
     const { cluster, knobs, random } = this
     if (knobs.moduleCallers === 0) return
-    const nodeOf = (name: string): Asked => present(cluster.node(name), name)
+    const nodeOf = (name: string): Target => present(cluster.node(name), name)
     const attempt = async (name: string): Promise<void> => {
       await this.deploy(nodeOf(random.pick(cluster.names)).admin, name, settleMs)
       for (const node of cluster.names) {
@@ -174,7 +174,7 @@ export class ModuleWork {
       const [left] = history.range(`${name}/leased/`, `${name}/leased0`, history.revision)
       if (left !== undefined) throw new Error(`${left.key} outlives its lease`)
     }
-    for (const endMs = cluster.time.nowMs + settleMs; ; await cluster.run(againMs)) {
+    for (const endMs = cluster.time.nowMs + settleMs; ; await cluster.run(retryMs)) {
       const why = await cluster.answer(Promise.all(programNames.map(attempt)), settleMs).then(() => '', messageOf)
       if (why === '') return
       if (cluster.time.nowMs >= endMs) return this.report('modules answer', `after the faults: ${why}`)
@@ -182,14 +182,14 @@ export class ModuleWork {
   }
 
   /** Calls a cluster that was restored at a revision. It must go on with the editions and the counts of that revision. */
-  async restored({ programs }: Asked, revision: number): Promise<void> {
+  async restored({ programs }: Target, revision: number): Promise<void> {
     const { cluster, log, report } = this
     for (const name of programNames) {
       // A program that had not answered by then may still be waiting for its first version to become active.
       const last = [...log.counted.values()].findLast((one) => one.name === name && one.revision <= revision)
       const isRemoved = (one: Change): boolean => one.edition === undefined && one.revision <= revision
       if (last === undefined || (log.changesOf(name).findLast(isRemoved)?.revision ?? 0) > last.revision) continue
-      const { count, edition, time } = (await programs.call(name, 'add', { id: 0 })) as Found
+      const { count, edition, time } = (await programs.call(name, 'add', { id: 0 })) as ProbeResult
       const due = log.inForce(name, revision, time)?.edition
       const calls = log.countAt(name, revision)
       if (edition !== due)

@@ -4,9 +4,9 @@
  */
 
 /** The ways in which a member can misbehave in draws. `draws/habits.ts` implements them. */
-const habits = ['false dealer', 'false accuser', 'false parts', 'curious member', 'no package'] as const
+const misbehaviours = ['false dealer', 'false accuser', 'false parts', 'curious member', 'no package'] as const
 
-export type Habit = (typeof habits)[number]
+export type DrawMisbehaviour = (typeof misbehaviours)[number]
 
 /** The ways in which a dealer cheats. */
 export const falseDealings = [
@@ -38,6 +38,6 @@ const seen = [
 ] as const
 
 export const drawRows = [
-  ...[...seen, ...habits, ...falseDealings].map((row) => `draw: ${row}` as const),
+  ...[...seen, ...misbehaviours, ...falseDealings].map((row) => `draw: ${row}` as const),
   ...drawFaultKinds.map((kind) => `fault: ${kind}` as const),
 ] as const

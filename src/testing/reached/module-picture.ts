@@ -8,10 +8,10 @@ import type { Entry } from '../../../consensus/index.ts'
 import { decodeCommand, forEachCommandOf, moduleLimits } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { Picture } from '../checkers/checker.ts'
-import { tooManyTurns } from '../modules/probe.ts'
+import { tooManyIterations } from '../modules/probe.ts'
 import type { Coverage } from './coverage.ts'
 
-export class ModulePicture implements Picture {
+export class ModuleCoverage implements Picture {
   private readonly coverage: Coverage
   private readonly machines = new Map<string, Machine>()
   private index = 0
@@ -47,7 +47,7 @@ export class ModulePicture implements Picture {
       if (modules.versions.inForce(program, logTime) === undefined) return
       const fuel = spent.get(program) ?? 0
       if (fuel >= moduleLimits.entryFuel) this.coverage.hit('module: call behind the fuel of its entry')
-      if (method === 'loop' && (decodeValue(args) as ValueMap)['n'] === tooManyTurns)
+      if (method === 'loop' && (decodeValue(args) as ValueMap)['n'] === tooManyIterations)
         spent.set(program, fuel + moduleLimits.fuel)
     })
   }

@@ -9,7 +9,7 @@ import type { Operation } from '../checkers/history.ts'
 import type { Picture } from '../checkers/checker.ts'
 import type { Coverage } from './coverage.ts'
 
-interface Seen {
+interface NodeState {
   readonly member: ObservedMember
   lastIndex: number
   firstIndex: number
@@ -18,9 +18,9 @@ interface Seen {
 }
 
 /** Counts the rows that nodes reach. */
-export class CoveragePicture implements Picture {
+export class NodeCoverage implements Picture {
   private readonly coverage: Coverage
-  private readonly nodes = new Map<string, Seen>()
+  private readonly nodes = new Map<string, NodeState>()
   private readonly asking = new Set<string>()
   private leader: string | undefined
 

@@ -121,7 +121,7 @@ export const runnerFaultKinds = [
 export type RunnerFaultKind = (typeof runnerFaultKinds)[number]
 
 /** The behaviours of Byzantine members. `liars/lies.ts` has one function for each. */
-export const lieNames = [
+export const behaviourNames = [
   'silent',
   'twins',
   'forker',
@@ -140,7 +140,7 @@ export const lieNames = [
   'activator',
 ] as const
 
-export type LieName = (typeof lieNames)[number]
+export type BehaviourName = (typeof behaviourNames)[number]
 
 /** The rows about documents. */
 const documentRows = [
@@ -318,14 +318,14 @@ export const coverageRows = [
   ...drawRows,
   ...moduleRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
-  ...lieNames.map((name) => `liar: ${name}` as const),
+  ...behaviourNames.map((name) => `liar: ${name}` as const),
 ] as const
 
 /** The name of a row. */
 export type CoverageRow = (typeof coverageRows)[number]
 
 /** Log lines of nodes that show that a row was reached. */
-export const marks: Readonly<Record<string, CoverageRow>> = {
+export const rowsByLogMessage: Readonly<Record<string, CoverageRow>> = {
   'fetching the state from a peer': 'repair: state fetched from a peer',
   'rebuilding the state from the log': 'repair: state rebuilt from the log',
   'state damaged: fetching it from a peer': 'repair: damage seen while running',

@@ -4,7 +4,7 @@ import type { Fact } from '../checkers/facts.ts'
 import type { CallBegan } from '../checkers/services/facts.ts'
 import type { Coverage } from './coverage.ts'
 
-export class ServicePicture implements Picture {
+export class ServiceCoverage implements Picture {
   private readonly coverage: Coverage
   private readonly calls = new Map<string, CallBegan>()
   /** The instances that have handled each call, or each key. */

@@ -7,7 +7,7 @@ import type { AppendEnded } from '../checkers/streams/facts.ts'
 import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from '../checkers/streams/log.ts'
 import type { Coverage } from './coverage.ts'
 
-export class StreamPicture implements Picture, StreamListener {
+export class StreamCoverage implements Picture, StreamListener {
   private readonly log: StreamLog
   private readonly coverage: Coverage
   /** The stream of each append, by its last label. */

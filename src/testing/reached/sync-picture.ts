@@ -1,12 +1,12 @@
 /** Counts the outcomes of lock requests and elections in the simulator's coverage table. */
 import type { Picture } from '../checkers/checker.ts'
 import type { Fact } from '../checkers/facts.ts'
-import { isUntold } from '../checkers/sync/log.ts'
-import type { Acquisition, Held, SyncListener, SyncLog } from '../checkers/sync/log.ts'
+import { isUnreported } from '../checkers/sync/log.ts'
+import type { Acquisition, ResourceState, SyncListener, SyncLog } from '../checkers/sync/log.ts'
 import type { Coverage } from './coverage.ts'
 
 /** Counts grants, and the ways in which they end. */
-export class SyncPicture implements Picture, SyncListener {
+export class SyncCoverage implements Picture, SyncListener {
   private readonly log: SyncLog
   private readonly coverage: Coverage
   /** The labels of acquisitions that their clients do not want any more. */
@@ -17,9 +17,9 @@ export class SyncPicture implements Picture, SyncListener {
     this.coverage = coverage
   }
 
-  granted(one: Acquisition, _revision: number, { holders }: Held): void {
+  granted(one: Acquisition, _revision: number, { holders }: ResourceState): void {
     const { coverage } = this
-    if (isUntold(one)) return
+    if (isUnreported(one)) return
     if (one.resource.startsWith('leader ')) coverage.hit('election: won')
     coverage.hit(one.token === one.sequence ? 'sync: granted at once' : 'sync: handed over')
     if (holders.length > 1) coverage.hit('sync: shared by several')
@@ -27,7 +27,7 @@ export class SyncPicture implements Picture, SyncListener {
 
   over(one: Acquisition): void {
     const { token, label, maxHoldMs } = one
-    if (this.unwanted.has(label) || isUntold(one)) return
+    if (this.unwanted.has(label) || isUnreported(one)) return
     if (token === 0) this.coverage.hit('sync: ended while it waited')
     else this.coverage.hit(maxHoldMs > 0 ? 'sync: held too long, or expired' : 'sync: expired while held')
   }
@@ -38,7 +38,7 @@ export class SyncPicture implements Picture, SyncListener {
 
   leads(): void {
     for (const { waiting } of this.log.resources.values()) {
-      if (!waiting.every(isUntold)) return this.coverage.hit('sync: leader replaced while some waited')
+      if (!waiting.every(isUnreported)) return this.coverage.hit('sync: leader replaced while some waited')
     }
   }
 

@@ -4,7 +4,7 @@
  * issuer.
  */
 import { ByteReader, ByteWriter, NitroError, hex } from '../../../base/index.ts'
-import type { CertificateFacts, Certificates, CertificateWish } from '../../../base/index.ts'
+import type { CertificateInfo, Certificates, CertificateTemplate } from '../../../base/index.ts'
 import { nodeCertificates } from '../../identity/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { SeededRandom } from '../random.ts'
@@ -16,7 +16,7 @@ const idBytes = 16
 /** Members check their certificates every ten seconds, by clocks that may be slow by a fifth. */
 export const certifyMs = 12_500
 
-interface Content extends Omit<CertificateWish, 'hosts'> {
+interface Content extends Omit<CertificateTemplate, 'hosts'> {
   /** The public key of the authority. */
   readonly issuer: Uint8Array
 }
@@ -46,7 +46,7 @@ export function simulatedCertificates(random: SeededRandom): Certificates {
 }
 
 /** Decodes the fields of a simulated certificate. */
-export function factsOf(certificate: Uint8Array): CertificateFacts {
+export function factsOf(certificate: Uint8Array): CertificateInfo {
   const { holder, issuer, serial, startMs, endMs } = decode(certificate)
   const named = holder === '' ? undefined : holder
   return { holder: named, trust: idOf(issuer), commonName: '', serial, startMs, endMs }

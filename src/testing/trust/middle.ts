@@ -3,9 +3,9 @@
  * all frames over links of its own.
  */
 import type { Encryption, Link, MemoryNetwork } from '../../../net/index.ts'
-import type { Passed } from '../checkers/said.ts'
+import type { InterceptedFrame } from '../checkers/said.ts'
 
-export interface MiddleOptions {
+export interface InterceptOptions {
   readonly network: MemoryNetwork
   /** The name of the machine in the middle. */
   readonly name: string
@@ -17,13 +17,13 @@ export interface MiddleOptions {
   readonly port: number
   /** Includes the certificate that the intruder presents to both ends. */
   readonly encryption: Encryption
-  readonly passed: (what: Passed) => void
+  readonly passed: (what: InterceptedFrame) => void
 }
 
 const dialMs = 3_000
 
 /** Intercepts the route until the returned function is called. */
-export async function standBetween(options: MiddleOptions): Promise<() => void> {
+export async function intercept(options: InterceptOptions): Promise<() => void> {
   const { network, name, from, to, port, encryption } = options
   const listener = await network
     .transport(name, encryption)
@@ -37,7 +37,7 @@ export async function standBetween(options: MiddleOptions): Promise<() => void> 
 }
 
 async function passOn(
-  { network, name, from, to, address, encryption, passed }: MiddleOptions,
+  { network, name, from, to, address, encryption, passed }: InterceptOptions,
   near: Link,
 ): Promise<void> {
   try {

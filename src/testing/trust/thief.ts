@@ -15,8 +15,8 @@ import type { SeededRandom } from '../random.ts'
 import { socketTransport } from '../socket.ts'
 import { withDates } from './certificates.ts'
 import { identityOf, newIdentity } from './identities.ts'
-import { standBetween } from './middle.ts'
-import type { Passed } from '../checkers/said.ts'
+import { intercept } from './middle.ts'
+import type { InterceptedFrame } from '../checkers/said.ts'
 
 const name = 'thief'
 const port = 7400
@@ -26,9 +26,9 @@ const dayMs = 86_400_000
 const seedBytes = 32
 
 /** The credential that the intruder presents when it connects as a client. */
-export type Shown = 'plain text' | 'an ended certificate' | 'a revoked certificate'
+export type Credential = 'plain text' | 'an ended certificate' | 'a revoked certificate'
 
-export class Thief {
+export class Intruder {
   private readonly cluster: Cluster
   private readonly random: SeededRandom
   private readonly life: Life
@@ -63,19 +63,19 @@ export class Thief {
   }
 
   /** Intercepts the route between two machines, until the function passed to `begun` is called. */
-  standBetween(from: string, to: string, begun: (leave: () => void) => void): void {
+  intercept(from: string, to: string, begun: (leave: () => void) => void): void {
     this.attempt(async () => begun(await this.between(from, to)))
   }
 
   private async between(from: string, to: string): Promise<() => void> {
     const { network, checkers } = this.cluster
-    const passed = (what: Passed): void => {
+    const passed = (what: InterceptedFrame): void => {
       this.keep(what)
       checkers.passed(what)
     }
     const middle = `${name}-${++this.ways}`
     const encryption = await this.encryption()
-    return standBetween({ network, name: middle, from, to, address: addressOf(to), port, encryption, passed })
+    return intercept({ network, name: middle, from, to, address: addressOf(to), port, encryption, passed })
   }
 
   private async encryption(): Promise<Encryption> {
@@ -88,7 +88,7 @@ export class Thief {
     }
   }
 
-  private keep({ frame }: Passed): void {
+  private keep({ frame }: InterceptedFrame): void {
     if (frame[0] !== 0) return
     const read = decodeHandshake(frame, { protocolMin: protocolVersions.min, protocolMax: protocolVersions.max })
     if (read.kind === 'hello' && read.hello.role === 'peer') this.hellos.set(read.hello.name, read.hello)
@@ -98,7 +98,7 @@ export class Thief {
    * Impersonates a member, with its hello but without its private keys. Returns false if no member's hello has been
    * captured yet.
    */
-  pretend(to: string): boolean {
+  impersonate(to: string): boolean {
     const known = [...this.hellos.values()].filter((one) => one.name !== to && one.channel !== 'client')
     if (known.length === 0) return false
     this.attempt(() => this.say(this.random.pick(known), to))
@@ -122,7 +122,7 @@ export class Thief {
   }
 
   /** Tries to connect and read as a client. The checkers observe the member's side of the link. */
-  enter(to: string, shown: Shown): void {
+  enter(to: string, shown: Credential): void {
     const { life, ports, random } = this
     this.attempt(async () => {
       const identity = shown === 'plain text' ? undefined : identityOf(await this.old(shown), life, random)
@@ -136,7 +136,7 @@ export class Thief {
     })
   }
 
-  private async old(shown: Shown): Promise<IdentityContent> {
+  private async old(shown: Credential): Promise<IdentityContent> {
     const { cluster, life, random, ports } = this
     if (shown === 'an ended certificate') {
       const own = await this.own()

@@ -6,7 +6,7 @@ import { isNitroError } from '../../../base/index.ts'
 import { holderBound } from '../../store/index.ts'
 import type { AppProcess } from '../app-process.ts'
 import type { Cluster } from '../cluster.ts'
-import type { GuestTraits } from '../guests.ts'
+import type { ProcessTraits } from '../guests.ts'
 import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../process.ts'
 import type { SeededRandom } from '../random.ts'
@@ -17,7 +17,7 @@ const startAgainMs = 500
  * Picks the clock and connection behaviour of an app's process at random. It also knows the nodes `extra`, which may be
  * added later.
  */
-export function appTraits(random: SeededRandom, { skew, tickMs }: Knobs, extra: readonly string[]): GuestTraits {
+export function appTraits(random: SeededRandom, { skew, tickMs }: Knobs, extra: readonly string[]): ProcessTraits {
   const rate = 1 + skew * random.pick([-1, 1, random.between(-1, 1)])
   const wallOffsetMs = random.between(-5_000, 5_000)
   return { extra, followLeader: random.chance(0.5), skew: { rate, wallOffsetMs }, holderMs: holderBound(skew, tickMs) }

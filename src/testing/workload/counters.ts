@@ -26,10 +26,10 @@ export const counterProgram: Program = {
 export const incrementOperation: WorkloadOperation = {
   name: 'increment',
   weight: 0.25,
-  async run(turn) {
-    const key = turn.world.random.pick(keys)
-    await turn.record('increment', key, undefined, async () => {
-      const sum = await turn.connection.programs.call('counter', 'increment', key, turn.options)
+  async run(context) {
+    const key = context.world.random.pick(keys)
+    await context.record('increment', key, undefined, async () => {
+      const sum = await context.connection.programs.call('counter', 'increment', key, context.options)
       return { result: String(sum) }
     })
   },

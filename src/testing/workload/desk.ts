@@ -2,7 +2,7 @@
  * The state that the simulator's store clients share in a run: the newest revision that they have seen, their leases
  * and their watches. It also forwards their facts to the checkers and the trace.
  */
-import type { Fact, Known } from '../checkers/facts.ts'
+import type { Fact, KnownRevisions } from '../checkers/facts.ts'
 import type { Cluster } from '../cluster.ts'
 import type { Watcher } from './watchers.ts'
 
@@ -12,7 +12,7 @@ export interface OwnLease {
   readonly ttlMs: number
 }
 
-export class Desk {
+export class SharedState {
   /** The longest requested time to live. */
   ttlMsMax = 0
   /** Whether the faults are over. Then readers no longer read slowly. */
@@ -27,7 +27,7 @@ export class Desk {
   }
 
   /** The newest revision in any answer, and the newest compaction on any node. Both are committed, so a read that begins now sees them. */
-  known(): Known {
+  known(): KnownRevisions {
     return { revision: this.revision, compactRevision: this.cluster.watched.history.compactRevision }
   }
 

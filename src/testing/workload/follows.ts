@@ -5,7 +5,7 @@
 import { isNitroError } from '../../../base/index.ts'
 import { createStore } from '../../store/index.ts'
 import type { KeyedRecord } from '../checkers/facts.ts'
-import type { Turn, WorkloadOperation } from './operation.ts'
+import type { OperationContext, WorkloadOperation } from './operation.ts'
 import { recordOf } from './ranges.ts'
 import { smallCreditBytes, withCredit } from './watchers.ts'
 
@@ -15,26 +15,26 @@ const prefixes = ['t/', 'lease/', 'r']
 export const followOperation: WorkloadOperation = {
   name: 'follow',
   weight: 0.05,
-  run(turn) {
-    void follow(turn)
+  run(context) {
+    void follow(context)
     return Promise.resolve()
   },
 }
 
-async function follow(turn: Turn): Promise<void> {
-  const { random, coverage, violations, desk } = turn.world
+async function follow(context: OperationContext): Promise<void> {
+  const { random, coverage, violations, shared } = context.world
   const prefix = random.pick(prefixes)
   const controller = new AbortController()
   const pauseMs = random.pick([0, 0, 2_500])
-  const { scheduler } = turn.client.life
-  const { engine } = turn.connection
+  const { scheduler } = context.client.life
+  const { engine } = context.connection
   // With little credit, the events for a slow reader stay in the node's history, where compaction may remove them.
-  const store = createStore(pauseMs > 0 ? withCredit(engine, smallCreditBytes) : engine, turn.client.life)
+  const store = createStore(pauseMs > 0 ? withCredit(engine, smallCreditBytes) : engine, context.client.life)
   const timer = scheduler.after(random.between(2_000, 20_000), () => controller.abort(done))
   const records = new Map<string, KeyedRecord>()
   const tell = (revision: number): void => {
     const sorted = [...records.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
-    turn.world.tell({ kind: 'follow', client: turn.client.name, prefix, revision, records: sorted })
+    context.world.tell({ kind: 'follow', client: context.client.name, prefix, revision, records: sorted })
   }
   try {
     for await (const item of store.follow({ prefix }, { signal: controller.signal })) {
@@ -55,7 +55,7 @@ async function follow(turn: Turn): Promise<void> {
         coverage.hit('follow: events')
       }
       tell(item.revision)
-      if (pauseMs > 0 && !desk.hurry) await new Promise<void>((resolve) => void scheduler.after(pauseMs, resolve))
+      if (pauseMs > 0 && !shared.hurry) await new Promise<void>((resolve) => void scheduler.after(pauseMs, resolve))
     }
   } catch (error) {
     const expected = error === done || isNitroError(error, 'Closed')

@@ -36,23 +36,23 @@ const post: Post = (tx, args) => {
 export const noticeOperation: WorkloadOperation = {
   name: 'notice',
   weight: 0.1,
-  async run(turn) {
-    const { random, desk, coverage } = turn.world
+  async run(context) {
+    const { random, shared, coverage } = context.world
     const key = random.pick(keys)
-    const value = turn.world.freshValue()
+    const value = context.world.freshValue()
     const method = random.chance(0.3) ? 'fail' : 'post'
-    const known = desk.known()
-    const client = turn.client.name
-    turn.world.tell({ kind: 'attempt', client, value, keys: [key, `${key}/seen`] })
-    const done = await turn.attempt(
+    const known = shared.known()
+    const client = context.client.name
+    context.world.tell({ kind: 'attempt', client, value, keys: [key, `${key}/seen`] })
+    const done = await context.attempt(
       'posts',
-      () => turn.connection.programs.call('notice', method, [key, value], turn.options),
+      () => context.connection.programs.call('notice', method, [key, value], context.options),
       ['ProgramError'],
     )
     if (done === undefined) return
     if ('refused' in done) {
       coverage.hit('program: taken back')
-      turn.world.tell({ kind: 'undone', client, value })
+      context.world.tell({ kind: 'undone', client, value })
       return
     }
     coverage.hit('program: emitted an event')
@@ -61,6 +61,6 @@ export const noticeOperation: WorkloadOperation = {
       { type: 'emit', key: `${key}/seen`, value },
     ] as const
     const none = { condition: [], succeeded: true, before: [], after: [] } as const
-    turn.world.tell({ kind: 'write', client, known, revision: Number(done.value), changes, ...none })
+    context.world.tell({ kind: 'write', client, known, revision: Number(done.value), changes, ...none })
   },
 }

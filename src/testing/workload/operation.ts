@@ -13,7 +13,7 @@ import type { History, Operation } from '../checkers/history.ts'
 import type { ClusterClient } from '../cluster-options.ts'
 import type { Coverage } from '../reached/coverage.ts'
 import type { SeededRandom } from '../random.ts'
-import type { Desk } from './desk.ts'
+import type { SharedState } from './desk.ts'
 
 /** A kind of operation. */
 export interface WorkloadOperation {
@@ -21,7 +21,7 @@ export interface WorkloadOperation {
   /** How often the operation is chosen, relative to the others. */
   readonly weight: number
   /** Does the operation once. Resolves when it has ended, with or without success. Throws only for bugs in the simulator. */
-  run(turn: Turn): Promise<void>
+  run(context: OperationContext): Promise<void>
 }
 
 export interface Answer {
@@ -31,7 +31,7 @@ export interface Answer {
 }
 
 /** The parts that all operations of a run share. */
-export interface TurnWorld {
+export interface StoreWorld {
   readonly history: History
   readonly random: SeededRandom
   readonly coverage: Coverage
@@ -40,7 +40,7 @@ export interface TurnWorld {
   note(operation: Operation): void
   /** A value that is written only once in the run. */
   freshValue(): string
-  readonly desk: Desk
+  readonly shared: SharedState
   /** Reports a fact to the checkers and the trace. */
   tell(fact: Fact): void
   /** The true time. */
@@ -50,10 +50,10 @@ export interface TurnWorld {
 }
 
 /** The context in which a worker runs one operation. */
-export class Turn {
+export class OperationContext {
   readonly client: ClusterClient
   readonly connection: Client
-  readonly world: TurnWorld
+  readonly world: StoreWorld
   /** Deadline and signal for this operation. */
   readonly options: RequestOptions
   /** Replaces the client's connection by a new connection with a new session. */
@@ -62,7 +62,7 @@ export class Turn {
   constructor(
     client: ClusterClient,
     connection: Client,
-    world: TurnWorld,
+    world: StoreWorld,
     options: RequestOptions,
     reconnect: () => Promise<void>,
   ) {
@@ -107,16 +107,16 @@ export class Turn {
     } catch (error) {
       if (!(error instanceof NitroError)) throw error
       if (expected.includes(error.code)) return { refused: error }
-      this.sort(`${this.client.name} ${what}`, error)
+      this.classifyError(`${this.client.name} ${what}`, error)
       return undefined
     }
   }
 
   private failed({ client, kind, key }: Operation, error: NitroError): void {
-    this.sort(`${client} ${kind} ${key}`, error)
+    this.classifyError(`${client} ${kind} ${key}`, error)
   }
 
-  private sort(what: string, error: NitroError): void {
+  private classifyError(what: string, error: NitroError): void {
     const { coverage, violations, fewSessions } = this.world
     if (error.code === 'Timeout') coverage.hit('client: timed out')
     else if (error.code === 'Cancelled') coverage.hit('client: cancelled')

@@ -19,16 +19,17 @@ const ranges: readonly (readonly [start: string, end: string])[] = [
 export const readOperation: WorkloadOperation = {
   name: 'read',
   weight: 0.25,
-  async run(turn) {
-    const { random, desk, coverage } = turn.world
-    const known = desk.known()
+  async run(context) {
+    const { random, shared, coverage } = context.world
+    const known = shared.known()
     const [start, end] = random.pick(ranges)
     const lot = random.between(0, 1)
     const past = Math.max(1, known.revision - Math.floor(random.between(0, pastMax)))
     const asked = lot < 0.3 || known.revision === 0 ? 0 : lot < 0.95 ? past : known.revision + 1_000_000
-    const result = await turn.attempt(
+    const result = await context.attempt(
       'reads a range',
-      () => turn.connection.store.range({ start, end, ...(asked === 0 ? {} : { revision: asked }), ...turn.options }),
+      () =>
+        context.connection.store.range({ start, end, ...(asked === 0 ? {} : { revision: asked }), ...context.options }),
       ['Compacted', 'FutureRevision'],
     )
     if (result === undefined) return
@@ -43,7 +44,7 @@ export const readOperation: WorkloadOperation = {
       answer = { revision, count, records: entries.map(recordOf) }
       coverage.hit(asked === 0 ? 'history: range read now' : 'history: read in the past')
     }
-    turn.world.tell({ kind: 'read', client: turn.client.name, known, start, end, asked, answer })
+    context.world.tell({ kind: 'read', client: context.client.name, known, start, end, asked, answer })
   },
 }
 
@@ -63,16 +64,18 @@ export function recordOf(entry: Entry): KeyedRecord {
 export const compactOperation: WorkloadOperation = {
   name: 'compact',
   weight: 0.04,
-  async run(turn) {
-    const { random, desk, coverage } = turn.world
-    const { revision: newest } = desk.known()
+  async run(context) {
+    const { random, shared, coverage } = context.world
+    const { revision: newest } = shared.known()
     if (newest === 0) return
     const revision = Math.max(1, newest - (random.chance(0.3) ? 0 : Math.floor(random.between(0, pastMax))))
-    const result = await turn.attempt('compacts', () => turn.connection.store.compact(revision, turn.options), [
-      'Compacted',
-    ])
+    const result = await context.attempt(
+      'compacts',
+      () => context.connection.store.compact(revision, context.options),
+      ['Compacted'],
+    )
     if (result === undefined || 'refused' in result) return
     coverage.hit('history: compacted on request')
-    turn.world.tell({ kind: 'compact', client: turn.client.name, revision })
+    context.world.tell({ kind: 'compact', client: context.client.name, revision })
   },
 }

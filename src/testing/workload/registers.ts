@@ -7,11 +7,11 @@ const keys = ['r1', 'r2', 'r3']
 export const putOperation: WorkloadOperation = {
   name: 'put',
   weight: 0.35,
-  async run(turn) {
-    const key = turn.world.random.pick(keys)
-    const value = turn.world.freshValue()
-    await turn.record('put', key, value, async () => {
-      const { revision } = await turn.connection.store.put(key, value, turn.options)
+  async run(context) {
+    const key = context.world.random.pick(keys)
+    const value = context.world.freshValue()
+    await context.record('put', key, value, async () => {
+      const { revision } = await context.connection.store.put(key, value, context.options)
       return { revision }
     })
   },
@@ -21,10 +21,10 @@ export const putOperation: WorkloadOperation = {
 export const deleteOperation: WorkloadOperation = {
   name: 'delete',
   weight: 0.1,
-  async run(turn) {
-    const key = turn.world.random.pick(keys)
-    await turn.record('delete', key, undefined, async () => {
-      const { revision, deleted } = await turn.connection.store.delete(key, turn.options)
+  async run(context) {
+    const key = context.world.random.pick(keys)
+    await context.record('delete', key, undefined, async () => {
+      const { revision, deleted } = await context.connection.store.delete(key, context.options)
       return { revision, deleted: deleted > 0 }
     })
   },
@@ -34,10 +34,10 @@ export const deleteOperation: WorkloadOperation = {
 export const getOperation: WorkloadOperation = {
   name: 'get',
   weight: 0.3,
-  async run(turn) {
-    const key = turn.world.random.pick(keys)
-    await turn.record('get', key, undefined, async () => {
-      const entry = await turn.connection.store.get(key, turn.options)
+  async run(context) {
+    const key = context.world.random.pick(keys)
+    await context.record('get', key, undefined, async () => {
+      const entry = await context.connection.store.get(key, context.options)
       return { result: entry?.text(), revision: entry?.modRevision }
     })
   },

@@ -5,8 +5,8 @@ import type { WorkloadOperation } from './operation.ts'
 export const reconnectOperation: WorkloadOperation = {
   name: 'reconnect',
   weight: 0.03,
-  async run(turn) {
-    turn.world.coverage.hit('client: new session')
-    await turn.reconnect()
+  async run(context) {
+    context.world.coverage.hit('client: new session')
+    await context.reconnect()
   },
 }

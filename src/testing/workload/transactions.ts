@@ -5,7 +5,7 @@
 import type { Entry, Op } from '../../api/index.ts'
 import { del, get, key, put, txn } from '../../store/index.ts'
 import type { Change } from '../checkers/watch.ts'
-import type { Turn, WorkloadOperation } from './operation.ts'
+import type { OperationContext, WorkloadOperation } from './operation.ts'
 
 export const txnKeys: readonly string[] = ['t/1', 't/2', 't/3', 't/4', 't/5']
 
@@ -13,15 +13,15 @@ export const txnKeys: readonly string[] = ['t/1', 't/2', 't/3', 't/4', 't/5']
 export const transactionOperation: WorkloadOperation = {
   name: 'transaction',
   weight: 0.3,
-  async run(turn) {
-    const { random, desk, coverage } = turn.world
-    const value = turn.world.freshValue()
-    const keys = shuffled(turn, txnKeys)
+  async run(context) {
+    const { random, shared, coverage } = context.world
+    const value = context.world.freshValue()
+    const keys = shuffled(context, txnKeys)
     const written = keys.slice(0, 1 + Math.floor(random.between(0, 3)))
     const removed = random.chance(0.4) ? keys.at(-1) : undefined
     const looked = keys[0] as string
-    const seen = await turn.attempt('reads before a transaction', () =>
-      turn.connection.store.get(looked, { ...turn.options, consistency: 'committed' }),
+    const seen = await context.attempt('reads before a transaction', () =>
+      context.connection.store.get(looked, { ...context.options, consistency: 'committed' }),
     )
     if (seen === undefined || 'refused' in seen) return
     // Sometimes the condition can't hold.
@@ -37,15 +37,15 @@ export const transactionOperation: WorkloadOperation = {
       : puts
     const removal: readonly Op[] = removed === undefined ? [] : [del(removed)]
     const operations: readonly Op[] = [get(looked), ...writes, ...removal, get(looked)]
-    const known = desk.known()
-    turn.world.tell({ kind: 'attempt', client: turn.client.name, value, keys: written })
-    const answer = await turn.attempt('runs a transaction', () =>
-      turn.connection.store
+    const known = shared.known()
+    context.world.tell({ kind: 'attempt', client: context.client.name, value, keys: written })
+    const answer = await context.attempt('runs a transaction', () =>
+      context.connection.store
         .txn()
         .if(key(looked).mod.eq(mod))
         .then(...operations)
         .else(get(looked))
-        .commit(turn.options),
+        .commit(context.options),
     )
     if (answer === undefined || 'refused' in answer) return
     const { revision, succeeded } = answer.value
@@ -55,9 +55,9 @@ export const transactionOperation: WorkloadOperation = {
     const changes: Change[] = succeeded ? written.map((one) => ({ type: 'put', key: one, value })) : []
     const found = succeeded && removed !== undefined && (results.at(-2) as { readonly deleted: number }).deleted > 0
     if (found) changes.push({ type: 'delete', key: removed })
-    turn.world.tell({
+    context.world.tell({
       kind: 'write',
-      client: turn.client.name,
+      client: context.client.name,
       known,
       revision,
       changes,
@@ -73,10 +73,10 @@ function textOf(result: unknown): string | undefined {
   return (result as Entry | undefined)?.text()
 }
 
-function shuffled(turn: Turn, list: readonly string[]): string[] {
+function shuffled(context: OperationContext, list: readonly string[]): string[] {
   const out = [...list]
   for (let at = out.length - 1; at > 0; at--) {
-    const other = Math.floor(turn.world.random.between(0, at + 1))
+    const other = Math.floor(context.world.random.between(0, at + 1))
     const one = out[at] as string
     out[at] = out[other] as string
     out[other] = one

@@ -7,7 +7,7 @@ import { isNitroError, text } from '../../../base/index.ts'
 import type { Engine, Entry, Watch, WatchBatch, WatchOptions } from '../../api/index.ts'
 import { createStore } from '../../store/index.ts'
 import type { SeenBatch, SeenRecord, WatchRecord } from '../checkers/watch.ts'
-import type { Turn, WorkloadOperation } from './operation.ts'
+import type { OperationContext, WorkloadOperation } from './operation.ts'
 
 const watchersMax = 8
 /** A small credit, which a few events use up. */
@@ -26,21 +26,21 @@ const subjects: readonly { readonly options: WatchOptions; readonly matches: (ke
 export const watchOperation: WorkloadOperation = {
   name: 'watch',
   weight: 0.15,
-  run(turn) {
-    const { random, desk } = turn.world
-    const own = desk.watchers.filter((one) => one.client === turn.client.name && !one.over)
+  run(context) {
+    const { random, shared } = context.world
+    const own = shared.watchers.filter((one) => one.client === context.client.name && !one.over)
     const lot = random.between(0, 1)
-    if (own.length < 2 || (lot < 0.4 && own.length < watchersMax)) open(turn)
+    if (own.length < 2 || (lot < 0.4 && own.length < watchersMax)) open(context)
     else if (lot < 0.5) random.pick(own).close()
     else random.pick(own).watch.requestProgress()
     return Promise.resolve()
   },
 }
 
-function open(turn: Turn): void {
-  const { random, desk, coverage } = turn.world
+function open(context: OperationContext): void {
+  const { random, shared, coverage } = context.world
   const { options, matches } = random.pick(subjects)
-  const { revision } = desk.known()
+  const { revision } = shared.known()
   const past = Math.max(1, revision - Math.floor(random.between(0, 60)))
   const fromRevision = random.chance(0.5) ? undefined : random.chance(0.8) ? past : revision + 5
   const filter = random.chance(0.2) ? random.pick(['put', 'delete', 'emit'] as const) : undefined
@@ -52,13 +52,13 @@ function open(turn: Turn): void {
     ...(filter === undefined ? {} : { filter }),
     ...(random.chance(0.3) ? { progressMs: 500 } : {}),
   }
-  const { engine } = turn.connection
-  const store = createStore(isSmall ? withCredit(engine, smallCreditBytes) : engine, turn.client.life)
-  const name = `${desk.watchers.length} of ${turn.client.name} on ${JSON.stringify(wanted)}`
+  const { engine } = context.connection
+  const store = createStore(isSmall ? withCredit(engine, smallCreditBytes) : engine, context.client.life)
+  const name = `${shared.watchers.length} of ${context.client.name} on ${JSON.stringify(wanted)}`
   const pauseMs = isSmall ? random.between(20, 1_500) : random.chance(0.2) ? 300 : 0
   if (isSmall) coverage.hit('watch: slow reader')
-  const watcher = new Watcher(turn, name, store.watch(wanted), wanted, matches, pauseMs)
-  desk.watchers.push(watcher)
+  const watcher = new Watcher(context, name, store.watch(wanted), wanted, matches, pauseMs)
+  shared.watchers.push(watcher)
   void watcher.read()
 }
 
@@ -78,7 +78,7 @@ export class Watcher {
   over = false
   /** The revision up to which everything has come. */
   through = 0
-  private readonly turn: Turn
+  private readonly context: OperationContext
   readonly name: string
   private readonly wanted: WatchOptions
   private readonly matches: (key: string) => boolean
@@ -86,15 +86,15 @@ export class Watcher {
   private readonly batches: SeenBatch[] = []
 
   constructor(
-    turn: Turn,
+    context: OperationContext,
     name: string,
     watch: Watch,
     wanted: WatchOptions,
     matches: (key: string) => boolean,
     pauseMs: number,
   ) {
-    this.turn = turn
-    this.client = turn.client.name
+    this.context = context
+    this.client = context.client.name
     this.name = name
     this.watch = watch
     this.wanted = wanted
@@ -108,28 +108,28 @@ export class Watcher {
 
   /** Reads batches until the watch ends. */
   async read(): Promise<void> {
-    const { turn, watch, wanted, name } = this
-    const { coverage, violations, desk } = turn.world
+    const { context, watch, wanted, name } = this
+    const { coverage, violations, shared } = context.world
     try {
       const opened = await watch.opened
       const from = wanted.fromRevision ?? opened + 1
       this.through = from - 1
       this.tell(from)
-      let endpoint = turn.connection.endpoint
+      let endpoint = context.connection.endpoint
       for await (const batch of watch) {
-        const now = turn.connection.endpoint
+        const now = context.connection.endpoint
         if (endpoint !== '' && now !== '' && endpoint !== now) coverage.hit('watch: begun again elsewhere')
         endpoint = now
         this.batches.push(seenBatch(batch))
         this.through = Math.max(this.through, batch.revision)
         coverage.hit(batch.events.length > 0 ? 'watch: events' : 'watch: progress')
-        if (this.pauseMs > 0 && !desk.hurry) await this.rest()
+        if (this.pauseMs > 0 && !shared.hurry) await this.rest()
       }
     } catch (error) {
       if (isNitroError(error, 'Compacted')) {
         coverage.hit('watch: overtaken by compaction')
         const compactRevision = Number(error.details['compactRevision'])
-        turn.world.tell({
+        context.world.tell({
           kind: 'lost',
           name,
           next: Math.max(this.through + 1, wanted.fromRevision ?? 0),
@@ -144,7 +144,7 @@ export class Watcher {
 
   private rest(): Promise<void> {
     return new Promise((resolve) => {
-      this.turn.client.life.scheduler.after(this.pauseMs, resolve)
+      this.context.client.life.scheduler.after(this.pauseMs, resolve)
     })
   }
 
@@ -163,7 +163,7 @@ export class Watcher {
         return through()
       },
     }
-    this.turn.world.tell({ kind: 'watch', watch: record })
+    this.context.world.tell({ kind: 'watch', watch: record })
   }
 }
 

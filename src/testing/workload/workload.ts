@@ -11,9 +11,9 @@ import type { ClusterClient } from '../cluster-options.ts'
 import type { Cluster } from '../cluster.ts'
 import type { SeededRandom } from '../random.ts'
 import { itemAt } from '../weights.ts'
-import { Desk } from './desk.ts'
-import { Turn } from './operation.ts'
-import type { TurnWorld, WorkloadOperation } from './operation.ts'
+import { SharedState } from './desk.ts'
+import { OperationContext } from './operation.ts'
+import type { StoreWorld, WorkloadOperation } from './operation.ts'
 
 /** The deadline of requests that are not given up early. */
 const patientMs = 100_000
@@ -28,19 +28,19 @@ export interface WorkloadOptions {
   readonly fewSessions: boolean
 }
 
-interface Office {
+interface ClientState {
   readonly client: ClusterClient
   connection: Client
   coming: Promise<void> | undefined
 }
 
-export class Workload {
+export class StoreWorkload {
   /** The number of workers that are not done. */
   busy = 0
   private readonly random: SeededRandom
   private readonly options: WorkloadOptions
-  readonly desk: Desk
-  private readonly world: TurnWorld
+  readonly shared: SharedState
+  private readonly world: StoreWorld
   private readonly weightSum: number
   private nextValue = 1
 
@@ -48,7 +48,7 @@ export class Workload {
   constructor(name: string, cluster: Cluster, history: History, options: WorkloadOptions) {
     this.options = options
     this.random = cluster.random.split(name)
-    this.desk = new Desk(cluster)
+    this.shared = new SharedState(cluster)
     this.weightSum = options.operations.reduce((sum, { weight }) => sum + weight, 0)
     this.world = {
       history,
@@ -65,8 +65,8 @@ export class Workload {
           `${key} ${outcome} ${result ?? ''} ${revision ?? ''}`,
         ),
       freshValue: () => `${name === 'workload' ? 'v' : 's'}${this.nextValue++}`,
-      desk: this.desk,
-      tell: (fact) => this.desk.tell(fact),
+      shared: this.shared,
+      tell: (fact) => this.shared.tell(fact),
       nowMs: () => cluster.time.nowMs,
     }
   }
@@ -75,8 +75,8 @@ export class Workload {
   start(client: ClusterClient, workers: number, enough: () => boolean): void {
     this.busy += workers
     void this.connected(client).then((connection) => {
-      const office: Office = { client, connection, coming: undefined }
-      for (let i = 0; i < workers; i++) void this.work(office, enough)
+      const state: ClientState = { client, connection, coming: undefined }
+      for (let i = 0; i < workers; i++) void this.work(state, enough)
     })
   }
 
@@ -93,27 +93,31 @@ export class Workload {
   }
 
   /** Does operations until there are enough. The last operation begins after that, so the cluster must answer it after all faults. */
-  private async work(office: Office, enough: () => boolean): Promise<void> {
+  private async work(state: ClientState, enough: () => boolean): Promise<void> {
     for (let last = false; !last;) {
       last = enough()
-      await this.operate(office, last)
-      await sleep(office.client, this.random.between(0, 2 * this.options.everyMs))
+      await this.operate(state, last)
+      await sleep(state.client, this.random.between(0, 2 * this.options.everyMs))
     }
     this.busy--
   }
 
-  private async operate(office: Office, last: boolean): Promise<void> {
-    await office.coming
-    const { client, connection } = office
+  private async operate(state: ClientState, last: boolean): Promise<void> {
+    await state.coming
+    const { client, connection } = state
     const cancelled = this.cancelling(client, last)
-    const turn = new Turn(client, connection, this.world, { ...this.deadline(last), ...cancelled.options }, () =>
-      this.reconnect(office),
+    const context = new OperationContext(
+      client,
+      connection,
+      this.world,
+      { ...this.deadline(last), ...cancelled.options },
+      () => this.reconnect(state),
     )
-    await this.draw().run(turn)
+    await this.pickOperation().run(context)
     cancelled.end()
   }
 
-  private draw(): WorkloadOperation {
+  private pickOperation(): WorkloadOperation {
     const { operations } = this.options
     const at = this.random.between(0, this.weightSum)
     return itemAt(operations, at, ({ weight }) => weight) ?? (operations[0] as WorkloadOperation)
@@ -135,13 +139,13 @@ export class Workload {
   }
 
   /** Opens a new connection, one at a time. Requests that are pending on the old connection end with `Closed`. */
-  private async reconnect(office: Office): Promise<void> {
-    office.coming ??= (async () => {
-      await office.connection.close()
-      office.connection = await this.connected(office.client)
-      office.coming = undefined
+  private async reconnect(state: ClientState): Promise<void> {
+    state.coming ??= (async () => {
+      await state.connection.close()
+      state.connection = await this.connected(state.client)
+      state.coming = undefined
     })()
-    await office.coming
+    await state.coming
   }
 
   /** Reads every key of the history at the end. These reads are added to the history. */

@@ -37,7 +37,7 @@ const call = (method: string, params: CallParams) => codeOf(shared['channel'].ca
 
 async function logIn(name: string) {
   const login = shared.logIn({ token: tokens[name] }, () => undefined)
-  await login.show()
+  await login.validate()
   return login
 }
 
@@ -58,7 +58,7 @@ test('the requests of one turn are each checked for their own login', async () =
 
 test('a login that has left counts for nothing, whatever the client believes, and another one of its user stays', async () => {
   const [first, second] = [await logIn('ann'), await logIn('ann')]
-  first.show = second.show = async () => undefined
+  first.validate = second.validate = async () => undefined
   await call('auth.leave', { login: second.number })
   expect(await tryKey(first, 'ann')).toEqual(['ok', 'ok', 'ok'])
   await call('auth.leave', { login: first.number })
@@ -121,10 +121,10 @@ test('wrong tokens take no place, and a known login does not wait for them', asy
   shared = new SharedClient({ endpoints: () => [node.address], identity, loginsMax: 2 })
   const ann = await logIn('ann')
   const wrong = Array.from({ length: 200 }, (_, at) =>
-    codeOf(shared.logIn({ token: `wrong${at}` }, () => undefined).show()),
+    codeOf(shared.logIn({ token: `wrong${at}` }, () => undefined).validate()),
   )
   const late = [codeOf(logIn('ben')), codeOf(logIn('ben'))]
-  expect(await Promise.race([ann.show().then(() => 'ann'), wrong.at(-1)])).toBe('ann')
+  expect(await Promise.race([ann.validate().then(() => 'ann'), wrong.at(-1)])).toBe('ann')
   expect(await Promise.all(late)).toEqual(['ok', 'Overloaded'])
 })
 
@@ -139,9 +139,9 @@ test('large answers are asked for two at a time', async () => {
 
 test('a write outlasts many changes of roles that each come between its login and itself', async () => {
   const ann = await logIn('ann')
-  const show = ann.show.bind(ann)
+  const show = ann.validate.bind(ann)
   let changes = 0
-  ann.show = () => show().then(() => (changes < 20 ? node.auth.roleAdd(`role${changes++}`) : undefined))
-  await ann.show()
+  ann.validate = () => show().then(() => (changes < 20 ? node.auth.roleAdd(`role${changes++}`) : undefined))
+  await ann.validate()
   expect([await codeOf(ann.updates('ann').append(utf8('x'))), changes]).toEqual(['ok', 20])
 })

@@ -8,7 +8,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Certificate, Note, Vote } from '../../../consensus/simplex/index.ts'
-import type { Remembered } from '../../../src/replica/simplex/notes.ts'
+import type { RecoveredVoteLog } from '../../../src/replica/simplex/notes.ts'
 import { expect } from '../../e2e/harness/index.ts'
 import type { Build, Builds } from '../builds.ts'
 import { expectSameLines } from '../frozen.ts'
@@ -33,7 +33,7 @@ export async function compareVotes({ released, current }: Builds, directory: str
 }
 
 /** Reads a copy, since opening a log writes to it. */
-async function readVotes({ path }: Build, member: string, incarnation: string): Promise<Remembered> {
+async function readVotes({ path }: Build, member: string, incarnation: string): Promise<RecoveredVoteLog> {
   const dataDir = mkdtempSync(`${member}-votes-`)
   cpSync(join(member, 'votes'), join(dataDir, 'votes'), { recursive: true })
   const files = ['base/index.js', 'src/storage/index.js', 'src/replica/simplex/notes.js']
@@ -55,7 +55,7 @@ async function readVotes({ path }: Build, member: string, incarnation: string): 
 }
 
 /** One line for each record. Fields are named here, so that a build may add others to its types. */
-function describe({ base, recent, notes, batches }: Remembered): string[] {
+function describe({ base, recent, notes, batches }: RecoveredVoteLog): string[] {
   const { epoch, view, hash, nextIndex, logTime, wallTime, certificate } = base
   const proof = certificate === undefined ? 'no certificate' : describeCertificate(certificate)
   return [

@@ -85,7 +85,7 @@ function tablesOn(store: RecordStore, { namespace, ...ports }: AppParts): Record
   return new Tables({
     ...ports,
     random: systemRandom,
-    place: () => Promise.resolve({ store, namespace }),
+    backend: () => Promise.resolve({ store, namespace }),
     capacities: { pageRows: 3, sortedRows: 4, sortedBytes: 1 << 20 },
   })
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { latin1, utf8 } from '../../../base/index.ts'
 import { encodeBlock } from '../../../consensus/simplex/codec.ts'
-import { excludeEachOther } from '../../../consensus/simplex/evidence.ts'
+import { votesConflict } from '../../../consensus/simplex/evidence.ts'
 import { Simplex } from '../../../consensus/simplex/simplex.ts'
 import type { Block, Message, Note, Vote, VoteKind } from '../../../consensus/simplex/types.ts'
 import { delayMs } from './world.ts'
@@ -80,10 +80,10 @@ describe('two votes of one member in one view', () => {
     ['nullify', '', 'nullify', '', false],
   ] as const)('%s %s and %s %s', (kind, hash, otherKind, otherHash, isLie) => {
     const [one, other] = [voteOf(1, kind, hash), voteOf(1, otherKind, otherHash)]
-    expect(excludeEachOther(one, { ...other, epoch: 1 }), 'in another epoch').toBe(false)
-    expect([excludeEachOther(one, other), excludeEachOther(other, one)]).toEqual([isLie, isLie])
-    expect(excludeEachOther(one, { ...other, signer: 2 })).toBe(false)
-    expect(excludeEachOther(one, { ...other, view: 3 })).toBe(false)
+    expect(votesConflict(one, { ...other, epoch: 1 }), 'in another epoch').toBe(false)
+    expect([votesConflict(one, other), votesConflict(other, one)]).toEqual([isLie, isLie])
+    expect(votesConflict(one, { ...other, signer: 2 })).toBe(false)
+    expect(votesConflict(one, { ...other, view: 3 })).toBe(false)
   })
 })
 
@@ -175,5 +175,5 @@ test('a leader does not contradict itself when only the first part of its notes 
     }
   }
   expect(told.some(({ kind }) => kind === 'notarize')).toBe(true)
-  expect(told.filter((one) => told.some((other) => excludeEachOther(one, other)))).toEqual([])
+  expect(told.filter((one) => told.some((other) => votesConflict(one, other)))).toEqual([])
 })

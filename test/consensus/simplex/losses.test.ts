@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest'
 import { Ballots } from '../../../consensus/simplex/ballots.ts'
 import { Chain } from '../../../consensus/simplex/chain.ts'
-import { Losses } from '../../../consensus/simplex/losses.ts'
-import { Succession } from '../../../consensus/simplex/succession.ts'
-import { Turns } from '../../../consensus/simplex/turns.ts'
+import { BlockAvailability } from '../../../consensus/simplex/losses.ts'
+import { ChainRules } from '../../../consensus/simplex/succession.ts'
+import { LeaderRotation } from '../../../consensus/simplex/turns.ts'
 import type { Block, Certificate, Proposal, VoteKind } from '../../../consensus/simplex/types.ts'
 
 const base = { epoch: 0, view: 4, hash: 'base', nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }
@@ -28,21 +28,21 @@ function scene(lost: readonly string[] = []) {
   chain.add('six', blockOf(6, 5, 'five'))
   ballots.of(5).certify(certificateOf('notarize', 5, 'five'))
   ballots.of(6).certify(certificateOf('notarize', 6, 'six'))
-  const losses = new Losses(ballots, chain, { lacks: (ids) => ids.some((id) => lost.includes(id)) })
+  const losses = new BlockAvailability(ballots, chain, { lacks: (ids) => ids.some((id) => lost.includes(id)) })
   return { ballots, chain, losses }
 }
 
 test('the view of a block is given up if its batches are lost, and so is one of which nothing is known', () => {
-  expect(scene().losses.before(8)).toEqual([7])
+  expect(scene().losses.missingViewsBefore(8)).toEqual([7])
   const { ballots, losses } = scene(['batch 5'])
-  expect(losses.before(8)).toEqual([7, 5])
+  expect(losses.missingViewsBefore(8)).toEqual([7, 5])
   ballots.of(5).certify(certificateOf('nullify', 5))
-  expect(losses.before(8)).toEqual([7])
+  expect(losses.missingViewsBefore(8)).toEqual([7])
 })
 
 test('nobody builds on a block whose view was given up', () => {
   const { ballots, chain } = scene()
-  const succession = new Succession(ballots, chain, new Turns([1, 2, 3, 4], ballots, chain))
+  const succession = new ChainRules(ballots, chain, new LeaderRotation([1, 2, 3, 4], ballots, chain))
   expect(succession.parentFor(7)?.tip.hash).toBe('six')
   ballots.of(6).certify(certificateOf('nullify', 6))
   expect(succession.parentFor(7)?.tip.hash).toBe('five')

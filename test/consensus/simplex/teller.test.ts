@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Ballots } from '../../../consensus/simplex/ballots.ts'
 import { Chain } from '../../../consensus/simplex/chain.ts'
-import { Teller } from '../../../consensus/simplex/teller.ts'
+import { Retransmitter } from '../../../consensus/simplex/teller.ts'
 import type { Certificate, Message } from '../../../consensus/simplex/types.ts'
 
 const base = { epoch: 0, view: 4, hash: 'h', nextIndex: 2, logTime: 0, wallTime: 0, certificate: undefined }
@@ -12,9 +12,9 @@ test('a member that waits tells how it came into its view, whatever others have 
   ballots.of(5).certify(nullified)
   for (const view of [6, 7, 8]) ballots.of(view)
   const told: Message[] = []
-  const teller = new Teller([2, 3, 4], 50, new Chain(base, undefined, () => undefined), (_to, message) =>
+  const teller = new Retransmitter([2, 3, 4], 50, new Chain(base, undefined, () => undefined), (_to, message) =>
     told.push(message),
   )
-  teller.nudge(6, ballots)
+  teller.rebroadcastRecent(6, ballots)
   expect(told).toEqual([{ type: 'certificate', certificate: nullified }])
 })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Turns } from '../../../consensus/simplex/turns.ts'
+import { LeaderRotation } from '../../../consensus/simplex/turns.ts'
 import type { Block, Proposal } from '../../../consensus/simplex/types.ts'
 
 const four = [1, 2, 3, 4]
@@ -9,7 +9,7 @@ function memberOf(members = four) {
   const blocks = new Map<string, Block>()
   const rounds = new Map<number, { certified?: { hash: string }; certificates: { nullify?: object } }>()
   const chain = { get: (hash: string) => blocks.get(hash) }
-  const turns = new Turns(members, { known: (view) => rounds.get(view) as never }, chain)
+  const turns = new LeaderRotation(members, { known: (view) => rounds.get(view) as never }, chain)
   /** A view goes well, and its block names an heir. Returns its leader. */
   const pass = (view: number, heir = 1): number => {
     const signer = turns.leaderOf(view)
@@ -55,7 +55,7 @@ describe('an heir that a member of release 0.2.0 names', () => {
 
   test('must be a member, and can not be named after a slow view', () => {
     const { turns } = memberOf()
-    const named = (heir: number | undefined, logTime: number) => turns.mayName({ heir, logTime } as Block, 0)
+    const named = (heir: number | undefined, logTime: number) => turns.allowsStickyLeader({ heir, logTime } as Block, 0)
     expect([named(2, 100), named(2, 101), named(5, 1), named(undefined, 101)]).toEqual([true, false, false, true])
   })
 })

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import { ByteReader, ByteWriter, latin1, utf8 } from '../../../base/index.ts'
 import { encodeBlock, decodeNote, encodeNote, readMessage, writeMessage } from '../../../consensus/simplex/codec.ts'
 import type { Effects, FinalBlock } from '../../../consensus/simplex/effects.ts'
-import { excludeEachOther } from '../../../consensus/simplex/evidence.ts'
+import { votesConflict } from '../../../consensus/simplex/evidence.ts'
 import { Simplex } from '../../../consensus/simplex/simplex.ts'
 import type { Content } from '../../../consensus/simplex/options.ts'
-import type { Judgement } from '../../../consensus/simplex/succession.ts'
+import type { Validity } from '../../../consensus/simplex/succession.ts'
 import { nextIndexOf } from '../../../consensus/simplex/types.ts'
 import type { Base, Block, Message, Note, Vote } from '../../../consensus/simplex/types.ts'
 import type { Random } from '../../../base/index.ts'
@@ -61,7 +61,7 @@ class Batches implements Content {
     return [...this.known].filter((id) => !taken.has(id) && !this.done.has(id)).slice(0, 8)
   }
 
-  judge({ batches, change, epoch }: Block, taken: ReadonlySet<string>): Judgement {
+  judge({ batches, change, epoch }: Block, taken: ReadonlySet<string>): Validity {
     if (change !== undefined && change.join() !== this.changes.get(epoch)?.join()) return 'wait'
     if (batches.some((id) => taken.has(id) || this.done.has(id))) return 'never'
     return batches.every((id) => this.known.has(id)) ? 'yes' : 'wait'
@@ -216,7 +216,7 @@ export class World {
         if (![one, other].every((vote) => this.signed.has(text(vote, vote.signer)))) return
         this.accused.add(one.signer)
         const isHonest = this.honest.some((member) => member.id === one.signer)
-        if (isHonest || !excludeEachOther(one, other)) this.wrong ||= `member ${one.signer} is accused`
+        if (isHonest || !votesConflict(one, other)) this.wrong ||= `member ${one.signer} is accused`
       },
       times,
       middle: () => undefined,

@@ -283,14 +283,14 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'a mark that was undone still counts',
     file: 'crdt/text/rich-text.ts',
-    find: '      if (this.isTakenBack(mark.lv)) continue\n',
+    find: '      if (this.isUndone(mark.lv)) continue\n',
     replace: '',
     among: 'U1   document with a marked text',
   },
   {
     name: 'a value that was undone still counts in a movable list',
     file: 'crdt/list/movable.ts',
-    find: '      if (this.slots.isTakenBack(lv)) continue\n',
+    find: '      if (this.slots.isUndone(lv)) continue\n',
     replace: '',
     among: 'U3   document with a movable list',
   },
@@ -370,8 +370,8 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'a ledger forgets where the history of a document begins',
     file: 'crdt/doc/ledger.ts',
-    find: 'this.floored = floor.size > 0',
-    replace: 'this.floored = floor.size < 0',
+    find: 'this.isCompacted = frontier.size > 0',
+    replace: 'this.isCompacted = frontier.size < 0',
     among: 'K3',
   },
   {
@@ -384,7 +384,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'an element of a movable list is not deleted again',
     file: 'crdt/doc/redo-movable.ts',
-    find: 'const there = taken ? into.indexOf(names.of(element)) : -1',
+    find: 'const there = taken ? into.indexOf(ids.of(element)) : -1',
     replace: 'const there = taken && element.seq < 0 ? 0 : -1',
     among: 'R1   changes of a movable list',
   },
@@ -398,7 +398,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: 'a deletion is not made again',
     file: 'crdt/doc/redo-sequence.ts',
-    find: '    this.takeOut([...gone.values()])\n',
+    find: '    this.deleteUnits([...gone.values()])\n',
     replace: '',
     among: 'R1   changes of a list',
   },

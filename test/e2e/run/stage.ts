@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, readdirSync, realpathSync, writeFileSync } fro
 import { dirname, join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { readReport, reportedAt, reportsPrefix } from '../../../src/platform/runner/codec.ts'
-import type { InstancePlace, Report as InstanceReport } from '../../../src/platform/runner/codec.ts'
+import type { InstanceId, Report as InstanceReport } from '../../../src/platform/runner/codec.ts'
 import { atExit, expect, mainPath, sleep, until } from '../harness/index.ts'
 import type { CliRun, Cluster } from '../harness/index.ts'
 import { Daemon } from './daemon.ts'
@@ -117,7 +117,7 @@ export class RunStage {
   }
 
   /** What runners say of a service, or of all services of a namespace. */
-  async reports(name?: string, namespace = 'default'): Promise<readonly (InstancePlace & InstanceReport)[]> {
+  async reports(name?: string, namespace = 'default'): Promise<readonly (InstanceId & InstanceReport)[]> {
     const { entries } = await this.client.store.range({ prefix: reportsPrefix(namespace, name) })
     return entries.flatMap((entry) => {
       const place = reportedAt(entry.keyText())

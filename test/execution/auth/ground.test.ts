@@ -17,13 +17,13 @@ import { activateCommand } from '../../support/activation.ts'
 import { codeOf, payloadOf } from '../harness.ts'
 import { AuthBox, command } from './box.ts'
 
-const groundFlag = 2
+const productKeysFlag = 2
 const product = '\0nshop/x'
 const everything: KeyRange = { start: Uint8Array.of(0), fromKey: true }
 
 function boxWith(flags: readonly number[]): AuthBox {
   const box = new AuthBox()
-  if (flags.includes(groundFlag)) box.run(activateCommand({ programs: [], flags }))
+  if (flags.includes(productKeysFlag)) box.run(activateCommand({ programs: [], flags }))
   return box
 }
 
@@ -45,7 +45,7 @@ function keysIn(box: AuthBox, range: KeyRange): string[] {
 describe('keys behind \\0n', () => {
   test.each([
     [[authFlag], 'InvalidArgument'],
-    [[authFlag, groundFlag], 'ok'],
+    [[authFlag, productKeysFlag], 'ok'],
   ])('with flags %j, put, write, txn and delete answer %s', (flags, code) => {
     const box = boxWith(flags)
     const codes = [
@@ -59,7 +59,7 @@ describe('keys behind \\0n', () => {
   })
 
   test('are the only reserved keys that can be written', () => {
-    const box = boxWith([authFlag, groundFlag])
+    const box = boxWith([authFlag, productKeysFlag])
     const keys = ['\0', '\0m', '\0o', '\0s1', '\0pshop', '\0d1']
     expect(keys.map((key) => box.for('owner', 'kv', 'put', put(key)))).toEqual(keys.map(() => 'InvalidArgument'))
     const beyond: KeyRange = { start: utf8('\0n'), end: utf8('\0p') }
@@ -67,7 +67,7 @@ describe('keys behind \\0n', () => {
   })
 
   test('are out of reach of ranges over all keys, of reads and deletes alike', () => {
-    const box = boxWith([authFlag, groundFlag])
+    const box = boxWith([authFlag, productKeysFlag])
     for (const key of [product, 'a', 'b']) box.for('owner', 'kv', 'put', put(key))
     expect(keysIn(box, everything)).toEqual(['a', 'b'])
     expect(keysIn(box, prefix('\0nshop/'))).toEqual([product])
@@ -76,7 +76,7 @@ describe('keys behind \\0n', () => {
   })
 
   test('obey only permissions that begin there', () => {
-    const box = boxWith([authFlag, groundFlag])
+    const box = boxWith([authFlag, productKeysFlag])
     for (const user of ['all', 'shop']) box.addUser(user)
     box.grant('all', 'readwrite', '\0', '\0')
     box.grant('shop', 'readwrite', '\0nshop/', '\0nshop0')
@@ -100,10 +100,10 @@ describe('the first password of a user', () => {
     decodeUserInfo(payloadOf(box.machine.query('auth', 'userGet', encodeAuthArgs(['u'])))).noPassword
 
   test.each([
-    ['the owner with flag 2', 'owner', [authFlag, groundFlag], false],
+    ['the owner with flag 2', 'owner', [authFlag, productKeysFlag], false],
     ['the owner without it', 'owner', [authFlag], true],
-    ['root', 'root', [authFlag, groundFlag], true],
-    ['anybody, while permissions are not in force', '', [authFlag, groundFlag], true],
+    ['root', 'root', [authFlag, productKeysFlag], true],
+    ['anybody, while permissions are not in force', '', [authFlag, productKeysFlag], true],
   ])('set by %s', (_who, caller, flags, stays) => {
     const box = boxWith(flags)
     box.manage('userAdd', 'u', emptyBytes)

@@ -1,7 +1,7 @@
 /** Who is told when: in order, no more than is read, and no longer at once than others can wait. */
 import { beforeEach, describe, expect, test } from 'vitest'
-import { SharedTurns } from '../../../base/index.ts'
-import { Outflow } from '../../../src/platform/gateway/etcd/services/outflow.ts'
+import { TurnBudget } from '../../../base/index.ts'
+import { SendQueue } from '../../../src/platform/gateway/etcd/services/outflow.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
 /** Time that passes by hand, and turns that end by hand. */
@@ -39,16 +39,16 @@ class Reader {
 }
 
 let time: Turning
-let turns: SharedTurns
+let turns: TurnBudget
 let told: string[]
 
 beforeEach(() => {
   time = new Turning()
-  turns = new SharedTurns({ clock: time, scheduler: time })
+  turns = new TurnBudget({ clock: time, scheduler: time })
   told = []
 })
 
-const outflowOf = (reader: Reader): Outflow => new Outflow(reader as never, turns)
+const outflowOf = (reader: Reader): SendQueue => new SendQueue(reader as never, turns)
 const tell =
   (what: string, ms = 0) =>
   (): void => {

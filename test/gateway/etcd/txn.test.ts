@@ -1,7 +1,7 @@
 /** Transactions, as clients of etcd know them. */
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { related } from '../../../execution/format/txn.ts'
+import { relationHolds } from '../../../execution/format/txn.ts'
 import { txnOf } from '../../../src/platform/gateway/etcd/services/kv-requests.ts'
 import { codecOf } from '../../../src/platform/gateway/etcd/schema/messages.ts'
 import type { Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
@@ -113,7 +113,9 @@ describe('a comparison', () => {
           if (condition === undefined || !('number' in condition))
             throw new Error('a comparison of a number is expected')
           const outside = inside === 0 ? 0 : inside + 1
-          expect(related(inside, condition.relation, condition.number)).toBe(related(outside, relation, operand))
+          expect(relationHolds(inside, condition.relation, condition.number)).toBe(
+            relationHolds(outside, relation, operand),
+          )
         },
       ),
       { numRuns: 500 },

@@ -6,7 +6,7 @@ import { callOnce } from '../../../src/client/client.ts'
 import { nodePlatform } from '../../../src/client/node-client.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions, Identity } from '../../../src/client/index.ts'
-import { answersOf, askedEndpoints } from '../../../src/platform/runner/answering.ts'
+import { queryHandlers, queryEndpoints } from '../../../src/platform/runner/answering.ts'
 import { bytesOf, hostsPrefix } from '../../../src/platform/runner/codec.ts'
 import { addNamespace, developerRole } from '../../../src/platform/runner/deploy/index.ts'
 import type { DeployPorts } from '../../../src/platform/runner/deploy/index.ts'
@@ -103,7 +103,7 @@ test('only root lists the watches, with their client, user and range', async () 
 test('runners tell logs and figures to who may read them, and not to the gateway', async () => {
   const { node } = world
   const runner = await world.app('runner', { namespace: 'nitro' })
-  const answers = answersOf({
+  const answers = queryHandlers({
     auth: node.auth,
     monotonicMs: () => 0,
     host: { stats: () => [{ instance: 1, memoryMb: 2, cpuMs: 3 }] },
@@ -113,7 +113,7 @@ test('runners tell logs and figures to who may read them, and not to the gateway
       },
     },
   })
-  await runner.handle(service('runner', askedEndpoints), answers).start()
+  await runner.handle(service('runner', queryEndpoints), answers).start()
   await node.store.put(
     `${hostsPrefix}m1`,
     bytesOf({ memoryMb: 1, labels: {}, node: '', address: runner.address ?? '' }),

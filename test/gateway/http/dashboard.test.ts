@@ -7,7 +7,7 @@ import { silentLogger, systemScheduler } from '../../../base/index.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { visitorOf } from '../../../src/platform/gateway/http/dashboard/visitor.ts'
+import { remoteAddressOf } from '../../../src/platform/gateway/http/dashboard/visitor.ts'
 import type { GatewayOptions } from '../../../src/platform/gateway/http/index.ts'
 import { service } from '../../../src/platform/service/index.ts'
 import { GatewayWorld, ask, inDefault, later } from './world.ts'
@@ -118,7 +118,7 @@ describe("the dashboard's port", () => {
   test('takes a page for one of this machine only if both its socket and any proxy say so', () => {
     const visitor = (remoteAddress: string, said: string | undefined, isBehindProxy: boolean): string => {
       const request = { socket: { remoteAddress }, headers: { 'x-forwarded-for': said } } as unknown as IncomingMessage
-      const { from, isPublic } = visitorOf(request, isBehindProxy)
+      const { from, isPublic } = remoteAddressOf(request, isBehindProxy)
       return `${from} ${isPublic ? 'elsewhere' : 'here'}`
     }
     expect(visitor('::1', undefined, true)).toBe('::1 here')

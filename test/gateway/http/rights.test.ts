@@ -2,7 +2,7 @@
 import { get } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Gateway } from '../../../src/platform/gateway/http/index.ts'
-import { mustBeGuarded } from '../../../src/platform/gateway/http/listening.ts'
+import { requireSecureAddress } from '../../../src/platform/gateway/http/listening.ts'
 import { relayedHeader } from '../../../src/platform/runner/codec.ts'
 import { allowCalls } from '../../../src/platform/service/codec.ts'
 import type { Context } from '../../../src/platform/service/index.ts'
@@ -92,7 +92,7 @@ test('a gateway starts as no other user, and beyond loopback only with an identi
   )
   await expect(world.gateway({ client })).rejects.toThrow('must be the user nitro/gateway, not chief')
   const check = (isEncrypted: boolean, hasIdentity: boolean) => () =>
-    mustBeGuarded('0.0.0.0:8080', { isEncrypted, hasIdentity })
+    requireSecureAddress('0.0.0.0:8080', { isEncrypted, hasIdentity })
   expect(check(false, true)).toThrow('--cert-file')
   expect(check(true, false)).toThrow('--invite')
   expect(check(true, true)).not.toThrow()

@@ -7,7 +7,7 @@ import { WebSocket, WebSocketServer } from 'ws'
 import { parseAddress } from '../../../net/index.ts'
 import type { Gateway } from '../../../src/platform/gateway/http/index.ts'
 import { relayedHeader, reportKey } from '../../../src/platform/runner/codec.ts'
-import type { Wanted } from '../../../src/platform/runner/codec.ts'
+import type { DesiredState } from '../../../src/platform/runner/codec.ts'
 import { GatewayWorld, ask, inDefault, later } from './world.ts'
 
 const world = new GatewayWorld()
@@ -23,7 +23,7 @@ function echo(request: IncomingMessage, response: ServerResponse): void {
   })
 }
 
-async function site(name: string, host: string, listener = echo, wanted: Partial<Wanted> = {}) {
+async function site(name: string, host: string, listener = echo, wanted: Partial<DesiredState> = {}) {
   const program = await world.program(listener)
   await world.want(inDefault(name), 'port', wanted)
   await world.report(inDefault(name), 1, host, { address: program.address })

@@ -18,7 +18,7 @@ import {
   runsInKey,
   wantedKey,
 } from '../../../src/platform/runner/codec.ts'
-import type { Release, Report, ServicePlace, Wanted } from '../../../src/platform/runner/codec.ts'
+import type { Release, Report, ServiceId, DesiredState } from '../../../src/platform/runner/codec.ts'
 import { relayEndpoint, relayTo } from '../../../src/platform/runner/relay/relay.ts'
 import { createApp, service } from '../../../src/platform/service/index.ts'
 import type { App, AppOptions } from '../../../src/platform/service/index.ts'
@@ -104,7 +104,7 @@ export class GatewayWorld {
     return app
   }
 
-  async want(place: ServicePlace, kind: Release['kind'], more: Partial<Wanted> = {}): Promise<void> {
+  async want(place: ServiceId, kind: Release['kind'], more: Partial<DesiredState> = {}): Promise<void> {
     const { store } = this.node
     await store.put(releaseKey(place, 1), bytesOf({ kind, source: { folder: '0'.repeat(64) }, env: {}, by: '', at: 0 }))
     await store.put(
@@ -113,7 +113,7 @@ export class GatewayWorld {
     )
   }
 
-  async report(place: ServicePlace, instance: number, host: string, more: Partial<Report>): Promise<void> {
+  async report(place: ServiceId, instance: number, host: string, more: Partial<Report>): Promise<void> {
     const report: Report = {
       state: 'ready',
       since: 0,
@@ -131,7 +131,7 @@ export class GatewayWorld {
 
   /** The relay of a host, which is known to the cluster. */
   async runner(host: string): Promise<App> {
-    const reports = (place: ServicePlace) =>
+    const reports = (place: ServiceId) =>
       [1, 2].flatMap((instance) => {
         const report = this.reports.get(reportKey({ ...place, instance, host }))
         return report === undefined ? [] : [{ instance, report }]
@@ -161,7 +161,7 @@ export class GatewayWorld {
   }
 }
 
-export const inDefault = (name: string): ServicePlace => ({ namespace: 'default', name })
+export const inDefault = (name: string): ServiceId => ({ namespace: 'default', name })
 
 /** Unlike `fetch`, it sends any header, and adds none. */
 export function ask({ address }: { readonly address: string }, path: string, asking: Asking = {}): Promise<Told> {

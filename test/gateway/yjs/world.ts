@@ -8,7 +8,7 @@ import { clientOfEditors } from '../../../src/cli/gateway/yjs.ts'
 import type { Reached } from '../../../src/cli/runner/reaching.ts'
 import { startYjsGateway } from '../../../src/platform/gateway/yjs/index.ts'
 import type { YjsGateway, YjsGatewayOptions } from '../../../src/platform/gateway/yjs/index.ts'
-import { open } from '../../../src/platform/gateway/yjs/opening.ts'
+import { loadDocument } from '../../../src/platform/gateway/yjs/opening.ts'
 import type { Node, NodeOptions } from '../../../src/node/index.ts'
 import { ManualTimers } from '../../net/schedulers.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
@@ -99,7 +99,7 @@ export class YjsWorld {
   }
 
   async logged(name: string): Promise<string> {
-    return open(await (await this.node.store.updates(name)).read())
+    return loadDocument(await (await this.node.store.updates(name)).read())
       .doc.getText('body')
       .toJSON()
   }

@@ -6,7 +6,7 @@ import type { Headers } from '../../../net/http2/header-block.ts'
 import { HeaderDecoder } from '../../../net/http2/header-decoder.ts'
 import { defaultHttp2Limits } from '../../../net/http2/limits.ts'
 import type { Http2Limits } from '../../../net/http2/limits.ts'
-import { Pieces } from '../../../net/http2/output.ts'
+import { BufferPool } from '../../../net/http2/output.ts'
 import type { StreamListener } from '../../../net/http2/incoming.ts'
 import type { Http2Stream } from '../../../net/http2/stream.ts'
 import { VirtualTime } from '../schedulers.ts'
@@ -103,7 +103,7 @@ export class Peer {
     this.connection = new Http2Connection({
       clock: this.time,
       limits: { ...defaultHttp2Limits, ...limits },
-      pieces: new Pieces(pieceBytes, pieceBytes),
+      pool: new BufferPool(pieceBytes, pieceBytes),
       request: (stream) => {
         const heard = new Heard(stream)
         this.streams.push(heard)

@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
-import { CompanyTokens } from '../../../src/identity/index.ts'
-import type { CompanyService } from '../../../src/identity/index.ts'
+import { OidcVerifier } from '../../../src/identity/index.ts'
+import type { OidcProvider } from '../../../src/identity/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { startIssuer } from '../../support/issuer.ts'
@@ -21,7 +21,7 @@ afterEach(async () => {
 })
 
 /** A node with the user ada, who may read and write `app/`. */
-const open = async (more: Partial<CompanyService> = {}): Promise<Node> => {
+const open = async (more: Partial<OidcProvider> = {}): Promise<Node> => {
   const companyLogins = { issuer: issuer.url, audience: 'nitro', ...more }
   const node = await openNode({ listen: '127.0.0.1:0', companyLogins })
   nodes.push(node)
@@ -141,7 +141,7 @@ test('of concurrent logins, the newest token decides the roles', async () => {
 })
 
 test('a token that is dated in the future does not outrank the tokens that follow it', async () => {
-  const tokens = new CompanyTokens({ issuer: issuer.url, audience: 'nitro' }, () => 100_000)
+  const tokens = new OidcVerifier({ issuer: issuer.url, audience: 'nitro' }, () => 100_000)
   expect(await tokens.check(await issuer.token('ada', { claims: { iat: 9_000 } }))).toMatchObject({ issuedMs: 105_000 })
 })
 
@@ -157,7 +157,7 @@ test('the subject of GitHub Actions is a user, without the privileges of a servi
 
 test('a new signing key gives a retryable error until the keys are fetched again, and a retired key is refused', async () => {
   let nowMs = 0
-  const tokens = new CompanyTokens({ issuer: issuer.url, audience: 'nitro' }, () => nowMs)
+  const tokens = new OidcVerifier({ issuer: issuer.url, audience: 'nitro' }, () => nowMs)
   const before = await issuer.token('ada')
   await tokens.check(before)
   await issuer.rotate()
@@ -176,22 +176,22 @@ test('a service that was never reached, and a package that is missing or too old
   const service = { issuer: issuer.url, audience: 'nitro' }
   let laterMs = 0
   const now = (): number => systemClock.wallMs() + laterMs
-  const lacking = new CompanyTokens(service, now, () => Promise.reject(new Error('Cannot find package')))
+  const lacking = new OidcVerifier(service, now, () => Promise.reject(new Error('Cannot find package')))
   const token = await issuer.token('ada')
   await expect(lacking.check(token)).rejects.toThrow('npm install jose')
   // Version 4 gives a bare function for a set of keys, and version 2 has no such sets.
   for (const old of [{ createRemoteJWKSet: () => () => undefined }, {}]) {
-    const unfit = new CompanyTokens(service, now, () => Promise.resolve(old))
+    const unfit = new OidcVerifier(service, now, () => Promise.resolve(old))
     await expect(unfit.check(token)).rejects.toThrow('a newer jose: run "npm install jose@6"')
   }
-  const early = new CompanyTokens(service, now)
+  const early = new OidcVerifier(service, now)
   await early.check(token)
   await issuer.stop()
-  await expect(new CompanyTokens(service, now).check(token)).rejects.toMatchObject({ code: 'Unavailable' })
+  await expect(new OidcVerifier(service, now).check(token)).rejects.toMatchObject({ code: 'Unavailable' })
   // Keys that are known count on, although they would be fetched again by now.
   laterMs = 3_600_000
   expect(await early.check(await issuer.token('ada', { endsIn: 7_200 }))).toMatchObject({ user: 'ada' })
   for (const wrong of ['http://login.example', 'login.example', 'file:///keys']) {
-    expect(() => new CompanyTokens({ ...service, issuer: wrong }, now), wrong).toThrow('begins with https://')
+    expect(() => new OidcVerifier({ ...service, issuer: wrong }, now), wrong).toThrow('begins with https://')
   }
 })

@@ -1,7 +1,7 @@
 /** What wrong passwords cost whoever tries them, and nobody else. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Secrets } from '../../../base/index.ts'
-import { Guesses, guesserName } from '../../../src/node/auth/guesses.ts'
+import { LoginThrottle, throttleKey } from '../../../src/node/auth/guesses.ts'
 import { Passwords } from '../../../src/node/auth/passwords.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { simulatedSecrets } from '../../../src/testing/secrets.ts'
@@ -99,14 +99,14 @@ test('a burst of passwords gets no more for nothing than one after the other', a
 
 test('only some thousand guessers are remembered, the latest ones', () => {
   const time = new VirtualTime()
-  const guesses = new Guesses(time, time)
+  const guesses = new LoginThrottle(time, time)
   const fail = (name: string): void => {
-    for (let wrong = 0; wrong < 5; wrong++) guesses.wrong(name)
+    for (let wrong = 0; wrong < 5; wrong++) guesses.recordFailure(name)
   }
   fail('first')
   fail('second')
-  for (let other = 0; other < 9_999; other++) guesses.wrong(`other ${other}`)
-  expect([guesses.isSlow('first'), guesses.isSlow('second')]).toEqual([false, true])
+  for (let other = 0; other < 9_999; other++) guesses.recordFailure(`other ${other}`)
+  expect([guesses.isThrottled('first'), guesses.isThrottled('second')]).toEqual([false, true])
 })
 
 test.each([
@@ -118,7 +118,7 @@ test.each([
   ['::1', '::2', true],
   [undefined, '', true],
 ])('%s and %s are the same guesser: %s', (one, other, isSame) => {
-  expect(guesserName('ada', one) === guesserName('ada', other)).toBe(isSame)
+  expect(throttleKey('ada', one) === throttleKey('ada', other)).toBe(isSame)
 })
 
 describe('on a node', () => {

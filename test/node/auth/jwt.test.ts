@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
 import { isJwt } from '../../../src/node/auth/jwt.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { Logins } from '../../../src/node/auth/logins.ts'
+import { TokenIssuer } from '../../../src/node/auth/logins.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { nodeCrypto, nodeSecrets, nodeSignatures } from '../../../src/storage/index.ts'
 import { UsersWorld, codeOf } from './users.ts'
@@ -85,7 +85,7 @@ describe('a login', () => {
 
 test('the key of the log, which backups hold, makes no more logins once there is an authority', () => {
   const [signingKey, tokenTtlMs, sinceMs] = [new Uint8Array(32).fill(7), 1_000, 5_000]
-  const logins = new Logins({
+  const logins = new TokenIssuer({
     tokenTtlMs,
     secrets: nodeSecrets,
     signatures: nodeSignatures,

@@ -43,7 +43,7 @@ describe('the files', () => {
     wallMs = startMs
     await write('ca.crt', authority.certificate)
     operator = new OperatorCertificates({ ...paths, files, scheduler: time, logger, wallMs: () => wallMs })
-    operator.keep(new Promise((resolve) => (end = () => resolve(undefined))))
+    operator.reloadUntil(new Promise((resolve) => (end = () => resolve(undefined))))
   })
   afterEach(() => end())
 

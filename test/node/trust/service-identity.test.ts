@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
-import { connect, keepIdentity } from '../../../src/client/environment/index.ts'
+import { connect, ensureIdentity } from '../../../src/client/environment/index.ts'
 import { decodeInvite, encodeInvite } from '../../../src/identity/index.ts'
 import { TrustWorld } from './world.ts'
 
@@ -20,10 +20,10 @@ test('a runner keeps the identity of a service while it counts, and replaces one
   onTestFinished(() => rm(directory, { recursive: true }))
   const node = await world.node()
   const [own, path] = [join(directory, 'runner.json'), join(directory, 'billing.json')]
-  await keepIdentity(node, 'nitro/runner', own)
+  await ensureIdentity(node, 'nitro/runner', own)
   await using runner = await connect({ identity: own })
   const kept = async (): Promise<string> => {
-    await keepIdentity(runner, 'shop/billing', path)
+    await ensureIdentity(runner, 'shop/billing', path)
     await using billing = await connect({ identity: path })
     await billing.store.put('shop/x', '1')
     return readFile(path, 'utf8')

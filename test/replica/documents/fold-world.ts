@@ -136,7 +136,7 @@ export class FoldMember {
     const metrics: Metrics = { add: count1, set: () => undefined, observe: (name) => count1(name) }
     const isLeader = (): boolean => world.leader === id
     this.folds = new Folds({
-      standing: {
+      memberStatus: {
         selfName: `n${id}`,
         selfId: id,
         halted: false,

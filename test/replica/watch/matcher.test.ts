@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { EventView } from '../../../execution/index.ts'
 import { Matcher } from '../../../src/replica/watch/matcher.ts'
-import type { Group } from '../../../src/replica/watch/matcher.ts'
+import type { WatchGroup } from '../../../src/replica/watch/matcher.ts'
 import type { WatchSpec } from '../../../src/replica/watch/types.ts'
 
 const key = fc.stringMatching(/^[a\0\u00ff]{1,3}$/)
@@ -37,7 +37,7 @@ describe('matching events', () => {
         for (const { group, stays } of entered) if (!stays) matcher.leave(group)
         for (const key of keys) {
           for (const kind of ['put', 'delete', 'emit'] as const) {
-            const found = new Set<Group>()
+            const found = new Set<WatchGroup>()
             matcher.match(eventOf(key, kind), (group) => {
               expect(found.has(group)).toBe(false)
               found.add(group)

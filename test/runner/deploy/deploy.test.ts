@@ -6,11 +6,11 @@ import type { NodeStatus, Store } from '../../../src/api/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import * as at from '../../../src/platform/runner/codec.ts'
-import type { Progress, ServicePlace } from '../../../src/platform/runner/codec.ts'
+import type { Progress, ServiceId } from '../../../src/platform/runner/codec.ts'
 import * as deploying from '../../../src/platform/runner/deploy/index.ts'
-import type { Change, UploadPorts, Deployed } from '../../../src/platform/runner/deploy/index.ts'
-import { dropUnnamed, piecesOf, upload } from '../../../src/platform/runner/deploy/upload.ts'
-import type { Packed } from '../../../src/platform/runner/deploy/upload.ts'
+import type { Change, UploadPorts, DeployResult } from '../../../src/platform/runner/deploy/index.ts'
+import { deleteUnusedSources, piecesOf, upload } from '../../../src/platform/runner/deploy/upload.ts'
+import type { SourceArchive } from '../../../src/platform/runner/deploy/upload.ts'
 import { root } from '../../sources.ts'
 
 let node: Node
@@ -40,32 +40,32 @@ function portsWith(lateMs: () => number, store: Store = node.store): UploadPorts
   }
 }
 
-async function fresh(): Promise<ServicePlace> {
+async function fresh(): Promise<ServiceId> {
   const namespace = `team${++count}`
   await node.store.put(at.namespacesPrefix + namespace, '')
   return { namespace, name: 'shop' }
 }
 
-const code = (digit: number): Packed => ({ bytes: utf8(`code number ${digit}`), hash: String(digit).repeat(64) })
-const run = (service: ServicePlace, digit: number, change: Change = {}, by = ports): Promise<Deployed> =>
+const code = (digit: number): SourceArchive => ({ bytes: utf8(`code number ${digit}`), hash: String(digit).repeat(64) })
+const run = (service: ServiceId, digit: number, change: Change = {}, by = ports): Promise<DeployResult> =>
   deploying.deploy(
     by,
     service,
     { ...change, source: { folder: code(digit).hash } },
     { by: 'ada', packed: code(digit), pieceBytes: 5 },
   )
-const update = (service: ServicePlace, change: Change): Promise<Deployed> =>
+const update = (service: ServiceId, change: Change): Promise<DeployResult> =>
   deploying.deploy(ports, service, change, { by: 'ada' })
-const numbers = async (service: ServicePlace): Promise<number[]> => [
+const numbers = async (service: ServiceId): Promise<number[]> => [
   ...(await deploying.readReleases(node.store, service)).keys(),
 ]
-const answer = (deployed: Deployed, progress: Partial<Progress>): Promise<unknown> =>
+const answer = (deployed: DeployResult, progress: Partial<Progress>): Promise<unknown> =>
   node.store.put(
     at.progressKey(deployed),
     at.bytesOf({ revision: deployed.revision, state: 'done', good: 0, since: 0, ...progress }),
   )
 
-async function sources({ namespace }: ServicePlace): Promise<string> {
+async function sources({ namespace }: ServiceId): Promise<string> {
   const prefix = at.sourcesPrefix(namespace)
   const { entries } = await node.store.range({ prefix, keysOnly: true })
   return [...new Set(entries.map((entry) => entry.keyText()[prefix.length]))].join('')
@@ -158,7 +158,7 @@ describe('an upload', () => {
   test('keeps its pieces while others delete what no release names', async () => {
     const shop = await fresh()
     const claim = await upload(ports, shop.namespace, code(1))
-    await dropUnnamed(node.store, shop.namespace)
+    await deleteUnusedSources(node.store, shop.namespace)
     expect(await sources(shop)).toBe('1')
     await claim.close()
     await expect(claim.check()).rejects.toMatchObject({ code: 'LeaseLost' })
@@ -172,7 +172,7 @@ describe('an upload', () => {
       if (args[0]?.prefix === at.allReleasesPrefix(shop.namespace)) await run(shop, 1)
     }
     const slow = { range: node.store.range.bind(node.store), txn: () => node.store.txn(), entries }
-    await dropUnnamed(slow as unknown as Store, shop.namespace)
+    await deleteUnusedSources(slow as unknown as Store, shop.namespace)
     expect([await numbers(shop), await sources(shop)]).toEqual([[1], '1'])
   })
 })
@@ -181,27 +181,27 @@ describe('waiting', () => {
   test('ends with the progress of the change, with that of no other, and at once without a runner', async () => {
     const shop = await fresh()
     const first = await run(shop, 1)
-    await expect(deploying.settled(ports, first)).rejects.toThrow(/no runner is there/)
+    await expect(deploying.waitForRollout(ports, first)).rejects.toThrow(/no runner is there/)
     await node.store.put(`${at.hostsPrefix}m1`, '{}')
     await answer(first, { good: 1 })
     const second = await run(shop, 2)
     const failure = { code: 'BuildFailed', message: 'no', lines: ['npm says no'] } as const
     const fail = async (): Promise<void> => void (await answer(second, { state: 'failed', good: 1, failure }))
-    await expect(deploying.settled(ports, second, fail)).rejects.toMatchObject({
+    await expect(deploying.waitForRollout(ports, second, fail)).rejects.toMatchObject({
       code: 'BuildFailed',
       details: { lines: failure.lines },
     })
     const again = await run(shop, 2)
     expect(again.wanted.release).toBe(3)
     await update(shop, { instances: 2 })
-    await expect(deploying.settled(ports, again)).rejects.toMatchObject({ code: 'Conflict' })
+    await expect(deploying.waitForRollout(ports, again)).rejects.toMatchObject({ code: 'Conflict' })
   })
 })
 
 test('a restored backup stands still until it is resumed', async () => {
   await node.store.put(at.runsInKey, 'another cluster')
-  expect(await deploying.endStandstill(ports)).toBe(true)
-  expect(await deploying.standsStill(ports)).toBe(false)
+  expect(await deploying.resumeAfterRestore(ports)).toBe(true)
+  expect(await deploying.isPausedAfterRestore(ports)).toBe(false)
 })
 
 test('a namespace must be there for its services, and stays while it has some', async () => {

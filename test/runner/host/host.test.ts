@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError, silentLogger, silentMetrics } from '../../../base/index.ts'
 import * as run from '../../../src/platform/runner/index.ts'
-import type { Placed, Preparer, Release, Report } from '../../../src/platform/runner/index.ts'
+import type { Placement, Preparer, Release, Report } from '../../../src/platform/runner/index.ts'
 import { encodeEntry } from '../../../src/platform/service/discovery/entry.ts'
 import { SeededRandom, cluster } from '../../../src/testing/index.ts'
 import { FakeMachine } from './machine.ts'
@@ -43,7 +43,7 @@ async function stage(release: Partial<Release> = {}) {
     leases,
     get: (key: string) => one.answer(store.get(key)),
     newest: () => machine.started.at(-1) as FakeProcess,
-    assign: (changes: Partial<Placed> = {}) =>
+    assign: (changes: Partial<Placement> = {}) =>
       put(run.placedKey(place), run.bytesOf({ release: 1, single: false, memoryMb: 0, at: 1, ...changes })),
     async remove(key = run.placedKey(place)) {
       await one.answer(store.delete(key))

@@ -1,12 +1,12 @@
 /** A machine whose processes do what the test says. It outlives its runners. */
 import { placedKey } from '../../../src/platform/runner/index.ts'
-import type { InstanceRecord, Machine, Mark, Start } from '../../../src/platform/runner/index.ts'
+import type { InstanceRecord, Machine, ProcessIdentity, SpawnOptions } from '../../../src/platform/runner/index.ts'
 
 export interface FakeProcess {
-  readonly mark: Mark
+  readonly mark: ProcessIdentity
   readonly group: number
   readonly tag: string | undefined
-  readonly start: Start | undefined
+  readonly start: SpawnOptions | undefined
   /** The signals that it got. */
   readonly got: string[]
   isDeaf: boolean
@@ -107,6 +107,6 @@ interface Spawned {
   readonly pid?: number
   readonly group?: number
   readonly tag?: string | undefined
-  readonly start?: Start
+  readonly start?: SpawnOptions
   readonly ended?: (end: Ended) => void
 }

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { reportKey, runsInKey } from '../../../src/platform/runner/codec.ts'
-import type { Host, Wanted } from '../../../src/platform/runner/codec.ts'
+import type { Host, DesiredState } from '../../../src/platform/runner/codec.ts'
 import { reportOf } from './values.ts'
 import { World } from './world.ts'
 
 const three = { a: {}, b: {}, c: {} }
 
-function running(wanted: Partial<Wanted>, hosts: Record<string, Partial<Host>> = three): World {
+function running(wanted: Partial<DesiredState>, hosts: Record<string, Partial<Host>> = three): World {
   const world = new World(hosts)
   world.want(wanted)
   world.settle()

@@ -4,7 +4,7 @@ import { silentLogger, silentMetrics } from '../../../base/index.ts'
 import type { MetricName } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import * as run from '../../../src/platform/runner/index.ts'
-import type { Progress, Report, Wanted } from '../../../src/platform/runner/index.ts'
+import type { Progress, Report, DesiredState } from '../../../src/platform/runner/index.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import { host, reportOf, wanted } from './values.ts'
 
@@ -27,7 +27,7 @@ async function stage(seed: number) {
     placed,
     remove: (key: string) => one.answer(store.delete(key)),
     addHost: (name: string) => put(run.hostsPrefix + name, run.bytesOf(host())),
-    want: (changes: Partial<Wanted>, service = shop) => put(run.wantedKey(service), run.bytesOf(wanted(changes))),
+    want: (changes: Partial<DesiredState>, service = shop) => put(run.wantedKey(service), run.bytesOf(wanted(changes))),
     report: (instance: number, on: string, changes: Partial<Report>) =>
       put(run.reportKey({ ...shop, instance, host: on }), run.bytesOf(reportOf(changes))),
     progress: async (service = shop) => (await one.answer(store.get(run.progressKey(service))))?.json<Progress>(),

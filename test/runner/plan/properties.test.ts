@@ -1,7 +1,7 @@
 /** Whatever people want and hosts do, in whatever order: what each plan keeps, and where all of them end. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Host, Wanted } from '../../../src/platform/runner/codec.ts'
+import type { Host, DesiredState } from '../../../src/platform/runner/codec.ts'
 import type { Step } from '../../../src/platform/runner/plan/situation.ts'
 import { World } from './world.ts'
 import type { Instance } from './world.ts'
@@ -18,7 +18,7 @@ const numRuns = 150
 
 const hostName = fc.constantFrom(...Object.keys(hosts))
 const serviceName = fc.constantFrom(...services)
-const changes: fc.Arbitrary<Partial<Wanted>> = fc.oneof(
+const changes: fc.Arbitrary<Partial<DesiredState>> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ release: fc.constantFrom(1, 2, ...releases), running: fc.constant(true) }) },
   { weight: 3, arbitrary: fc.record({ instances: fc.constantFrom(0, 1, 2, 3, 4, 'each host' as const) }) },
   { weight: 1, arbitrary: fc.record({ running: fc.boolean() }) },
@@ -63,7 +63,7 @@ function kept(world: World, { name, remove }: Step): Instance[] {
   return world.instances(name).filter((one) => !isRemoved(one))
 }
 
-function suits(world: World, name: string, { on }: Wanted): boolean {
+function suits(world: World, name: string, { on }: DesiredState): boolean {
   const labels = world.host(name)?.labels
   return (
     labels !== undefined &&
@@ -81,7 +81,7 @@ function expectOfEachStep(check: (world: World, step: Step) => void): void {
 
 test('an instance goes only to a host that is there, is not drained, and has its labels and memory', () => {
   expectOfEachStep((world, { name, add }) => {
-    for (const { host } of add) expect(suits(world, host, world.wanted(name) as Wanted)).toBe(true)
+    for (const { host } of add) expect(suits(world, host, world.wanted(name) as DesiredState)).toBe(true)
     for (const [host, { memoryMb = 1_024 }] of Object.entries(hosts)) {
       const there = world.instances().filter((one) => one.host === host)
       expect(there.reduce((sum, one) => sum + one.memoryMb, 0)).toBeLessThanOrEqual(memoryMb)

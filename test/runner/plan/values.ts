@@ -1,5 +1,5 @@
 /** Values of the keys, with all that a test does not name filled in. */
-import type { Host, Report, Wanted } from '../../../src/platform/runner/index.ts'
+import type { Host, Report, DesiredState } from '../../../src/platform/runner/index.ts'
 
 export const host = (changes: Partial<Host> = {}): Host => ({
   memoryMb: 1_024,
@@ -9,7 +9,7 @@ export const host = (changes: Partial<Host> = {}): Host => ({
   ...changes,
 })
 
-export const wanted = (changes: Partial<Wanted> = {}): Wanted => ({
+export const wanted = (changes: Partial<DesiredState> = {}): DesiredState => ({
   release: 1,
   instances: 1,
   running: true,

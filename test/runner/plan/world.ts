@@ -2,13 +2,13 @@
 import { utf8 } from '../../../base/index.ts'
 import type { Entry } from '../../../src/api/index.ts'
 import * as run from '../../../src/platform/runner/codec.ts'
-import type { Host, InstancePlace, Placed, Progress, Report, Wanted } from '../../../src/platform/runner/codec.ts'
-import { Picture } from '../../../src/platform/runner/plan/picture.ts'
+import type { Host, InstanceId, Placement, Progress, Report, DesiredState } from '../../../src/platform/runner/codec.ts'
+import { ClusterView } from '../../../src/platform/runner/plan/picture.ts'
 import { plan } from '../../../src/platform/runner/plan/plan.ts'
 import type { Plan } from '../../../src/platform/runner/plan/situation.ts'
 import { host, reportOf, wanted } from './values.ts'
 
-export interface Instance extends InstancePlace, Placed {
+export interface Instance extends InstanceId, Placement {
   readonly state: Report['state'] | undefined
 }
 
@@ -21,7 +21,7 @@ export class World {
   /** Is told of each plan before it is written. */
   onPlan: ((planned: Plan) => void) | undefined
   private readonly entries = new Map<string, Entry>()
-  private picture = new Picture('a', 0)
+  private picture = new ClusterView('a', 0)
   private revision = 0
 
   constructor(hosts: Readonly<Record<string, Partial<Host>>>) {
@@ -57,7 +57,7 @@ export class World {
     this.set(run.drainedPrefix + name, isDrained ? {} : undefined)
   }
 
-  want(changes: Partial<Wanted>, name = 'shop'): void {
+  want(changes: Partial<DesiredState>, name = 'shop'): void {
     this.set(run.wantedKey(placeOf(name)), wanted({ ...this.wanted(name), ...changes }))
   }
 
@@ -65,7 +65,7 @@ export class World {
     this.set(run.wantedKey(placeOf(name)), undefined)
   }
 
-  wanted = (name = 'shop'): Wanted | undefined => this.get(run.wantedKey(placeOf(name)))
+  wanted = (name = 'shop'): DesiredState | undefined => this.get(run.wantedKey(placeOf(name)))
   progress = (name = 'shop'): Progress | undefined => this.get(run.progressKey(placeOf(name)))
   host = (name: string): Host | undefined => this.get(run.hostsPrefix + name)
   isDrained = (name: string): boolean => this.entries.has(run.drainedPrefix + name)
@@ -74,7 +74,7 @@ export class World {
     return [...this.entries.keys()].flatMap((key) => {
       const place = run.placedAt(key)
       if (place === undefined || (name ?? place.name) !== place.name) return []
-      const placed = this.get<Placed>(key) as Placed
+      const placed = this.get<Placement>(key) as Placement
       const report = this.get<Report>(run.reportKey(place))
       return { ...place, ...placed, state: report?.release === placed.release ? report.state : undefined }
     })
@@ -88,14 +88,14 @@ export class World {
 
   /** Another planner begins, and knows nothing but the keys. */
   elect(): void {
-    this.picture = new Picture('a', this.nowMs)
+    this.picture = new ClusterView('a', this.nowMs)
     for (const [key, entry] of this.entries) this.picture.set(key, entry, this.nowMs)
   }
 
   /** Plans until nothing is due. Returns the last plan, which has no steps. */
   plan(): Plan {
     for (let round = 0; round < 10; round++) {
-      const planned = plan(this.picture.situation('', 'a'), { monotonicMs: this.nowMs, wallMs: this.nowMs })
+      const planned = plan(this.picture.planInput('', 'a'), { monotonicMs: this.nowMs, wallMs: this.nowMs })
       if (planned.steps.length === 0) return planned
       this.onPlan?.(planned)
       for (const { progress, remove, add, ...service } of planned.steps) {

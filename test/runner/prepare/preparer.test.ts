@@ -9,7 +9,7 @@ import type { Node } from '../../../src/node/index.ts'
 import { createPreparer, pieceKey } from '../../../src/platform/runner/index.ts'
 import type { Preparation, Preparer, Release } from '../../../src/platform/runner/index.ts'
 import { commandIn } from '../../../src/platform/runner/prepare/command.ts'
-import { Shelf } from '../../../src/platform/runner/prepare/shelf.ts'
+import { DirectoryCache } from '../../../src/platform/runner/prepare/shelf.ts'
 import { openCode } from '../../../src/platform/runner/sources/index.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
@@ -130,9 +130,9 @@ describe('a release', () => {
 
 describe('a shelf', () => {
   const tasks: (() => Promise<void>)[] = []
-  const shelfOf = (directory: string, boot: string): Shelf =>
-    new Shelf(directory, { boot, later: (task) => void tasks.push(task) })
-  const textOf = (shelf: Shelf, name: string, text: string): Promise<string> =>
+  const shelfOf = (directory: string, boot: string): DirectoryCache =>
+    new DirectoryCache(directory, { boot, later: (task) => void tasks.push(task) })
+  const textOf = (shelf: DirectoryCache, name: string, text: string): Promise<string> =>
     shelf.with(
       name,
       signal,

@@ -14,7 +14,7 @@ import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
-import type { LogLine, LogsQuestion } from '../../../src/platform/runner/index.ts'
+import type { LogLine, LogsQuery } from '../../../src/platform/runner/index.ts'
 import { Layout } from '../../../src/platform/runner/system/layout.ts'
 import { LogCopy } from '../../../src/platform/runner/system/log-copy.ts'
 import type { LogLimits } from '../../../src/platform/runner/system/log-format.ts'
@@ -41,7 +41,7 @@ function stage(changes: Partial<LogLimits> = {}, punch: Punch = () => Promise.re
   mkdirSync(layout.instances)
   const time = { nowMs: 1 }
   const options = { layout, limits: { ...small, ...changes }, clock: { wallMs: () => time.nowMs }, punch }
-  const ask = (question: Partial<LogsQuestion>, signal = new AbortController().signal) =>
+  const ask = (question: Partial<LogsQuery>, signal = new AbortController().signal) =>
     readLogs({ ...shop, tail: 1e6, follow: false, ...question }, { ...options, scheduler: atOnce }, signal)
   const write = (text: string | Uint8Array, stream: 'out' | 'err' = 'out', place = first): void =>
     appendFileSync(layout.raw(place, stream), text)
@@ -57,7 +57,7 @@ function stage(changes: Partial<LogLimits> = {}, punch: Punch = () => Promise.re
       while (copy.step());
       copy.close(false)
     },
-    async read(question: Partial<LogsQuestion> = {}): Promise<string[]> {
+    async read(question: Partial<LogsQuery> = {}): Promise<string[]> {
       const lines: LogLine[] = []
       for await (const some of ask(question)) lines.push(...some)
       return lines.map(({ text }) => text)

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { silentLogger, systemClock, systemScheduler } from '../../../base/index.ts'
 import { endServices, openMachine } from '../../../src/platform/runner/index.ts'
-import type { InstanceRecord, Start } from '../../../src/platform/runner/index.ts'
+import type { InstanceRecord, SpawnOptions } from '../../../src/platform/runner/index.ts'
 import { processTable, psTable } from '../../../src/platform/runner/system/process-table.ts'
 import { folderWith } from '../folders.ts'
 
@@ -22,7 +22,7 @@ function machineIn(directory = folderWith()) {
     logger: silentLogger,
   })
   onTestFinished(() => machine.close())
-  const start = async (command: Start['command'], tag = '') => {
+  const start = async (command: SpawnOptions['command'], tag = '') => {
     const environment = { PATH: '/bin:/usr/bin', NITROSTATE_APP_INSTANCE: tag }
     return machine.processes.start({ place, command, directory, environment, lock: undefined })
   }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import { sendToAll } from '../../../src/platform/service/broadcast/sending.ts'
-import type { Calling } from '../../../src/platform/service/call/calling.ts'
+import type { Caller } from '../../../src/platform/service/call/calling.ts'
 import { CallWorld, instance } from '../call/world.ts'
 
 const one = { delivered: 1, failed: 0 }
@@ -16,8 +16,8 @@ function world(subscribers: Record<string, { queues: string; answer: () => unkno
         instance: instance('topics', name, { a: queues }),
       })),
       topic: 'a',
-      draw: () => 0,
-      tell: async ({ instance: { address } }, queue) => {
+      randomBelow: () => 0,
+      deliver: async ({ instance: { address } }, queue) => {
         told.push(`${address}/${queue}`)
         return subscribers[address]!.answer() as Promise<typeof one>
       },
@@ -60,7 +60,7 @@ describe('the calls of a broadcast', () => {
       'topics',
       addresses.map((address) => instance('topics', address, { a: '*' })),
     )
-    const send = (options: Parameters<Calling['broadcast']>[2] = {}): Promise<unknown> =>
+    const send = (options: Parameters<Caller['broadcast']>[2] = {}): Promise<unknown> =>
       calls.until(calls.calling.broadcast('a', 'hi', options))
     return { calls, peers, send }
   }

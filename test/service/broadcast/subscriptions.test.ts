@@ -27,7 +27,7 @@ function begin(list: readonly Subscribing[], others: Partial<SubscriptionsOption
       scheduler: time,
       logger,
       metrics: undefined,
-      around: [],
+      interceptors: [],
       engine: () => Promise.reject(new Error('none')),
       ...others,
     },
@@ -107,7 +107,7 @@ describe('the subscriptions of an app', () => {
       ['a', by('z')],
       ['b', by('b')],
     ])
-    expect(subscriptions.told).toEqual({ a: 'q *', b: '*' })
+    expect(subscriptions.metadata).toEqual({ a: 'q *', b: '*' })
     for (const message of ['1', '2']) expect(await tell('a', message, 'q')).toEqual({ delivered: 1, failed: 0 })
     expect(await tell('a', '3', '')).toEqual({ delivered: 1, failed: 0 })
     expect(await tell('a', '4', 'other')).toEqual({ delivered: 0, failed: 0 })

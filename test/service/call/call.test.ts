@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { within } from '../../../src/platform/service/ambient.ts'
+import { withParentCall } from '../../../src/platform/service/ambient.ts'
 import type { PassingCall } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 
@@ -143,21 +143,23 @@ describe('the deadline of a call', () => {
     silent(world)
     const around = new AbortController()
     const ambient = { signal: around.signal, deadlineMs: 500, traceparent: '00-aa-bb-01' }
-    const call = within(ambient, () => world.calling.call('greeter', 'hello', 1, { timeoutMs: 900 }))
+    const call = withParentCall(ambient, () => world.calling.call('greeter', 'hello', 1, { timeoutMs: 900 }))
     await expect(world.until(call)).rejects.toMatchObject({ code: 'Timeout' })
     expect(world.time.monotonicMs()).toBe(500)
     expect(world.peer('a:1').seen[0]!.head.headers.get('traceparent')).toBe('00-aa-bb-01')
 
-    const free = within(ambient, () => world.calling.call('greeter', 'hello', 1, { timeoutMs: 900, detached: true }))
+    const free = withParentCall(ambient, () =>
+      world.calling.call('greeter', 'hello', 1, { timeoutMs: 900, detached: true }),
+    )
     await expect(world.until(free)).rejects.toMatchObject({ code: 'Timeout' })
     expect(world.time.monotonicMs()).toBe(1_400)
     expect(world.peer('a:1').seen[1]!.head.headers.size).toBe(0)
 
     const later = { ...ambient, deadlineMs: Infinity }
-    const aborted = within(later, () => world.calling.call('greeter', 'hello', 1, {}))
+    const aborted = withParentCall(later, () => world.calling.call('greeter', 'hello', 1, {}))
     world.time.after(100, () => around.abort(new Error('the caller has left')))
     await expect(world.until(aborted)).rejects.toThrow('the caller has left')
-    await expect(within(later, () => world.calling.call('greeter', 'hello', 1, {}))).rejects.toThrow('has left')
+    await expect(withParentCall(later, () => world.calling.call('greeter', 'hello', 1, {}))).rejects.toThrow('has left')
   })
 
   test('must be a time', async () => {
@@ -209,7 +211,7 @@ describe('plugins', () => {
       told.push(`${name} after`)
       return { answer }
     }
-    const world = new CallWorld({ around: [plugin('outer'), plugin('inner')] })
+    const world = new CallWorld({ interceptors: [plugin('outer'), plugin('inner')] })
     const [peer] = world.serve('greeter', 'a:1')
     const answer = await world.until(world.calling.call('greeter', 'hello', 1, { headers: { own: '1' } }))
     expect(answer).toEqual({ answer: { answer: { at: 'a:1' } } })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { ambient, within } from '../../../src/platform/service/ambient.ts'
+import { parentCall, withParentCall } from '../../../src/platform/service/ambient.ts'
 import type { PassingCall } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 import type { Peer, SeenCall } from './world.ts'
@@ -138,7 +138,7 @@ describe('many answers', () => {
     const { world, open } = greeter()
     const around = new AbortController()
     const ambient = { signal: around.signal, deadlineMs: Infinity, traceparent: '00-aa-bb-01' }
-    const answers = all(within(ambient, () => world.calling.callMany('greeter', 'count', 3, {})))
+    const answers = all(withParentCall(ambient, () => world.calling.callMany('greeter', 'count', 3, {})))
     await world.time.pass(10)
     expect(open().head.headers.get('traceparent')).toBe('00-aa-bb-01')
     around.abort(new Error('left'))
@@ -155,7 +155,7 @@ describe('many answers', () => {
         for await (const answer of answers) yield answer * 2
       })()
     }
-    const world = new CallWorld({ around: [plugin] })
+    const world = new CallWorld({ interceptors: [plugin] })
     const [peer] = world.serve('greeter', 'a:1')
     peer!.answer = (call) => {
       call.message(1)
@@ -190,11 +190,11 @@ describe('many inputs', () => {
   test('run in the context of the call that they belong to, whoever had its line made', async () => {
     const { world, open } = greeter()
     const during = <T>(traceparent: string, run: () => T): T =>
-      within({ signal: new AbortController().signal, deadlineMs: Infinity, traceparent }, run)
+      withParentCall({ signal: new AbortController().signal, deadlineMs: Infinity, traceparent }, run)
     const contexts: unknown[] = []
     const inputs = async function* (): AsyncGenerator {
       for (let i = 0; i < 2; i++) {
-        contexts.push(ambient()?.traceparent)
+        contexts.push(parentCall()?.traceparent)
         yield i
       }
     }

@@ -1,12 +1,12 @@
 /** Instances without a network, which answer as a test tells them, and the calls of one app to them. */
 import { NitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, ErrorOptions, MetricName, Metrics } from '../../../base/index.ts'
-import type { Calling, CallingOptions } from '../../../src/platform/service/call/calling.ts'
-import { createCalling } from '../../../src/platform/service/call/create.ts'
+import type { Caller, CallerOptions } from '../../../src/platform/service/call/calling.ts'
+import { createCaller } from '../../../src/platform/service/call/create.ts'
 import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
 import type { Instance, Instances, Source } from '../../../src/platform/service/discovery/discovery.ts'
 import type { CallHead, Headers } from '../../../src/platform/service/wire/arrival.ts'
-import type { AnswerTaker, Line, Outgoing } from '../../../src/platform/service/wire/line.ts'
+import type { ResponseListener, RpcConnection, CallHandle } from '../../../src/platform/service/wire/line.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
 export const json: Codec = {
@@ -28,10 +28,10 @@ export class SeenCall {
   consumedBytes = 0
   /** Makes the sender of inputs wait. */
   slow: Promise<void> | undefined
-  readonly taker: AnswerTaker
+  readonly taker: ResponseListener
   isOver = false
 
-  constructor(head: CallHead, input: Uint8Array | undefined, taker: AnswerTaker) {
+  constructor(head: CallHead, input: Uint8Array | undefined, taker: ResponseListener) {
     this.head = head
     this.input = input === undefined ? undefined : json.decode(input, place)
     this.taker = taker
@@ -100,7 +100,7 @@ export class Peer {
   }
 }
 
-class PeerLine implements Line {
+class PeerLine implements RpcConnection {
   isDraining = false
   isClosed = false
   private isRetired = false
@@ -115,7 +115,7 @@ class PeerLine implements Line {
     this.isDraining = peer.isDraining
   }
 
-  call(head: CallHead, input: Uint8Array | undefined, taker: AnswerTaker): Outgoing {
+  call(head: CallHead, input: Uint8Array | undefined, taker: ResponseListener): CallHandle {
     const { peer } = this
     const call = new SeenCall(head, input, taker)
     if (this.isClosed) {
@@ -239,18 +239,18 @@ export class CallWorld {
   readonly time = new VirtualTime()
   readonly source = new ListedSource()
   readonly metrics = new CountedMetrics()
-  readonly calling: Calling
+  readonly calling: Caller
   private readonly peers = new Map<string, Peer>()
 
-  constructor(options: Partial<CallingOptions> = {}) {
-    this.calling = createCalling({
+  constructor(options: Partial<CallerOptions> = {}) {
+    this.calling = createCaller({
       clock: this.time,
       scheduler: this.time,
       random: seededRandom(7),
       logger: silentLogger,
       timeoutMs: 10_000,
       codecs: [json],
-      around: [],
+      interceptors: [],
       metrics: this.metrics,
       limits: { callsMax: 1_000, messageBytesMax: 4 << 20, creditBytes: 256 << 10 },
       source: () => Promise.resolve(this.source),
@@ -272,7 +272,7 @@ export class CallWorld {
     return peer
   }
 
-  private async dial(address: string, timeoutMs: number): Promise<Line> {
+  private async dial(address: string, timeoutMs: number): Promise<RpcConnection> {
     const peer = this.peer(address)
     peer.dials++
     await this.sleep(Math.min(peer.dialMs, timeoutMs))

@@ -29,7 +29,7 @@ export class Scene {
         onEnd: () => () => undefined,
         readFile: (path) => Promise.resolve(this.files.get(path)),
       },
-      usual: () => [env()],
+      defaultSources: () => [env()],
       store: () =>
         store === undefined ? Promise.reject(new Error('this app has no cluster')) : Promise.resolve(store),
     })

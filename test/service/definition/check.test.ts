@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
 import type { Schema } from '../../../src/platform/service/definition/contract.ts'
-import { check, inputRefused } from '../../../src/platform/service/definition/check.ts'
+import { check, invalidInput } from '../../../src/platform/service/definition/check.ts'
 
 const schemas: Readonly<Record<string, Schema>> = {
   zod: z.object({ address: z.object({ city: z.string() }), lines: z.array(z.number()) }),
@@ -14,7 +14,7 @@ const schemas: Readonly<Record<string, Schema>> = {
 
 function refusal(schema: Schema, value: unknown): NitroError {
   try {
-    check(schema, value, inputRefused)
+    check(schema, value, invalidInput)
   } catch (error) {
     if (error instanceof NitroError) return error
     throw error
@@ -25,7 +25,7 @@ function refusal(schema: Schema, value: unknown): NitroError {
 describe.each(Object.entries(schemas))('a schema of %s', (_library, schema) => {
   test('answers at once', () => {
     const value = { address: { city: 'Ulm' }, lines: [1] }
-    expect(check(schema, value, inputRefused)).toEqual(value)
+    expect(check(schema, value, invalidInput)).toEqual(value)
   })
 
   test('names the path of what is wrong', () => {
@@ -46,10 +46,10 @@ describe.each(Object.entries(schemas))('a schema of %s', (_library, schema) => {
 describe('checks', () => {
   test('wait only for schemas that need it', async () => {
     const isFree = z.string().refine(async (name) => Promise.resolve(name !== 'root'), 'is taken')
-    const late = check(isFree, 'ada', inputRefused)
+    const late = check(isFree, 'ada', invalidInput)
     expect(late).toBeInstanceOf(Promise)
     expect(await late).toBe('ada')
-    await expect(check(isFree, 'root', inputRefused)).rejects.toMatchObject({
+    await expect(check(isFree, 'root', invalidInput)).rejects.toMatchObject({
       message: 'is taken',
       details: { path: '' },
     })

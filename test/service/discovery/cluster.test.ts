@@ -6,7 +6,7 @@ import type { Client } from '../../../src/client/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { clusterDiscovery } from '../../../src/platform/service/discovery/cluster.ts'
 import type { ClusterState } from '../../../src/platform/service/discovery/cluster.ts'
-import type { Following, Instance, Source } from '../../../src/platform/service/discovery/discovery.ts'
+import type { InstanceWatch, Instance, Source } from '../../../src/platform/service/discovery/discovery.ts'
 import { servicePrefix } from '../../../src/platform/service/discovery/entry.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { World } from '../../node/world.ts'
@@ -38,7 +38,7 @@ class Registry {
     return clusterDiscovery(state).open({ clock: time, scheduler: time, random: seededRandom(3), logger, namespace })
   }
 
-  follow(source: Source, service = 'greeter'): Following {
+  follow(source: Source, service = 'greeter'): InstanceWatch {
     return source.follow(service, () => {
       for (const run of this.changes) run()
     })
@@ -58,7 +58,7 @@ class Registry {
   }
 }
 
-const idsOf = (following: Following): string[] => following.now?.instances.map(({ id }) => id) ?? []
+const idsOf = (following: InstanceWatch): string[] => following.now?.instances.map(({ id }) => id) ?? []
 
 describe('the registry in the cluster', () => {
   let world: World

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { announcementOf, heardIn } from '../../../src/platform/service/discovery/announcement.ts'
+import { announcementOf, announcementsIn } from '../../../src/platform/service/discovery/announcement.ts'
 import { decodeDns, encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
 import type { DnsMessage } from '../../../src/platform/service/discovery/dns-message.ts'
 
@@ -33,7 +33,7 @@ const message: fc.Arbitrary<DnsMessage> = fc.record({
 /** Reads a packet as far as it goes. */
 function read(packet: Uint8Array): void {
   try {
-    heardIn(decodeDns(packet), 'default', () => true)
+    announcementsIn(decodeDns(packet), 'default', () => true)
   } catch (error) {
     if (!isNitroError(error, 'MalformedFrame')) throw error
   }
@@ -124,5 +124,5 @@ test('a packet that is cut off anywhere is refused', () => {
 test('an instance is found although its label has a dot', () => {
   const text = Buffer.from(response(announcementOf(instance, 'n', 'v1_2'))).toString('latin1')
   const packet = Buffer.from(text.replaceAll('v1_2', 'v1.2'), 'latin1')
-  expect(heardIn(decodeDns(packet), 'n', () => true)).toMatchObject([{ label: 'v1.2', instance }])
+  expect(announcementsIn(decodeDns(packet), 'n', () => true)).toMatchObject([{ label: 'v1.2', instance }])
 })

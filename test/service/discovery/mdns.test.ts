@@ -3,7 +3,11 @@ import { silentLogger, utf8 } from '../../../base/index.ts'
 import type { Instance, Source } from '../../../src/platform/service/discovery/discovery.ts'
 import { encodeDns } from '../../../src/platform/service/discovery/dns-message.ts'
 import { mdns } from '../../../src/platform/service/discovery/mdns.ts'
-import type { MulticastSocket, OpenMulticast, TakePacket } from '../../../src/platform/service/discovery/multicast.ts'
+import type {
+  MulticastSocket,
+  OpenMulticast,
+  PacketHandler,
+} from '../../../src/platform/service/discovery/multicast.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
 /** A subnet in memory: every packet reaches everybody, its sender included. */
@@ -11,7 +15,7 @@ class Subnet {
   readonly time = new VirtualTime()
   readonly packets: Uint8Array[] = []
   readonly lines: string[] = []
-  private readonly members = new Map<TakePacket, string>()
+  private readonly members = new Map<PacketHandler, string>()
 
   socket(machine: string): OpenMulticast {
     return (take) => {

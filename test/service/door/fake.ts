@@ -6,9 +6,9 @@ import { wsTransport } from '../../../net/node.ts'
 import type { ServiceLimits } from '../../../src/platform/service/api.ts'
 import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
 import type { EndpointDescription } from '../../../src/platform/service/definition/describe.ts'
-import { httpDoor } from '../../../src/platform/service/door/door.ts'
-import type { HttpDoor, HttpDoorOptions } from '../../../src/platform/service/door/door.ts'
-import type { Arrival, Headers } from '../../../src/platform/service/wire/arrival.ts'
+import { createHttpListener } from '../../../src/platform/service/door/door.ts'
+import type { HttpListener, HttpListenerOptions } from '../../../src/platform/service/door/door.ts'
+import type { InboundCall, Headers } from '../../../src/platform/service/wire/arrival.ts'
 
 /** Messages whose types only their endpoints know. */
 export type Any = ReturnType<typeof JSON.parse>
@@ -54,7 +54,7 @@ export interface FakeEndpoint extends Partial<EndpointDescription> {
 }
 
 export interface FakeCall {
-  readonly arrival: Arrival
+  readonly arrival: InboundCall
   readonly signal: AbortSignal
   readonly replyHeaders: Map<string, string>
 }
@@ -62,11 +62,11 @@ export interface FakeCall {
 export interface Served extends AsyncDisposable {
   readonly url: string
   readonly port: number
-  readonly door: HttpDoor
-  readonly arrivals: readonly Arrival[]
+  readonly door: HttpListener
+  readonly arrivals: readonly InboundCall[]
 }
 
-export interface ServedOptions extends Partial<Omit<HttpDoorOptions, 'limits'>> {
+export interface ServedOptions extends Partial<Omit<HttpListenerOptions, 'limits'>> {
   readonly limits?: Partial<ServiceLimits>
   readonly scheduler?: Scheduler
   readonly headersTimeoutMs?: number
@@ -80,7 +80,7 @@ export async function serve(
   options: ServedOptions = {},
 ): Promise<Served> {
   const codecs = options.codecs ?? [json, text, raw]
-  const arrivals: Arrival[] = []
+  const arrivals: InboundCall[] = []
   const names = Object.keys(services)
   const describe = (service: string): { name: string; version: string; endpoints: EndpointDescription[] } => ({
     name: service,
@@ -98,12 +98,12 @@ export async function serve(
       ...one,
     })),
   })
-  const take = (arrival: Arrival): void => {
+  const take = (arrival: InboundCall): void => {
     arrivals.push(arrival)
     const endpoint = services[arrival.head.service]?.[arrival.head.endpoint] as FakeEndpoint
     void handle(arrival, endpoint, codecs.find(({ name }) => name === arrival.head.codec) as Codec)
   }
-  const door = httpDoor({
+  const door = createHttpListener({
     take,
     codecs,
     clock: systemClock,
@@ -139,7 +139,7 @@ export async function serve(
   }
 }
 
-async function handle(arrival: Arrival, endpoint: FakeEndpoint, codec: Codec): Promise<void> {
+async function handle(arrival: InboundCall, endpoint: FakeEndpoint, codec: Codec): Promise<void> {
   const { service, endpoint: name } = arrival.head
   const place = (side: 'input' | 'output') => ({ service, endpoint: name, side })
   const replyHeaders: Map<string, string> & Headers = new Map()

@@ -36,7 +36,7 @@ test('a call with one message has metadata both ways', async () => {
   })
   expect(got).toEqual([{ text: 'Hello Jane', size: '4' }, ['a']])
   expect(served.arrivals.at(-1)).toMatchObject({
-    shown: { token: 'abc' },
+    credentials: { token: 'abc' },
     head: { codec: 'protobuf', endpoint: 'sayhello', idempotencyKey: 'k1' },
   })
 })

@@ -45,7 +45,11 @@ beforeAll(async () => {
             .set('content-length', '1')
             .set('bad name', 'x')
             .set('x-name', 'Jürgen\r\nx-evil: 1\u001b[31m\u007f')
-          return { ...arrival.head, headers: Object.fromEntries(arrival.head.headers), token: arrival.shown.token }
+          return {
+            ...arrival.head,
+            headers: Object.fromEntries(arrival.head.headers),
+            token: arrival.credentials.token,
+          }
         },
       },
     },

@@ -2,15 +2,15 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { noteSecurity } from '../../../net/link/encryption.ts'
-import { EnvelopeCutter, LineCutter, envelope } from '../../../src/platform/service/door/envelopes.ts'
-import type { Cutter } from '../../../src/platform/service/door/envelopes.ts'
+import { EnvelopeSplitter, LineSplitter, envelope } from '../../../src/platform/service/door/envelopes.ts'
+import type { MessageSplitter } from '../../../src/platform/service/door/envelopes.ts'
 import { fieldsOf, valueOfFields } from '../../../src/platform/service/door/fields.ts'
-import { shownOf } from '../../../src/platform/service/door/head.ts'
+import { credentialsOf } from '../../../src/platform/service/door/head.ts'
 import { Inbox } from '../../../src/platform/service/door/inbox.ts'
 import { partsOf } from '../../../src/platform/service/door/multipart.ts'
 
 /** Gives a cutter the bytes in pieces, and returns the texts that come out. */
-function cut(cutter: Cutter, bytes: Buffer, places: readonly number[]): string[] {
+function cut(cutter: MessageSplitter, bytes: Buffer, places: readonly number[]): string[] {
   const texts: string[] = []
   const take = (message: Uint8Array): void => void texts.push(Buffer.from(message).toString())
   let from = 0
@@ -29,7 +29,7 @@ describe('messages are the same however their bytes are cut', () => {
     fc.assert(
       fc.property(fc.array(fc.string({ maxLength: 40 }), { maxLength: 8 }), places, (texts, at) => {
         const bytes = Buffer.concat(texts.map((text) => envelope(0, Buffer.from(text))))
-        expect(cut(new EnvelopeCutter(1000), bytes, at)).toEqual(texts.map((text) => Buffer.from(text).toString()))
+        expect(cut(new EnvelopeSplitter(1000), bytes, at)).toEqual(texts.map((text) => Buffer.from(text).toString()))
       }),
     )
   })
@@ -37,7 +37,7 @@ describe('messages are the same however their bytes are cut', () => {
   test('as lines', () => {
     fc.assert(
       fc.property(fc.array(fc.json({ maxDepth: 1 }), { maxLength: 8 }), places, (texts, at) => {
-        expect(cut(new LineCutter(100_000), Buffer.from(texts.join('\n')), at)).toEqual(
+        expect(cut(new LineSplitter(100_000), Buffer.from(texts.join('\n')), at)).toEqual(
           texts.map((text) => Buffer.from(text).toString()),
         )
       }),
@@ -45,11 +45,11 @@ describe('messages are the same however their bytes are cut', () => {
   })
 
   test('unless one is too long, compressed or not whole', () => {
-    const cutter = (): Cutter => new EnvelopeCutter(10)
+    const cutter = (): MessageSplitter => new EnvelopeSplitter(10)
     expect(() => cut(cutter(), Buffer.from([0, 0, 0, 0, 11]), [])).toThrow('a message has at most 10 bytes')
     expect(() => cut(cutter(), Buffer.from([1, 0, 0, 0, 1, 0]), [])).toThrow('a message is compressed')
     expect(() => cut(cutter(), Buffer.from([0, 0, 0, 0, 2, 0]), [])).toThrow('the body ends within a message')
-    expect(() => cut(new LineCutter(10), Buffer.from('x'.repeat(11)), [])).toThrow('a message has at most 10 bytes')
+    expect(() => cut(new LineSplitter(10), Buffer.from('x'.repeat(11)), [])).toThrow('a message has at most 10 bytes')
   })
 })
 
@@ -115,9 +115,9 @@ test('only a certificate of the own authority says who calls', () => {
   const [known, stranger] = [{}, {}]
   noteSecurity(known, { binding, certificates: [certificate], isIssued: true })
   noteSecurity(stranger, { binding, certificates: [certificate], isIssued: false })
-  expect(shownOf(known, '', undefined).certificate).toBe(certificate)
-  expect(shownOf(stranger, '', undefined).certificate).toBeUndefined()
-  expect(shownOf({}, '', undefined).certificate).toBeUndefined()
+  expect(credentialsOf(known, '', undefined).certificate).toBe(certificate)
+  expect(credentialsOf(stranger, '', undefined).certificate).toBeUndefined()
+  expect(credentialsOf({}, '', undefined).certificate).toBeUndefined()
 })
 
 test('an inbox makes the sender wait when it is full, until half of it was taken', async () => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { errorCodes, NitroError } from '../../../base/index.ts'
 import type { ErrorCode } from '../../../base/index.ts'
 import { errorFields, jsonOf } from '../../../src/platform/service/door/errors.ts'
-import { connectCodes, toldErrors, toldOf } from '../../../src/platform/service/door/statuses.ts'
+import { connectCodes, errorStatuses, errorStatusOf } from '../../../src/platform/service/door/statuses.ts'
 import { rpcCodes } from '../../../net/grpc/index.ts'
 import { readSource } from '../../sources.ts'
 import { ServiceErrorLike } from './errors.ts'
@@ -19,8 +19,8 @@ test('each code of gRPC has its name and status in the Connect protocol', () => 
 })
 
 test('an error that can be repeated tells so: it has a status after which clients come back', () => {
-  const told = (Object.keys(toldErrors) as ErrorCode[]).filter((code) => errorCodes[code].retryable)
-  const statuses = new Set(told.map((code) => toldOf(new NitroError(code, '')).status))
+  const told = (Object.keys(errorStatuses) as ErrorCode[]).filter((code) => errorCodes[code].retryable)
+  const statuses = new Set(told.map((code) => errorStatusOf(new NitroError(code, '')).status))
   // 404 for services that nobody offers yet, 409 for conflicts.
   expect([...statuses].sort((a, b) => a - b)).toEqual([404, 409, 429, 502, 503, 504])
 })
@@ -33,7 +33,7 @@ test.each([
   [503, 'unavailable'],
   [599, 'unknown'],
 ])("a handler's own error of status %i has the code %s", (status, code) => {
-  expect(toldOf(new ServiceErrorLike('Why', 'no', status, {}))).toEqual({ code, status })
+  expect(errorStatusOf(new ServiceErrorLike('Why', 'no', status, {}))).toEqual({ code, status })
 })
 
 test('details may be bytes and large numbers', () => {
@@ -55,8 +55,8 @@ test('docs/reference/services-http.md has each error in the row of its status an
   const written = rows.flatMap(([, status, code, reasons = '']) =>
     [...reasons.matchAll(/`(\w+)`/g)].map(([, reason]) => `${reason} ${status} ${code}`),
   )
-  const told = (Object.keys(toldErrors) as ErrorCode[]).map((reason) => {
-    const { status, code } = toldOf(new NitroError(reason, ''))
+  const told = (Object.keys(errorStatuses) as ErrorCode[]).map((reason) => {
+    const { status, code } = errorStatusOf(new NitroError(reason, ''))
     return `${reason} ${status} ${connectCodes[code].connect}`
   })
   expect(written.sort()).toEqual(told.sort())

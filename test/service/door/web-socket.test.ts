@@ -66,7 +66,7 @@ test('an error is the last text', async () => {
 
 test('a login may come as a protocol', async () => {
   await talk('/talk', ['1'], {}, ['Bearer', 'abc'])
-  expect(served.arrivals.at(-1)?.shown.token).toBe('abc')
+  expect(served.arrivals.at(-1)?.credentials.token).toBe('abc')
 })
 
 test('only listed pages may open one', async () => {

@@ -7,8 +7,8 @@ import { isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ClientProcess } from '../../../src/testing/client-process.ts'
 import { SeededRandom, cluster } from '../../../src/testing/index.ts'
 import type { Cluster } from '../../../src/testing/index.ts'
-import { createOnce } from '../../../src/platform/service/once/create.ts'
-import type { KeyedTxn, Once } from '../../../src/platform/service/serve/once.ts'
+import { createIdempotency } from '../../../src/platform/service/once/create.ts'
+import type { KeyedTxn, Idempotency } from '../../../src/platform/service/serve/once.ts'
 import { put } from '../../../src/store/index.ts'
 
 const names = ['a', 'b', 'c'] as const
@@ -41,7 +41,7 @@ class Instances {
       try {
         const client = await process.connect()
         const logger = silentLogger
-        const once = createOnce({ clock, scheduler, logger, namespace: 'shop', state: async () => client })
+        const once = createIdempotency({ clock, scheduler, logger, namespace: 'shop', state: async () => client })
         await Promise.all(Array.from({ length: callersOfInstance }, () => this.ask(once, process, pause)))
         return
       } catch (error) {
@@ -52,7 +52,7 @@ class Instances {
   }
 
   /** Asks for one key after the other. Whoever gets an error asks again. */
-  private async ask(once: Once, process: ClientProcess, pause: (ms: number) => Promise<void>): Promise<void> {
+  private async ask(once: Idempotency, process: ClientProcess, pause: (ms: number) => Promise<void>): Promise<void> {
     let key: string | undefined
     for (;;) {
       await pause(this.random.between(0, 300))

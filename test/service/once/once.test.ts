@@ -2,20 +2,20 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { createOnce } from '../../../src/platform/service/once/create.ts'
-import type { ClosableOnce } from '../../../src/platform/service/once/create.ts'
+import { createIdempotency } from '../../../src/platform/service/once/create.ts'
+import type { ClosableIdempotency } from '../../../src/platform/service/once/create.ts'
 import type { KeyedCall, KeyedTxn } from '../../../src/platform/service/serve/once.ts'
 import { key, put } from '../../../src/store/index.ts'
 import { World } from '../../node/world.ts'
 
 const world = new World()
 let node: Node
-let [first, second]: [ClosableOnce, ClosableOnce] = [] as never
+let [first, second]: [ClosableIdempotency, ClosableIdempotency] = [] as never
 let warnings: string[]
 let count = 0
 
-const instance = (): ClosableOnce =>
-  createOnce({
+const instance = (): ClosableIdempotency =>
+  createIdempotency({
     clock: world.time,
     scheduler: world.time,
     namespace: 'shop',
@@ -51,7 +51,7 @@ const callOf = (more: Partial<KeyedCall> = {}): KeyedCall => ({
 
 /** The answer of a call as text, or the code of its error. */
 async function run(
-  by: ClosableOnce,
+  by: ClosableIdempotency,
   handle: (txn: KeyedTxn) => Promise<string>,
   more: Partial<KeyedCall> = {},
 ): Promise<string> {

@@ -4,8 +4,8 @@ import { isNitroError, silentLogger, systemClock, systemScheduler, text, utf8 } 
 import type { Client, Identity } from '../../../src/client/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { allowCalls, forbidCalls } from '../../../src/platform/service/codec.ts'
-import { createOnce } from '../../../src/platform/service/once/create.ts'
-import { createRights } from '../../../src/platform/service/rights/create.ts'
+import { createIdempotency } from '../../../src/platform/service/once/create.ts'
+import { createAuthorizer } from '../../../src/platform/service/rights/create.ts'
 import { put } from '../../../src/store/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
@@ -28,7 +28,7 @@ afterAll(() => world.close())
 
 /** The user that a call is for, or the code of the refusal. */
 async function ask(by: Identity | undefined, endpoint: string, onBehalfOf?: string): Promise<string | undefined> {
-  const rights = createRights({
+  const rights = createAuthorizer({
     auth: billing.auth,
     clock: systemClock,
     logger: silentLogger,
@@ -58,14 +58,14 @@ test('the gateway may call for people, but not for root, whatever the name', asy
 
 test("a person's client is told that it cannot answer calls", async () => {
   const { auth } = await world.client(node, ada)
-  const rights = createRights({ auth, clock: systemClock, logger: silentLogger, namespace: 'shop', user: 'ada' })
+  const rights = createAuthorizer({ auth, clock: systemClock, logger: silentLogger, namespace: 'shop', user: 'ada' })
   await expect(rights.check()).rejects.toThrow(
     'ada may not ask who may call, so it can\'t answer calls: that needs the identity of a service. On a member, "nitrostate invite',
   )
 })
 
 test('an invited service may use idempotency keys', async () => {
-  const once = createOnce({
+  const once = createIdempotency({
     clock: systemClock,
     scheduler: systemScheduler,
     namespace: 'shop',

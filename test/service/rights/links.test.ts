@@ -6,9 +6,9 @@ import { parseAddress, wsTransport } from '../../../net/node.ts'
 import type { Encryption, Link, Listener, Transport } from '../../../net/index.ts'
 import type { Client, Identity } from '../../../src/client/index.ts'
 import type { Node } from '../../../src/node/index.ts'
-import { createLinks } from '../../../src/platform/service/rights/links.ts'
-import type { Links } from '../../../src/platform/service/rights/links.ts'
-import { createRights } from '../../../src/platform/service/rights/create.ts'
+import { createTlsPolicy } from '../../../src/platform/service/rights/links.ts'
+import type { TlsPolicy } from '../../../src/platform/service/rights/links.ts'
+import { createAuthorizer } from '../../../src/platform/service/rights/create.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
@@ -17,12 +17,12 @@ const here = '127.0.0.1:0'
 let node: Node
 let [billing, web]: [Client, Client] = [] as never
 let person: Identity
-let [server, caller]: [Links, Links] = [] as never
+let [server, caller]: [TlsPolicy, TlsPolicy] = [] as never
 let port: Listener
 /** Links that the port has accepted, newest last. */
 const accepted: Link[] = []
 
-const linksOf = ({ identity }: Client): Links => createLinks({ identity, namespace: 'shop' })
+const linksOf = ({ identity }: Client): TlsPolicy => createTlsPolicy({ identity, namespace: 'shop' })
 const transport = (encryption: Encryption | undefined) => wsTransport({ scheduler: systemScheduler, encryption })
 
 beforeAll(async () => {
@@ -43,7 +43,7 @@ afterAll(async () => {
   await world.close()
 })
 
-const dial = async (by: Links, user: string | undefined): Promise<string> => {
+const dial = async (by: TlsPolicy, user: string | undefined): Promise<string> => {
   const { address } = port
   try {
     const link = await transport(by.dialing({ address, user })).dial(address, { timeoutMs: 5_000 })
@@ -67,7 +67,7 @@ describe('an app that calls', () => {
     await dial(caller, 'shop/billing')
     const { certificates: [certificate] = [], isIssued } = accepted.at(-1)?.security ?? {}
     expect(isIssued).toBe(true)
-    const rights = createRights({
+    const rights = createAuthorizer({
       auth: billing.auth,
       clock: systemClock,
       logger: silentLogger,
@@ -133,7 +133,7 @@ describe('an app that listens', () => {
   })
 
   test('stays on this machine without an identity, and says how to get one', () => {
-    const links = createLinks({ identity: undefined, namespace: 'shop' })
+    const links = createTlsPolicy({ identity: undefined, namespace: 'shop' })
     expect([links.listening(here), links.dialing({ address: here, user: undefined })]).toEqual([undefined, undefined])
     expect(() => links.listening('0.0.0.0:8080')).toThrow('"nitrostate invite --service shop/NAME"')
     expect(() => links.dialing({ address: '192.0.2.1:80', user: undefined })).toThrow('will not call 192.0.2.1:80')

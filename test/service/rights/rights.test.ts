@@ -2,9 +2,9 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, LogFields } from '../../../base/index.ts'
-import type { Shown } from '../../../src/platform/service/wire/arrival.ts'
-import { createRights } from '../../../src/platform/service/rights/create.ts'
-import type { ClusterRights } from '../../../src/platform/service/rights/create.ts'
+import type { CallerCredentials } from '../../../src/platform/service/wire/arrival.ts'
+import { createAuthorizer } from '../../../src/platform/service/rights/create.ts'
+import type { ClusterAuthorizer } from '../../../src/platform/service/rights/create.ts'
 
 /** A cluster with users, what they may call, and a clock. Certificates and logins are names of users. */
 class Cluster {
@@ -40,21 +40,32 @@ class Cluster {
 }
 
 let cluster: Cluster
-let rights: ClusterRights
+let rights: ClusterAuthorizer
 let warnings: string[]
 beforeEach(() => {
   cluster = new Cluster()
   const clock = { monotonicMs: () => cluster.nowMs }
   warnings = []
   const logger = { ...silentLogger, warn: ({ reason }: LogFields) => void warnings.push(String(reason)) }
-  rights = createRights({ auth: cluster.auth, clock, logger, namespace: 'shop', user: 'shop/billing', answersMax: 10 })
+  rights = createAuthorizer({
+    auth: cluster.auth,
+    clock,
+    logger,
+    namespace: 'shop',
+    user: 'shop/billing',
+    answersMax: 10,
+  })
 })
 
-const by = (user: string, more: Partial<Shown> = {}): Shown => ({ remote: 'x', certificate: utf8(user), ...more })
-const login = (token: string): Shown => ({ remote: 'x', token })
+const by = (user: string, more: Partial<CallerCredentials> = {}): CallerCredentials => ({
+  remote: 'x',
+  certificate: utf8(user),
+  ...more,
+})
+const login = (token: string): CallerCredentials => ({ remote: 'x', token })
 
 /** The user, or the code of the refusal. */
-async function ask(shown: Shown, endpoint = 'refund'): Promise<string | undefined> {
+async function ask(shown: CallerCredentials, endpoint = 'refund'): Promise<string | undefined> {
   try {
     return await rights.admit(shown, 'billing', endpoint)
   } catch (error) {
@@ -108,7 +119,7 @@ describe('a call', () => {
 })
 
 describe('the gateway', () => {
-  const gateway = (more: Partial<Shown>): Shown => by('nitro/gateway', more)
+  const gateway = (more: Partial<CallerCredentials>): CallerCredentials => by('nitro/gateway', more)
 
   test('names users and hands logins on, and is not the caller itself then', async () => {
     expect(await ask(gateway({ onBehalfOf: 'ada' }))).toBe('ada')

@@ -1,8 +1,8 @@
 import { describe, expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import { ambient } from '../../../src/platform/service/ambient.ts'
-import type { Ambient } from '../../../src/platform/service/ambient.ts'
+import { parentCall } from '../../../src/platform/service/ambient.ts'
+import type { ParentCall } from '../../../src/platform/service/ambient.ts'
 import type { Around, Context } from '../../../src/platform/service/api.ts'
 import { many, service, type } from '../../../src/platform/service/definition/service.ts'
 import { newWorld } from '../support/serving.ts'
@@ -61,7 +61,7 @@ describe('a call', () => {
 
   test('waits for a handler, for rights and for schemas that take their time', async () => {
     const late = <T>(value: T): Promise<T> => Promise.resolve(value)
-    const { serving, call } = newWorld({ rights: { admit: () => late('ada') } })
+    const { serving, call } = newWorld({ authorizer: { admit: () => late('ada') } })
     const isFree = z.string().refine((name) => late(name !== 'root'), 'is taken')
     const users = service('users', { add: { input: isFree, output: isFree } })
     serving.add(users, { add: (name: string, { user }: Context) => late(`${name} by ${user}`) })
@@ -80,7 +80,7 @@ describe('a call', () => {
       () => Promise.reject(denied),
     ]
     for (const admit of refusals) {
-      const { serving, call } = newWorld({ rights: { admit } })
+      const { serving, call } = newWorld({ authorizer: { admit } })
       const buy = vi.fn<() => void>()
       serving.add('shop', { buy })
       expect(await call('shop', 'buy', { codec: 'json', input: new Uint8Array([1]) })).toMatchObject({ error: denied })
@@ -175,16 +175,16 @@ describe('the context of a handler', () => {
 
   test('is what calls made by the handler find around them', async () => {
     const { serving, call } = newWorld()
-    const seen: (Ambient | undefined)[] = []
+    const seen: (ParentCall | undefined)[] = []
     serving.add('shop', {
       one: async () => {
         await Promise.resolve()
-        seen.push(ambient())
+        seen.push(parentCall())
       },
       async *many() {
-        seen.push(ambient())
+        seen.push(parentCall())
         yield await Promise.resolve(1)
-        seen.push(ambient())
+        seen.push(parentCall())
       },
     })
     const headers = new Map([['traceparent', '00-1-2-01']])
@@ -192,7 +192,7 @@ describe('the context of a handler', () => {
     await call('shop', 'many', { headers, timeoutMs: 700 })
     expect(seen).toHaveLength(3)
     for (const one of seen) expect(one).toMatchObject({ deadlineMs: 700, traceparent: '00-1-2-01' })
-    expect(ambient()).toBeUndefined()
+    expect(parentCall()).toBeUndefined()
   })
 })
 
@@ -205,7 +205,7 @@ describe('plugins', () => {
       seen.push([name, answer])
       return `${String(answer)} ${name}`
     })
-    const { serving, call } = newWorld({ around })
+    const { serving, call } = newWorld({ interceptors: around })
     serving.add(service('list', { get: { input: z.object({ limit: z.number().default(10) }) } }), {
       get: ({ limit }: { limit: number }) => limit,
     })

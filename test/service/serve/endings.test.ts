@@ -65,7 +65,7 @@ describe('a deadline', () => {
   test('that passes before the handler runs keeps it from running', async () => {
     let admitted: (user: string) => void = () => {}
     const admit = (): Promise<string> => new Promise((resolve) => (admitted = resolve))
-    const { serving, time, begin } = newWorld({ rights: { admit } })
+    const { serving, time, begin } = newWorld({ authorizer: { admit } })
     let ran = false
     serving.add('slow', { wait: () => (ran = true) })
     const arrival = begin('slow', 'wait', { timeoutMs: 20 })

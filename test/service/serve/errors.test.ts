@@ -62,7 +62,7 @@ describe('what a handler throws', () => {
 })
 
 test('an unexpected error before the handler is told without its text', async () => {
-  const { serving, call, log } = newWorld({ rights: { admit: throws(new TypeError('hunter2')) } })
+  const { serving, call, log } = newWorld({ authorizer: { admit: throws(new TypeError('hunter2')) } })
   serving.add('shop', { buy: () => 1 })
   const answer = await call('shop', 'buy')
   expect(answer).toMatchObject({ error: { code: 'Internal', executed: 'no' } })

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import type { Once } from '../../../src/platform/service/serve/once.ts'
+import type { Idempotency } from '../../../src/platform/service/serve/once.ts'
 import { newWorld } from '../support/serving.ts'
 
 test('a keyed call that is told that it did not run, while its key was waited for, does not run later', async () => {
   let claim = (): void => undefined
-  const once: Once = {
+  const once: Idempotency = {
     async run(_, handle) {
       await new Promise<void>((resolve) => (claim = resolve))
       return handle(() => {

@@ -6,7 +6,7 @@ import type { Context } from '../../../src/platform/service/api.ts'
 import { codecTable } from '../../../src/platform/service/codecs/table.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
 import { many, service } from '../../../src/platform/service/definition/service.ts'
-import type { KeyedCall, Once } from '../../../src/platform/service/serve/once.ts'
+import type { KeyedCall, Idempotency } from '../../../src/platform/service/serve/once.ts'
 import { get, key, put } from '../../../src/store/index.ts'
 import { newWorld } from '../support/serving.ts'
 import { engineOfMachine } from '../support/engine.ts'
@@ -48,12 +48,12 @@ describe('a transaction of a handler', () => {
 })
 
 /** Keeps answers in a map. */
-class KeptAnswers implements Once {
+class KeptAnswers implements Idempotency {
   readonly calls: KeyedCall[] = []
   readonly noted: Uint8Array[] = []
   private readonly answers = new Map<string, Uint8Array>()
 
-  async run(call: KeyedCall, handle: Parameters<Once['run']>[1]): Promise<Uint8Array> {
+  async run(call: KeyedCall, handle: Parameters<Idempotency['run']>[1]): Promise<Uint8Array> {
     this.calls.push(call)
     const kept = this.answers.get(call.key)
     if (kept !== undefined) return kept

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
 import { Appender } from '../../../src/platform/service/streams/appender.ts'
-import type { AppendWish } from '../../../src/platform/service/streams/appender.ts'
+import type { AppendRequest } from '../../../src/platform/service/streams/appender.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
 interface Command {
@@ -15,7 +15,7 @@ function setUp(): {
   readonly commands: Command[]
   readonly appender: Appender
   readonly pass: (ms?: number) => Promise<void>
-  readonly append: (value: string, wish?: Partial<AppendWish>) => Promise<unknown>
+  readonly append: (value: string, wish?: Partial<AppendRequest>) => Promise<unknown>
 } {
   const time = new VirtualTime()
   const commands: Command[] = []

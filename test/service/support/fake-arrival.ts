@@ -1,7 +1,7 @@
 /** An arrival without a door: a test writes what the caller sends, and reads what it gets. */
 import type { NitroError } from '../../../base/index.ts'
 import { codecTable } from '../../../src/platform/service/codecs/table.ts'
-import type { Arrival, CallHead, Headers, Shown } from '../../../src/platform/service/wire/arrival.ts'
+import type { InboundCall, CallHead, Headers, CallerCredentials } from '../../../src/platform/service/wire/arrival.ts'
 
 /** What the caller got. */
 export type Answer =
@@ -19,14 +19,14 @@ export interface FakeCall extends Partial<CallHead> {
   readonly input?: unknown
   /** Any number of inputs; then `input` does not count. */
   readonly inputs?: Iterable<unknown> | AsyncIterable<unknown>
-  readonly shown?: Partial<Shown>
+  readonly shown?: Partial<CallerCredentials>
   /** Makes the caller slow: called for each answer. */
   readonly onSend?: (value: unknown) => Promise<void> | undefined
 }
 
-export class FakeArrival implements Arrival {
+export class FakeArrival implements InboundCall {
   readonly head: CallHead
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   readonly input: Uint8Array | undefined
   /** What the caller got until now, of many answers. */
   readonly sent: unknown[] = []
@@ -42,7 +42,7 @@ export class FakeArrival implements Arrival {
     this.call = call
     const { codec = 'msgpack', headers = new Map<string, string>(), timeoutMs, idempotencyKey } = call
     this.head = { service, endpoint, codec, headers, timeoutMs, idempotencyKey }
-    this.shown = { remote: 'test', ...call.shown }
+    this.credentials = { remote: 'test', ...call.shown }
     this.input = call.inputs === undefined ? this.encode(call.input) : undefined
     this.answer = new Promise((resolve) => {
       this.resolve = resolve

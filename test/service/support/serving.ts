@@ -1,8 +1,8 @@
 /** Handlers in virtual time, as one app has them. */
 import { silentLogger } from '../../../base/index.ts'
 import type { Logger, LogFields } from '../../../base/index.ts'
-import { createServing } from '../../../src/platform/service/serve/create-serving.ts'
-import type { Serving, ServingOptions } from '../../../src/platform/service/serve/serving.ts'
+import { createDispatcher } from '../../../src/platform/service/serve/create-serving.ts'
+import type { Dispatcher, DispatcherOptions } from '../../../src/platform/service/serve/serving.ts'
 import { SeededRandom } from '../../../src/testing/random.ts'
 import { VirtualProcess } from '../../../src/testing/process.ts'
 import { Trace } from '../../../src/testing/trace.ts'
@@ -16,7 +16,7 @@ export interface LogLine extends LogFields {
 }
 
 export interface World {
-  readonly serving: Serving
+  readonly serving: Dispatcher
   readonly time: VirtualTime
   readonly log: LogLine[]
   /** Makes a call without waiting for its end. */
@@ -24,7 +24,7 @@ export interface World {
   call(service: string, endpoint: string, call?: FakeCall): Promise<Answer>
 }
 
-export function newWorld(options: Partial<ServingOptions> = {}): World {
+export function newWorld(options: Partial<DispatcherOptions> = {}): World {
   const time = new VirtualTime(new SeededRandom(1), new Trace())
   const { clock, scheduler } = new VirtualProcess('app', time).begin()
   const log: LogLine[] = []
@@ -33,15 +33,15 @@ export function newWorld(options: Partial<ServingOptions> = {}): World {
     (fields: LogFields, message: string): void =>
       void log.push({ ...fields, level, message })
   const logger: Logger = { ...silentLogger, debug: write('debug'), warn: write('warn'), error: write('error') }
-  const serving = createServing({
+  const serving = createDispatcher({
     clock,
     scheduler,
     limits: { callsMax: 1000, messageBytesMax: 4 * 1024 * 1024, creditBytes: 256 * 1024 },
     timeoutMs: 10_000,
     version: '1.2.3',
     codecs: [],
-    rights: { admit: ({ token }) => token },
-    around: [],
+    authorizer: { admit: ({ token }) => token },
+    interceptors: [],
     logger,
     metrics: undefined,
     ...options,

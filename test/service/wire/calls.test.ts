@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
-import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, tcpFixture, tlsFixture, unixFixture, wsFixture } from '../../net/fixtures.ts'
 import { shown } from '../../net/secured.ts'
@@ -27,7 +27,7 @@ describe.each([
   })
 
   test('a head arrives as it was sent, also when its endpoint has been called before', async () => {
-    const arrivals: Arrival[] = []
+    const arrivals: InboundCall[] = []
     const { line } = await world(
       fixture,
       (arrival) => (arrivals.push(arrival), arrival.reply(utf8('ok'), new Map([['a', 'é']]))),
@@ -47,8 +47,8 @@ describe.each([
     }
     const expected = heads.map((one) => ({ ...one, timeoutMs: one.timeoutMs === 12.5 ? 13 : one.timeoutMs }))
     expect(arrivals.map((arrival) => arrival.head)).toEqual([...expected, ...expected])
-    expect(arrivals[1]?.shown.token).toBe('abc')
-    expect(arrivals[2]?.shown.onBehalfOf).toBe('ada')
+    expect(arrivals[1]?.credentials.token).toBe('abc')
+    expect(arrivals[2]?.credentials.onBehalfOf).toBe('ada')
   })
 
   test('messages flow both ways until each side has ended', async () => {
@@ -89,7 +89,7 @@ describe.each([
 
 test('in TLS an arrival has the certificate that the caller showed, if the cluster has issued it', async () => {
   const fixture = await tlsFixture()
-  const seen: Arrival[] = []
+  const seen: InboundCall[] = []
   const { ask } = await world(fixture, (arrival) => {
     seen.push(arrival)
     echo(arrival)
@@ -97,6 +97,6 @@ test('in TLS an arrival has the certificate that the caller showed, if the clust
   await ask('hello', '')
   const { user } = await shown()
   const wanted = new X509Certificate(user.certificates).raw
-  expect(wanted.equals(seen[0]?.shown.certificate ?? new Uint8Array())).toBe(true)
+  expect(wanted.equals(seen[0]?.credentials.certificate ?? new Uint8Array())).toBe(true)
   await fixture.close()
 })

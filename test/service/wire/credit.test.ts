@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { equalBytes, utf8 } from '../../../base/index.ts'
-import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
 import { echo, head, limits, Taken, world } from './world.ts'
@@ -30,12 +30,12 @@ describe.each([
   }
 
   test('answers stop when their reader stops, other calls go on, and answers follow when it reads again', async () => {
-    let arrival: Arrival | undefined
+    let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
     const taken = new Taken()
     const call = line.call(head('many'), utf8(''), taken)
     await ask('other', '1')
-    const [sent, patience] = fill(arrival as Arrival)
+    const [sent, patience] = fill(arrival as InboundCall)
     expect(sent).toBeLessThanOrEqual(limits.creditBytes / message.length)
     expect(await ask('other', '2')).toBe('other 2')
     expect(taken.messages.length).toBe(sent)
@@ -46,13 +46,13 @@ describe.each([
   })
 
   test('inputs stop when the handler stops reading, and follow when it reads again', async () => {
-    let arrival: Arrival | undefined
+    let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
     const taken = new Taken()
     const call = line.call(head('many'), undefined, taken)
     const [sent, patience] = fill(call)
     expect(await ask('other', '1')).toBe('other 1')
-    const inputs = (arrival as Arrival).messages()
+    const inputs = (arrival as InboundCall).messages()
     for (let i = 0; i < sent; i++) expect((await fixture.until(inputs.next())).value.length).toBe(message.length)
     await fixture.until(patience)
     call.end()
@@ -60,12 +60,12 @@ describe.each([
   })
 
   test('a handler that leaves the loop over its inputs stops nobody from sending them', async () => {
-    let arrival: Arrival | undefined
+    let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
     const taken = new Taken()
     const call = line.call(head('many'), undefined, taken)
     await ask('other', '1')
-    await (arrival as Arrival).messages().return?.()
+    await (arrival as InboundCall).messages().return?.()
     for (let i = 0; i < 5; i++) await fixture.until(fill(call)[1])
     arrival?.reply(utf8('enough'), nothing)
     expect(await fixture.until(taken.done)).toBe('enough')

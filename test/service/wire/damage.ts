@@ -7,10 +7,10 @@
 import { pathToFileURL } from 'node:url'
 import { below, isNitroError, NitroError, type Random, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Session, SessionHandlers } from '../../../net/index.ts'
-import { AnsweringEnd } from '../../../src/platform/service/wire/answering.ts'
-import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
-import { CallingEnd } from '../../../src/platform/service/wire/calling.ts'
-import type { AnswerTaker, Outgoing } from '../../../src/platform/service/wire/line.ts'
+import { ServerConnection } from '../../../src/platform/service/wire/answering.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
+import { ClientConnection } from '../../../src/platform/service/wire/calling.ts'
+import type { ResponseListener, CallHandle } from '../../../src/platform/service/wire/line.ts'
 import { appHello } from '../../../src/platform/service/wire/terms.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 
@@ -85,18 +85,18 @@ export async function damage(
 function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: number }): () => number {
   const chance = (of: number): boolean => below(random, of) === 0
   const [near, far] = [new Captured(), new Captured()]
-  const arrivals: Arrival[] = []
-  const answering = new AnsweringEnd(far as unknown as Session, {
+  const arrivals: InboundCall[] = []
+  const answering = new ServerConnection(far as unknown as Session, {
     scheduler: systemScheduler,
     limits,
-    shown: { remote: 'vandal' },
+    credentials: { remote: 'vandal' },
     closed: () => {},
     take: (arrival) => arrivals.push(arrival),
   })
-  const line = new CallingEnd(near as unknown as Session, limits, systemScheduler)
-  const calls: Outgoing[] = []
+  const line = new ClientConnection(near as unknown as Session, limits, systemScheduler)
+  const calls: CallHandle[] = []
   let open = 0
-  const taker = (): AnswerTaker => {
+  const taker = (): ResponseListener => {
     let isOver = false
     const end = (): void => {
       if (isOver) throw new Error('a call ended twice')

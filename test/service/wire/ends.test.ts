@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { type NitroError, utf8 } from '../../../base/index.ts'
-import type { Arrival } from '../../../src/platform/service/wire/arrival.ts'
-import { dialLine, openCallPort } from '../../../src/platform/service/wire/port.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
+import { dialApp, openCallPort } from '../../../src/platform/service/wire/port.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
 import { seededRandom } from '../../net/schedulers.ts'
@@ -20,7 +20,7 @@ describe.each([
   afterEach(() => fixture.close())
 
   test('a caller that leaves ends the other side at once, and hears nothing more', async () => {
-    let arrival: Arrival | undefined
+    let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
     const taken = new Taken()
     const call = line.call(head('many'), undefined, taken)
@@ -45,7 +45,7 @@ describe.each([
   })
 
   test('a retired line lets the calls under way end, and then closes', async () => {
-    let arrival: Arrival | undefined
+    let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'slow' ? (arrival = one) : echo(one)))
     const slow = new Taken()
     line.call(head('slow'), utf8(''), slow)
@@ -110,7 +110,7 @@ describe.each([
   })
 
   test('more calls under way than one link may have are refused before any handler sees them', async () => {
-    const held: Arrival[] = []
+    const held: InboundCall[] = []
     const { line } = await world(fixture, (arrival) => held.push(arrival), { callsMax: 3 })
     const all = Array.from({ length: 5 }, () => new Taken())
     for (const taken of all) line.call(head('hold'), utf8(''), taken)
@@ -121,7 +121,7 @@ describe.each([
   })
 
   test('a drain lets calls under way end, and answers those that were sent before the caller heard of it', async () => {
-    const held: Arrival[] = []
+    const held: InboundCall[] = []
     const { line, port, ask } = await world(fixture, (arrival) =>
       arrival.head.endpoint === 'hold' ? held.push(arrival) : echo(arrival),
     )
@@ -151,7 +151,7 @@ describe.each([
   test('twelve restarts under load fail no call', async () => {
     const common = { scheduler: fixture.scheduler, random: seededRandom(1), limits }
     const start = () => openCallPort(fixture.server, fixture.address, { ...common, take: echo })
-    const dial = (to: string) => dialLine(fixture.client, to, { ...common, timeoutMs: 5_000 })
+    const dial = (to: string) => dialApp(fixture.client, to, { ...common, timeoutMs: 5_000 })
     let port = await fixture.until(start())
     let line = await fixture.until(dial(port.address))
     const outcomes = new Set<string>()

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { ByteWriter, type NitroError, serviceFrames, utf8 } from '../../../base/index.ts'
 import { acceptSession, clientHello, connectSession, type Hello, type Session } from '../../../net/index.ts'
-import { dialLine } from '../../../src/platform/service/wire/port.ts'
-import type { Outlet } from '../../../src/platform/service/wire/outlet.ts'
-import { Sending } from '../../../src/platform/service/wire/window.ts'
+import { dialApp } from '../../../src/platform/service/wire/port.ts'
+import type { SendQueue } from '../../../src/platform/service/wire/outlet.ts'
+import { SendWindow } from '../../../src/platform/service/wire/window.ts'
 import { appHello } from '../../../src/platform/service/wire/terms.ts'
 import { codeOf, type TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
@@ -26,8 +26,8 @@ test('whatever happens to frames on their way, an end refuses what it can not re
 })
 
 test('nobody can give more credit than was used', () => {
-  const outlet = { isFull: false, writer: new ByteWriter(), send: () => undefined } as unknown as Outlet
-  const sending = new Sending({ outlet, id: 1 }, 1_000, 1_000)
+  const outlet = { isFull: false, writer: new ByteWriter(), send: () => undefined } as unknown as SendQueue
+  const sending = new SendWindow({ sendQueue: outlet, id: 1 }, 1_000, 1_000)
   void sending.send(new Uint8Array(100))
   expect(() => sending.granted(100)).not.toThrow()
   expect(() => sending.granted(1_000)).toThrow(expect.objectContaining({ code: 'MalformedFrame' }))
@@ -77,7 +77,7 @@ describe.each([
       }),
     )
     const common = { scheduler: fixture.scheduler, random: seededRandom(1), limits, timeoutMs }
-    const line = await fixture.until(dialLine(fixture.client, listener.address, common))
+    const line = await fixture.until(dialApp(fixture.client, listener.address, common))
     const taken = new Taken()
     line.call(head('hello'), utf8(''), taken)
     expect(await fixture.until(taken.done)).toBe('ConnectionClosed')
@@ -105,7 +105,7 @@ describe.each([
       }),
     )
     const common = { scheduler: fixture.scheduler, random: seededRandom(1), limits, timeoutMs }
-    expect(await fixture.until(codeOf(dialLine(fixture.client, listener.address, common)))).toBe('InvalidArgument')
+    expect(await fixture.until(codeOf(dialApp(fixture.client, listener.address, common)))).toBe('InvalidArgument')
     expect(reasons).toEqual(['this address belongs to a node of a cluster, not to an app'])
   })
 })

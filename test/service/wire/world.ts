@@ -2,9 +2,9 @@
 import { text, utf8 } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
 import type { ServiceLimits } from '../../../src/platform/service/api.ts'
-import type { Arrival, CallHead, Headers, TakeCall } from '../../../src/platform/service/wire/arrival.ts'
-import type { AnswerTaker, Line } from '../../../src/platform/service/wire/line.ts'
-import { type CallPort, dialLine, openCallPort } from '../../../src/platform/service/wire/port.ts'
+import type { InboundCall, CallHead, Headers, CallListener } from '../../../src/platform/service/wire/arrival.ts'
+import type { ResponseListener, RpcConnection } from '../../../src/platform/service/wire/line.ts'
+import { type CallPort, dialApp, openCallPort } from '../../../src/platform/service/wire/port.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 
@@ -21,7 +21,7 @@ export const head = (endpoint: string, more: Partial<CallHead> = {}): CallHead =
 })
 
 /** Collects what a call brings back. */
-export class Taken implements AnswerTaker {
+export class Taken implements ResponseListener {
   readonly messages: Uint8Array[] = []
   readonly done: Promise<string>
   headers: Headers | undefined
@@ -56,19 +56,19 @@ export class Taken implements AnswerTaker {
 
 export interface World {
   readonly port: CallPort
-  readonly line: Line
+  readonly line: RpcConnection
   /** Calls with one text, and waits for the end. */
   ask(endpoint: string, input: string): Promise<string>
 }
 
 export async function world(
   fixture: TransportFixture,
-  take: TakeCall,
+  take: CallListener,
   bounds: Partial<ServiceLimits> = {},
 ): Promise<World> {
   const common = { scheduler: fixture.scheduler, random: seededRandom(1), limits: { ...limits, ...bounds } }
   const port = await fixture.until(openCallPort(fixture.server, fixture.address, { ...common, take }))
-  const line = await fixture.until(dialLine(fixture.client, port.address, { ...common, timeoutMs: 5_000 }))
+  const line = await fixture.until(dialApp(fixture.client, port.address, { ...common, timeoutMs: 5_000 }))
   return {
     port,
     line,
@@ -81,6 +81,6 @@ export async function world(
 }
 
 /** Answers each call with its endpoint and its input. */
-export const echo = (arrival: Arrival): void => {
+export const echo = (arrival: InboundCall): void => {
   arrival.reply(utf8(`${arrival.head.endpoint} ${text(arrival.input ?? new Uint8Array())}`), new Map())
 }

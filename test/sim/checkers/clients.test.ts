@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { AcknowledgedKept } from '../../../src/testing/checkers/acknowledged-kept.ts'
 import type { Checker, Final, Report } from '../../../src/testing/checkers/checker.ts'
 import { CommittedIsDurable } from '../../../src/testing/checkers/committed-is-durable.ts'
-import { Committed } from '../../../src/testing/checkers/committed.ts'
+import { CommittedEntries } from '../../../src/testing/checkers/committed.ts'
 import { ExactlyOnce } from '../../../src/testing/checkers/exactly-once.ts'
 import { MemberLogs } from '../../../src/testing/checkers/member-logs.ts'
 import { RepliesAfterDurability } from '../../../src/testing/checkers/replies-after-durability.ts'
@@ -104,7 +104,7 @@ test('two increments that were told one sum, and a sum above their number, are f
 test('an acknowledgement is right when the entry is committed, and found when it is not', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const committed = new Committed(logs)
+  const committed = new CommittedEntries(logs)
   const durable = new CommittedIsDurable(logs, () => undefined)
   const checker = new RepliesAfterDurability(committed, durable, (what) => found.push(what))
   const history = new History({ began: () => undefined, ended: (one) => checker.ended(one) })
@@ -131,7 +131,7 @@ test('an acknowledgement is right when the entry is committed, and found when it
 test('a write of an entry that its node did not apply to the end is judged when another has, by what was committed before', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const committed = new Committed(logs)
+  const committed = new CommittedEntries(logs)
   const durable = { highest: 2 }
   const checker = new RepliesAfterDurability(committed, durable as CommittedIsDurable, (what) => found.push(what))
   const history = new History({ began: () => undefined, ended: (one) => checker.ended(one) })
@@ -149,7 +149,7 @@ test('a write is committed if its leader counted the last copy and was deposed b
   const found: string[] = []
   const logs = new MemberLogs()
   const durable = new CommittedIsDurable(logs, (what) => found.push(what))
-  const committed = new Committed(logs)
+  const committed = new CommittedEntries(logs)
   const checker = new RepliesAfterDurability(committed, durable, (what) => found.push(what))
   const history = new History({ began: () => undefined, ended: (one) => checker.ended(one) })
   for (const id of [1, 2, 3])

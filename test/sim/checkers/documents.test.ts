@@ -13,7 +13,7 @@ import type { DocumentFact } from '../../../src/testing/checkers/documents/facts
 import { FoldsKeepValues } from '../../../src/testing/checkers/documents/folds-keep.ts'
 import { DocumentLog } from '../../../src/testing/checkers/documents/log.ts'
 import { markChange } from '../../../src/testing/checkers/documents/marks.ts'
-import { RefusedChangesAreTold } from '../../../src/testing/checkers/documents/refused-told.ts'
+import { RefusalsReported } from '../../../src/testing/checkers/documents/refused-told.ts'
 import { must } from '../../crdt/support.ts'
 import { entry } from './reports.ts'
 
@@ -43,7 +43,7 @@ class World {
   readonly converge = this.log.add(new DocumentsConverge(this.log, this.report))
   readonly once = this.log.add(new ChangesCountOnce(this.report))
   readonly anchored = new AnchoredChangesStay(this.log, this.report)
-  readonly refused = new RefusedChangesAreTold(this.log, this.report)
+  readonly refused = new RefusalsReported(this.log, this.report)
   readonly deleted = this.log.add(new DeletedDocumentsStay(this.report))
   readonly folds = this.log.add(new FoldsKeepValues(this.report))
   private revision = 0

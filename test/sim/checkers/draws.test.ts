@@ -5,9 +5,9 @@ import { noCeremony } from '../../../execution/draws/ceremony.ts'
 import { nodeCrypto } from '../../../src/storage/index.ts'
 import { DrawLog, thresholdFor } from '../../../src/testing/checkers/draws/log.ts'
 import { fewAreNotEnough, honestDealersStay } from '../../../src/testing/checkers/draws/rounds.ts'
-import { PartsWait, SecretsAreErased } from '../../../src/testing/checkers/draws/secrets.ts'
-import { KeyStays, OneValue, falseIn } from '../../../src/testing/checkers/draws/values.ts'
-import { Disks } from '../../../src/testing/draws/disks.ts'
+import { NoPartBeforeCommit, SecretsAreErased } from '../../../src/testing/checkers/draws/secrets.ts'
+import { KeyStays, OneValue, drawError } from '../../../src/testing/checkers/draws/values.ts'
+import { ShareInspector } from '../../../src/testing/draws/disks.ts'
 import { signatureOf, simulatedSharing } from '../../../src/testing/draws/sharing.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import { seedOf } from '../../compliance/sharing.ts'
@@ -50,10 +50,10 @@ test('one value for a name: a second value or proof is reported', () => {
 
 test('draws are true: the key, the signature and the value must all be right', () => {
   const keys = [hex(key)]
-  expect(falseIn('a', drawOf('a'), keys)).toBeUndefined()
-  expect(falseIn('a', drawOf('a', otherKey), keys)).toMatch(/key that the log never had/)
-  expect(falseIn('a', drawOf('b'), keys)).toMatch(/false signature/)
-  expect(falseIn('a', { ...drawOf('a'), value: drawOf('b').value }, keys)).toMatch(/not the hash/)
+  expect(drawError('a', drawOf('a'), keys)).toBeUndefined()
+  expect(drawError('a', drawOf('a', otherKey), keys)).toMatch(/key that the log never had/)
+  expect(drawError('a', drawOf('b'), keys)).toMatch(/false signature/)
+  expect(drawError('a', { ...drawOf('a'), value: drawOf('b').value }, keys)).toMatch(/not the hash/)
 })
 
 describe('the key stays', () => {
@@ -77,7 +77,7 @@ describe('the key stays', () => {
 
 test('no part before the commit: a name counts once some node has applied it, also if that node forgets it', () => {
   const log = new DrawLog()
-  const parts = new PartsWait(log, report)
+  const parts = new NoPartBeforeCommit(log, report)
   const having = (...names: string[]): Machine =>
     ({ draws: { version: 0, has: (name: string) => names.includes(name) } }) as unknown as Machine
   log.applied('n1', entry(1, 1), having('a'))
@@ -139,7 +139,7 @@ describe('honest dealers stay, where member 3 cheats', () => {
 
 test('draws come: only damage that leaves fewer than a threshold of shares excuses a lost key', async () => {
   const three = cluster(3, { seed: 1 })
-  const disks = new Disks(three, 0)
+  const disks = new ShareInspector(three, 0)
   three.startAll()
   await three.until(() => three.converged(), 10_000)
   await three.answer(three.node('n1')!.draws.key())

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { Committed } from '../../../src/testing/checkers/committed.ts'
+import { CommittedEntries } from '../../../src/testing/checkers/committed.ts'
 import { ElectionSafety } from '../../../src/testing/checkers/election-safety.ts'
 import { LeaderCompleteness } from '../../../src/testing/checkers/leader-completeness.ts'
 import { MemberLogs } from '../../../src/testing/checkers/member-logs.ts'
-import { PromisesBeforeAnswers } from '../../../src/testing/checkers/promises-before-answers.ts'
+import { PersistBeforeSend } from '../../../src/testing/checkers/promises-before-answers.ts'
 import { StableLeader } from '../../../src/testing/checkers/stable-leader.ts'
 import { entries, entry, machine, member, message, ready } from './reports.ts'
 
@@ -42,7 +42,7 @@ test('a leader without the votes of a majority on disk is found; those who are i
 function newLeader(byTerm: number, term: number, ...terms: number[]): string[] {
   const found: string[] = []
   const logs = new MemberLogs()
-  const committed = new Committed(logs)
+  const committed = new CommittedEntries(logs)
   const checker = new LeaderCompleteness(logs, committed, (what) => found.push(what))
   logs.opened('n1', member(1, { term: byTerm }))
   for (const one of entries(1, 1, 2)) committed.applied('n1', one, machine(one.index))
@@ -66,7 +66,7 @@ test('a leader elected late may lack what leaders of later terms committed', () 
 test('a leader whose log begins after committed entries is complete', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const committed = new Committed(logs)
+  const committed = new CommittedEntries(logs)
   const checker = new LeaderCompleteness(logs, committed, (what) => found.push(what))
   logs.opened('n1', member(1, { term: 2 }))
   for (const one of entries(1, 1, 2)) committed.applied('n1', one, machine(one.index))
@@ -78,14 +78,14 @@ test('a leader whose log begins after committed entries is complete', () => {
 })
 
 function promises(disk: Parameters<typeof member>[1]): {
-  checker: PromisesBeforeAnswers
+  checker: PersistBeforeSend
   logs: MemberLogs
   found: string[]
 } {
   const found: string[] = []
   const logs = new MemberLogs()
   logs.opened('n1', member(1, disk))
-  return { checker: new PromisesBeforeAnswers(logs, (what) => found.push(what)), logs, found }
+  return { checker: new PersistBeforeSend(logs, (what) => found.push(what)), logs, found }
 }
 
 test('a vote that leaves before it is on disk is found, for others, for itself and in requests', () => {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import type { Entry } from '../../../consensus/index.ts'
 import { CommittedIsDurable } from '../../../src/testing/checkers/committed-is-durable.ts'
-import { Committed } from '../../../src/testing/checkers/committed.ts'
+import { CommittedEntries } from '../../../src/testing/checkers/committed.ts'
 import { CountedCopiesExist } from '../../../src/testing/checkers/counted-copies-exist.ts'
 import { LeaderAppendOnly } from '../../../src/testing/checkers/leader-append-only.ts'
 import { LogMatching } from '../../../src/testing/checkers/log-matching.ts'
 import { MemberLogs } from '../../../src/testing/checkers/member-logs.ts'
-import { WrittenStays } from '../../../src/testing/checkers/written-stays.ts'
+import { LogDurability } from '../../../src/testing/checkers/written-stays.ts'
 import type { FakeVoters } from './reports.ts'
 import { entries, entry, machine, member, message, ready } from './reports.ts'
 
@@ -155,7 +155,7 @@ function reopens(
 ): string[] {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new WrittenStays(logs, new Committed(logs), (what) => found.push(what))
+  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what))
   logs.opened('n1', member(1, { ...before, entries: entries(...before.terms) }))
   checker.opened('n1')
   if (underWay.length > 0) logs.handsOut('n1', ready({ entries: underWay }))
@@ -185,8 +185,8 @@ test('a write that was under way may have replaced entries, or not; nothing else
 function beginsAfterSecond(terms: readonly number[], baseTerm: number, applied?: number): string {
   const found: string[] = []
   const logs = new MemberLogs()
-  const committed = new Committed(logs)
-  const checker = new WrittenStays(logs, committed, (what) => found.push(what))
+  const committed = new CommittedEntries(logs)
+  const checker = new LogDurability(logs, committed, (what) => found.push(what))
   if (applied !== undefined) committed.applied('n2', entry(2, applied), machine(2))
   logs.opened('n1', member(1, { entries: entries(...terms) }))
   logs.opened('n1', member(1, { base: 2, baseTerm }))
@@ -206,7 +206,7 @@ test('a log may begin anew after a committed entry that it did not have, and dro
 test('a write that was reported is under way no more', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new WrittenStays(logs, new Committed(logs), (what) => found.push(what))
+  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what))
   logs.opened('n1', member(1, { entries: entries(1, 1) }))
   logs.handsOut('n1', ready({ entries: [entry(2, 2), entry(3, 2)] }))
   logs.written('n1', { entries: [entry(2, 2), entry(3, 2)] })
@@ -218,7 +218,7 @@ test('a write that was reported is under way no more', () => {
 test('a log that cannot be opened is found, unless a fault damaged the disk', () => {
   const found: string[] = []
   const logs = new MemberLogs()
-  const checker = new WrittenStays(logs, new Committed(logs), (what) => found.push(what))
+  const checker = new LogDurability(logs, new CommittedEntries(logs), (what) => found.push(what))
   checker.failed('n1', 'DiskFailed')
   checker.damaged('n2')
   checker.failed('n2', 'LogDamaged')

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { encodeValue, utf8 } from '../../../base/index.ts'
-import { ModuleAnswers } from '../../../src/testing/checkers/modules/answers.ts'
+import { ModuleResultChecker } from '../../../src/testing/checkers/modules/answers.ts'
 import type { Request } from '../../../src/testing/checkers/modules/answers.ts'
 import { ModuleLog } from '../../../src/testing/checkers/modules/log.ts'
 import { probe } from '../../../src/testing/modules/probe.ts'
-import type { Found } from '../../../src/testing/modules/probe.ts'
+import type { ProbeResult } from '../../../src/testing/modules/probe.ts'
 
 /**
  * Edition 1 is active from 1,000 on and edition 2 from 3,000; call 1 took effect at revision 2, and the log is at
@@ -13,7 +13,7 @@ import type { Found } from '../../../src/testing/modules/probe.ts'
 class Story {
   readonly found: string[] = []
   readonly log = new ModuleLog((property, what) => this.found.push(`${property}: ${what}`))
-  readonly answers = new ModuleAnswers(this.log, (property, what) => this.found.push(`${property}: ${what}`))
+  readonly answers = new ModuleResultChecker(this.log, (property, what) => this.found.push(`${property}: ${what}`))
 
   constructor() {
     this.deploy(0, 1, 1_000)
@@ -34,7 +34,7 @@ class Story {
     this.write(time, { ...Object.fromEntries(own), ...others })
   }
 
-  answer(request: Partial<Request>, found: Partial<Found> = {}): void {
+  answer(request: Partial<Request>, found: Partial<ProbeResult> = {}): void {
     const usual = { count: 1, edition: 1, revision: 3, time: 2_999, global: 0, zero: 0, fill: 0, nan: 0x7fc0_0000 }
     this.answers.got({ ...query, ...request }, { found: { ...usual, ...found } })
   }

@@ -7,13 +7,13 @@ import {
   releaseKey,
   wantedKey,
 } from '../../../src/platform/runner/codec.ts'
-import type { Progress, Wanted } from '../../../src/platform/runner/codec.ts'
+import type { Progress, DesiredState } from '../../../src/platform/runner/codec.ts'
 import type { KeyedRecord } from '../../../src/testing/checkers/facts.ts'
 import type { OneHistory } from '../../../src/testing/checkers/one-history.ts'
 import { OnlyLeaderPlans, plannerWallMs } from '../../../src/testing/checkers/runners/leader-plans.ts'
 import { SingleRunsOnce } from '../../../src/testing/checkers/runners/single-once.ts'
-import { StrangersLeftAlone } from '../../../src/testing/checkers/runners/strangers.ts'
-import { unwanted } from '../../../src/testing/checkers/runners/wanted-runs.ts'
+import { UnrelatedProcessesUntouched } from '../../../src/testing/checkers/runners/strangers.ts'
+import { desiredStateMismatch } from '../../../src/testing/checkers/runners/wanted-runs.ts'
 import type { SyncLog } from '../../../src/testing/checkers/sync/log.ts'
 import { wanted } from '../../runner/plan/values.ts'
 
@@ -33,7 +33,7 @@ test('a single service may begin when it has ended, and not before', () => {
 
 test('a runner may adopt as many processes as it has, and may signal no stranger', () => {
   const found: string[] = []
-  const checker = new StrangersLeftAlone((what) => found.push(what))
+  const checker = new UnrelatedProcessesUntouched((what) => found.push(what))
   checker.told({ kind: 'runner began', machine: 'm1', running: 2, adopted: 2 })
   expect(found).toEqual([])
   for (const adopted of [1, 3]) checker.told({ kind: 'runner began', machine: 'm1', running: 2, adopted })
@@ -59,7 +59,7 @@ test('a placement of the first planner may enter the log until the second is ele
 })
 
 /** Release 1 works and release 2 does not; m3 is drained. `running` has the code on each machine. */
-function judged(changes: Partial<Wanted>, state: Progress['state'], ...running: readonly (readonly string[])[]) {
+function judged(changes: Partial<DesiredState>, state: Progress['state'], ...running: readonly (readonly string[])[]) {
   const values = new Map<string, object>([
     [wantedKey(shop), wanted({ instances: 2, ...changes })],
     [progressKey(shop), { revision: 1, state, good: 1 }],
@@ -74,7 +74,7 @@ function judged(changes: Partial<Wanted>, state: Progress['state'], ...running: 
     labels: {},
     starts: (running[at] ?? []).map((code) => ({ service: 'default/shop', code, isReady: true })),
   }))
-  return unwanted({ get, revision: 1 }, shop, machines)
+  return desiredStateMismatch({ get, revision: 1 }, shop, machines)
 }
 
 test('what runs in the end is right if it is what is wanted, or the good release in place of one that does not work', () => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import type { CallEnded, ServiceFact } from '../../../src/testing/checkers/services/facts.ts'
-import { InstancesAreTrue } from '../../../src/testing/checkers/services/instances-true.ts'
+import { InstancesMatchRegistry } from '../../../src/testing/checkers/services/instances-true.ts'
 import { KeyedEffectsOnce, effectsPrefix } from '../../../src/testing/checkers/services/keyed-effects.ts'
 import { RestartsFailNoCall } from '../../../src/testing/checkers/services/restarts.ts'
 import { RunsOnce } from '../../../src/testing/checkers/services/runs-once.ts'
@@ -131,7 +131,7 @@ test('a list of instances is that of the registry at its revision, and in the en
     [`${key}i1`, undefined],
   ])
   const found: string[] = []
-  const checker = new InstancesAreTrue(history, (what) => found.push(what))
+  const checker = new InstancesMatchRegistry(history, (what) => found.push(what))
   const list = (revision: number, ids: string[], isLive = true): void =>
     checker.told({
       kind: 'instances listed',

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
-import { CertificatesEnd } from '../../../src/testing/checkers/certificates-end.ts'
+import { CertificateValidity } from '../../../src/testing/checkers/certificates-end.ts'
 import { EncryptionIsRequired } from '../../../src/testing/checkers/encryption-required.ts'
-import { MembersProve } from '../../../src/testing/checkers/members-prove.ts'
-import type { Said } from '../../../src/testing/checkers/said.ts'
+import { MemberAuthentication } from '../../../src/testing/checkers/members-prove.ts'
+import type { SentFrame } from '../../../src/testing/checkers/said.ts'
 import { SeededRandom } from '../../../src/testing/random.ts'
 import { simulatedCertificates } from '../../../src/testing/trust/certificates.ts'
 import { entry } from './reports.ts'
@@ -17,7 +17,7 @@ const [hello, refusal, message, hint] = [
 ].map((bytes) => Uint8Array.from(bytes)) as [Uint8Array, Uint8Array, Uint8Array, Uint8Array]
 const machine = (trust: object): Machine => ({ trust: { isRevoked: () => false, ...trust } }) as unknown as Machine
 
-const said = ([version = 0, kind = 0]: Uint8Array, nowMs: number, security?: LinkSecurity, awakeMs = 0): Said => ({
+const said = ([version = 0, kind = 0]: Uint8Array, nowMs: number, security?: LinkSecurity, awakeMs = 0): SentFrame => ({
   version,
   kind,
   security,
@@ -28,7 +28,7 @@ const said = ([version = 0, kind = 0]: Uint8Array, nowMs: number, security?: Lin
 
 test('messages that go through a man in the middle are found, and a welcome for a thief; handshakes are not', () => {
   const found: string[] = []
-  const checker = new MembersProve((what) => found.push(what))
+  const checker = new MemberAuthentication((what) => found.push(what))
   for (const frame of [hello, refusal, hint]) checker.passed({ from: 'n1', to: 'n2', frame })
   checker.passed({ from: 'n1', to: 'n2', frame: refusal, isPretended: true })
   expect(found).toEqual([])
@@ -72,7 +72,7 @@ test('void certificates that open a door are found, and revoked ones that keep i
   const certificate = await certificates.issue(authority, wish)
   const shown = (): LinkSecurity => ({ binding: new Uint8Array(32), certificates: [certificate], isIssued: true })
   const found: string[] = []
-  const checker = new CertificatesEnd((what) => found.push(what))
+  const checker = new CertificateValidity((what) => found.push(what))
   const open = shown()
   checker.loaded('n1', machine({}))
   checker.said('n1', said(hello, 2_000, open))

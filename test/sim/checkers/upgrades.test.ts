@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import { encodeConfiguration } from '../../../src/replica/index.ts'
 import type { Member } from '../../../src/replica/index.ts'
-import { FirstKeysCount } from '../../../src/testing/checkers/first-keys-count.ts'
-import { FlagsWait } from '../../../src/testing/checkers/flags-wait.ts'
+import { StableMemberKeys } from '../../../src/testing/checkers/first-keys-count.ts'
+import { FlagActivation } from '../../../src/testing/checkers/flags-wait.ts'
 import { entry } from './reports.ts'
 
 const member = (id: number, key?: number): Member => ({
@@ -42,7 +42,7 @@ function machine(
 test('a flag that comes into force while a member runs a release without it is found; one that is down does not count', () => {
   const run = (offerOfSecond: number[], isDown = false): string[] => {
     const found: string[] = []
-    const checker = new FlagsWait((what) => found.push(what))
+    const checker = new FlagActivation((what) => found.push(what))
     const both = [member(1), member(2)]
     checker.loaded('n1', machine(1, both, [1, 2]))
     checker.loaded('n2', machine(1, both, offerOfSecond))
@@ -59,7 +59,7 @@ test('a flag that comes into force while a member runs a release without it is f
 test('other keys of a member are found, unless it is alone or its successor has them', () => {
   const run = (...tables: Member[][]): string[] => {
     const found: string[] = []
-    const checker = new FirstKeysCount((what) => found.push(what))
+    const checker = new StableMemberKeys((what) => found.push(what))
     for (const [at, members] of tables.entries()) checker.applied('n1', entry(at + 1, 1), machine(at + 1, members))
     return found
   }

@@ -3,7 +3,7 @@ import type { MeshFacts } from './runs.ts'
 
 const titles = { loss: 'at 30 % loss', faults: 'with partitions, pauses and kills', hour: 'for an hour at 5 % loss' }
 
-export function meshEvidence(all: readonly MeshFacts[]): string[] {
+export function meshSummary(all: readonly MeshFacts[]): string[] {
   const sizes = [...new Set(all.map(({ size }) => size))].sort((a, b) => a - b)
   return sizes.flatMap((size) => linesOf(size, all))
 }

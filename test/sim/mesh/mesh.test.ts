@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { loudest } from '../../../examples/mesh/loudest.ts'
 import { silentMetrics } from '../../../base/index.ts'
 import { Members } from '../../../net/gossip/members.ts'
-import type { Card } from '../../../net/gossip/members.ts'
+import type { MemberRecord } from '../../../net/gossip/members.ts'
 import { Neighbours } from '../../../net/gossip/neighbours.ts'
 import { virtualMesh } from '../../../src/testing/virtual-mesh.ts'
 import { MeshChecks, View } from './checks.ts'
@@ -52,7 +52,7 @@ test('a message goes neither to those who have offered it, nor to its origin aft
 })
 
 test('in a large mesh the changes of links within a tick make one card', () => {
-  const own: Card = { type: 'alive', id: 'a', version: 1, address: '', label: '', protocols: [], links: [] }
+  const own: MemberRecord = { type: 'alive', id: 'a', version: 1, address: '', label: '', protocols: [], links: [] }
   const members = new Members(own, new Neighbours(silentMetrics, ignore), {
     joined: ignore,
     gone: ignore,

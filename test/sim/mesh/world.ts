@@ -5,7 +5,7 @@
 import { assert, silentMetrics } from '../../../base/index.ts'
 import { loudest } from '../../../examples/mesh/loudest.ts'
 import { Gossip } from '../../../net/gossip/gossip.ts'
-import type { Linked } from '../../../net/gossip/gossip.ts'
+import type { LinkEvents } from '../../../net/gossip/gossip.ts'
 import { readFrame } from '../../../net/gossip/messages.ts'
 import type { Message } from '../../../net/gossip/messages.ts'
 import { VirtualProcess } from '../../../src/testing/process.ts'
@@ -23,11 +23,11 @@ export interface Member extends View {
 }
 
 /** One direction of a link. */
-interface Way {
+interface LinkDirection {
   readonly from: Member
   readonly to: Member
-  receiver?: Linked
-  back?: Way
+  receiver?: LinkEvents
+  back?: LinkDirection
   lastMs: number
   bytes: number
 }
@@ -43,7 +43,7 @@ export class World {
   readonly random: SeededRandom
   readonly time: VirtualTime
   readonly checks: MeshChecks
-  readonly ways = new Set<Way>()
+  readonly ways = new Set<LinkDirection>()
   living: Member[] = []
   /** The share of frames that are dropped, and of dials that fail. */
   loss = 0
@@ -75,7 +75,7 @@ export class World {
       address,
       label: address,
       join: ['m0', 'm1'],
-      isGuest: false,
+      dialsJoinOnly: false,
       protocols: [loudest],
       random: random.split(id),
       metrics: silentMetrics,
@@ -123,8 +123,8 @@ export class World {
       const to = this.living.find((one) => one.address === address && !one.host.paused)
       if (to === undefined || this.stallMs(from, to) + this.stallMs(to, from) > 0 || this.random.chance(this.loss))
         return from.life.enter('timeout', dialTimeoutMs, () => from.gossip.dialed(address, undefined))
-      const there: Way = { from, to, lastMs: 0, bytes: 0 }
-      const back: Way = { ...there, from: to, to: from, back: there }
+      const there: LinkDirection = { from, to, lastMs: 0, bytes: 0 }
+      const back: LinkDirection = { ...there, from: to, to: from, back: there }
       there.back = back
       there.receiver = this.link(back, false)
       back.receiver = this.link(there, true)
@@ -132,7 +132,7 @@ export class World {
     })
   }
 
-  private link(way: Way, isDialed: boolean): Linked {
+  private link(way: LinkDirection, isDialed: boolean): LinkEvents {
     this.ways.add(way)
     const send = (frame: Uint8Array): boolean => {
       if (this.ways.has(way)) this.send(way, frame)
@@ -141,7 +141,7 @@ export class World {
     return way.from.gossip.link({ id: way.to.id, isDialed, wire: { send, close: () => this.close(way) } })
   }
 
-  private send(way: Way, frame: Uint8Array): void {
+  private send(way: LinkDirection, frame: Uint8Array): void {
     const { checks, time } = this
     const { from, to } = way
     const messages = this.isFormed ? readFrame(frame) : []
@@ -158,11 +158,11 @@ export class World {
     })
   }
 
-  private close(way: Way): void {
+  private close(way: LinkDirection): void {
     if (this.ways.delete(way)) this.carry(way, () => way.receiver?.closed())
   }
 
-  private carry(way: Way, arrive: () => void): void {
+  private carry(way: LinkDirection, arrive: () => void): void {
     const { nowMs } = this.time
     way.lastMs = Math.max(way.lastMs + 0.001, nowMs + this.stallMs(way.from, way.to) + this.random.between(1, 20))
     way.to.life.enter('frame', way.lastMs - nowMs, arrive)

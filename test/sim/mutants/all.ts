@@ -4,7 +4,7 @@ import { documents } from './documents.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
 import { holders } from './holders.ts'
-import { liars } from './liars.ts'
+import { bft } from './liars.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
 import { members } from './members.ts'
@@ -17,7 +17,7 @@ import { replication } from './replication.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
 import { services } from './services.ts'
-import { states } from './states.ts'
+import { stateTransfer } from './states.ts'
 import { streams } from './streams.ts'
 import { trust } from './trust.ts'
 import { watches } from './watches.ts'
@@ -43,6 +43,6 @@ export const mutants: readonly Mutant[] = [
   ...draws,
   ...modules,
   ...mesh,
-  ...liars,
-  ...states,
+  ...bft,
+  ...stateTransfer,
 ]

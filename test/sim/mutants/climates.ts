@@ -5,7 +5,7 @@
 import type { Knobs } from '../../../src/testing/knobs.ts'
 import { drawClimates } from './draw-climates.ts'
 import { moduleClimates } from './module-climates.ts'
-import { guestClimates } from './guest-climates.ts'
+import { appClimates } from './guest-climates.ts'
 import { runnerClimates } from './runner-climates.ts'
 import { dense, only, steady } from './weather.ts'
 
@@ -354,7 +354,7 @@ export const climates = {
     },
     weights: only({}),
   },
-  ...guestClimates,
+  ...appClimates,
   ...runnerClimates,
   ...drawClimates,
   ...moduleClimates,

@@ -159,10 +159,10 @@ export const disk: readonly Mutant[] = [
       },
       {
         file: 'src/storage/values/separated.ts',
-        find: 'places[at])\n    await this.removeUnused()\n',
+        find: 'locations[at])\n    await this.removeUnused()\n',
         // Power is lost only at durability points, so the patch adds one between the two steps.
         replace:
-          'places[at])\n    await this.removeUnused()\n' +
+          'locations[at])\n    await this.removeUnused()\n' +
           "    this.ports.hook('state:after-values')\n    await this.kv.batch(stored, options)\n",
       },
     ],

@@ -74,7 +74,7 @@ export const documents: readonly Mutant[] = [
       // Also removes a second guard, which would prevent the bug by itself.
       {
         file: 'crdt/doc/redo.ts',
-        find: '    const first = Math.max(start, names.countOf(this.from.replica))\n',
+        find: '    const first = Math.max(start, ids.countOf(this.from.replica))\n',
         replace: '    const first = start\n',
       },
     ],
@@ -110,8 +110,8 @@ export const documents: readonly Mutant[] = [
       },
       {
         file: 'crdt/doc/ledger.ts',
-        find: '    if (seq > next)\n      throw refused({ rid, seq }',
-        replace: '    if (seq > next && this.forgets)\n      throw refused({ rid, seq }',
+        find: '    if (seq > next)\n      throw compactedEventError(',
+        replace: '    if (seq > next && this.forgets)\n      throw compactedEventError(',
       },
     ],
     breaks: ['documents converge'],
@@ -125,10 +125,10 @@ export const documents: readonly Mutant[] = [
         file: 'src/documents/live.ts',
         find: '    const error = goneError()\n    this.end = error\n',
         replace:
-          '    if (this.anchoring.changes.size > 0) {\n' +
+          '    if (this.pipeline.changes.size > 0) {\n' +
           '      const nothing = { created: 0, changed: 0, lease: 0, base: undefined, updates: [], more: false }\n' +
           '      const state = { ...nothing, revision: this.reached }\n' +
-          "      return void import('./renewal.ts').then(({ renew }) => renew(this.anchoring, state))\n" +
+          "      return void import('./renewal.ts').then(({ rebuildCopy }) => rebuildCopy(this.pipeline, state))\n" +
           '    }\n' +
           '    const error = goneError()\n    this.end = error\n',
       },
@@ -145,7 +145,7 @@ export const documents: readonly Mutant[] = [
         find: '    const { created } = this\n    try {\n',
         replace:
           '    const { created } = this\n' +
-          '    for (const { receipts } of parcel.changes) for (const receipt of receipts) receipt.settle(owner.revision())\n' +
+          '    for (const { receipts } of request.changes) for (const receipt of receipts) receipt.settle(owner.revision())\n' +
           '    try {\n',
       },
     ],
@@ -159,7 +159,7 @@ export const documents: readonly Mutant[] = [
       {
         file: 'src/documents/device/shelf.ts',
         find: '      if (isClean()) await this.journal.clear()\n',
-        replace: '      if (isClean() || this.left.length === 0) await this.journal.clear()\n',
+        replace: '      if (isClean() || this.orphans.length === 0) await this.journal.clear()\n',
       },
     ],
     breaks: ['refused changes are told'],

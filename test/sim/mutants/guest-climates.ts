@@ -6,7 +6,7 @@ import type { Knobs } from '../../../src/testing/knobs.ts'
 import { only, steady } from './weather.ts'
 
 /** Apps or devices do the work, and little happens to nodes. */
-const guests: Partial<Knobs> = {
+const calmNodes: Partial<Knobs> = {
   ...steady,
   faultsMs: 15_000,
   formFirst: true,
@@ -20,7 +20,7 @@ const guests: Partial<Knobs> = {
 }
 
 const devices: Partial<Knobs> = {
-  ...guests,
+  ...calmNodes,
   devices: 3,
   documentEveryMs: 120,
   documentMs: 15_000,
@@ -29,10 +29,10 @@ const devices: Partial<Knobs> = {
   folds: { updateBytes: 500, quietMs: 500, againMs: 500, keepBytes: 500 },
 }
 
-export const guestClimates = {
+export const appClimates = {
   /** Apps call each other, die, pause, are cut off and restarted, while little happens to nodes. */
   services: {
-    ...guests,
+    ...calmNodes,
     instances: 2,
     callEveryMs: 60,
     callMs: 15_000,
@@ -42,7 +42,7 @@ export const guestClimates = {
    * Apps append, consume, broadcast and change settings; they die, pause and are cut off, while little happens to
    * nodes.
    */
-  streams: { ...guests, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
+  streams: { ...calmNodes, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
   /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
   documents: devices,
   /** The same with high latency, so that devices often die while a change is in flight. */

@@ -2,7 +2,7 @@
 import type { Mutant } from './mutant.ts'
 
 /** Bugs that Byzantine members or crashes can exploit. */
-export const liars: readonly Mutant[] = [
+export const bft: readonly Mutant[] = [
   {
     name: 'quorum-one-too-small',
     why: 'two of four are a quorum, so a liar and one other make a block final while the rest makes another one',
@@ -80,8 +80,8 @@ export const liars: readonly Mutant[] = [
       },
       {
         file: 'consensus/simplex/simplex.ts',
-        find: '    if (epoch !== this.epoch) return this.meet',
-        replace: '    if (epoch > this.epoch) return this.meet',
+        find: '    if (epoch !== this.epoch) return this.handleOtherEpoch',
+        replace: '    if (epoch > this.epoch) return this.handleOtherEpoch',
       },
     ],
     breaks: ['progress', 'convergence', 'state machine safety', 'equal state'],
@@ -191,7 +191,7 @@ export const liars: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/simplex/batches.ts',
-        find: 'sendersInTurn(this.candidates(view, taken))',
+        find: 'interleaveBySender(this.candidates(view, taken))',
         replace: 'this.candidates(view, taken)',
       },
     ],
@@ -217,8 +217,8 @@ export const liars: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/simplex/activations.ts',
-        find: 'offersOf(configuration(), standing, peers)',
-        replace: '[standing.machine.activation.offer]',
+        find: 'offersOf(configuration(), memberStatus, peers)',
+        replace: '[memberStatus.machine.activation.offer]',
       },
     ],
     breaks: ['flags wait for all'],
@@ -243,12 +243,12 @@ export const liars: readonly Mutant[] = [
     patches: [
       {
         file: 'consensus/simplex/simplex.ts',
-        find: '    if (!this.losses.isComplete(certificate.hash)) return\n',
+        find: '    if (!this.availability.isComplete(certificate.hash)) return\n',
         replace: '',
       },
       {
         file: 'consensus/simplex/simplex.ts',
-        find: '    this.effects.notes.push(...this.losses.notesUpTo(certificate.hash))\n',
+        find: '    this.effects.notes.push(...this.availability.notesUpTo(certificate.hash))\n',
         replace: '',
       },
     ],

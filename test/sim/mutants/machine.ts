@@ -70,7 +70,7 @@ export const machine: readonly Mutant[] = [
       },
       {
         file: 'src/replica/commands/proposals.ts',
-        find: '    if (term > this.appliedTerm) this.decideAfter(index, term)\n    const batches',
+        find: '    if (term > this.appliedTerm) this.failOverwritten(index, term)\n    const batches',
         replace: '    const batches',
       },
     ],

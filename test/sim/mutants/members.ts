@@ -10,7 +10,7 @@ export const members: readonly Mutant[] = [
     patches: [
       {
         file: 'src/node/admin/admin-service.ts',
-        find: "if (!takesOut(method) || params['name'] !== self) return undefined",
+        find: "if (!removesMember(method) || params['name'] !== self) return undefined",
         replace: "if (method !== '' || params['name'] !== self) return undefined",
       },
       {

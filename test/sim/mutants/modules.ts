@@ -10,13 +10,13 @@ export const modules: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/wasm/instrument.ts',
-        find: 'chargeAndLook(1 + ',
-        replace: 'chargeAndLook(-Infinity + ',
+        find: 'chargeAndCheck(1 + ',
+        replace: 'chargeAndCheck(-Infinity + ',
       },
       {
         file: 'execution/wasm/instrument.ts',
-        find: 'priceBlank, this.price)',
-        replace: 'priceBlank, Math.max(0, this.price))',
+        find: 'pricePlaceholder, this.price)',
+        replace: 'pricePlaceholder, Math.max(0, this.price))',
       },
     ],
     breaks: ['modules compute alike'],

@@ -63,7 +63,7 @@ export const reads: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/commands/reads.ts',
-        find: 'while (this.confirmed.length > 0 && (this.confirmed[0] as Confirmed).index <= reached) {',
+        find: 'while (this.confirmed.length > 0 && (this.confirmed[0] as ConfirmedReads).index <= reached) {',
         replace: 'while (this.confirmed.length > 0 && reached > 0) {',
       },
     ],

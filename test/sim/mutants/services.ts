@@ -26,9 +26,9 @@ export const services: readonly Mutant[] = [
     patches: [
       {
         file: 'src/platform/service/wire/answering.ts',
-        find: "    this.drainState = 'asked'\n    this.outlet.signal(serviceFrames.drain)\n",
+        find: "    this.drainState = 'asked'\n    this.sendQueue.signal(serviceFrames.drain)\n",
         replace:
-          "    this.drainState = 'asked'\n    this.outlet.signal(serviceFrames.drain)\n" +
+          "    this.drainState = 'asked'\n    this.sendQueue.signal(serviceFrames.drain)\n" +
           "    this.options.scheduler.endOfTurn(() => ((this.drainState = 'done'), this.leaveIfIdle()))\n",
       },
     ],
@@ -41,9 +41,9 @@ export const services: readonly Mutant[] = [
     patches: [
       {
         file: onceFile,
-        find: '        placed = await store.putIfAbsent(key, encodeRecord(record), { lease: seat.lease })\n',
+        find: '        placed = await store.putIfAbsent(key, encodeRecord(record), { lease: slot.lease })\n',
         replace:
-          '        store.putIfAbsent(key, encodeRecord(record), { lease: seat.lease }).catch(() => undefined)\n' +
+          '        store.putIfAbsent(key, encodeRecord(record), { lease: slot.lease }).catch(() => undefined)\n' +
           '        placed = { succeeded: true, revision: 0 } as ConditionalResult\n',
       },
       {
@@ -61,14 +61,14 @@ export const services: readonly Mutant[] = [
     patches: [
       {
         file: claimFile,
-        find: '=> this.commit(asked, result, options))\n',
+        find: '=> this.commit(userTxn, result, options))\n',
         replace:
-          '=> {\n    this.commit(asked, result, options).catch(() => undefined)\n' +
+          '=> {\n    this.commit(userTxn, result, options).catch(() => undefined)\n' +
           '    return Promise.resolve({ succeeded: true, results: [], revision: 0 })\n  })\n',
       },
       {
         file: onceFile,
-        find: 'return await claim.keep(answer).catch(',
+        find: 'return await claim.storeResponse(answer).catch(',
         replace: 'return await Promise.resolve(answer).catch(',
       },
     ],

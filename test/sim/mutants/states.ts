@@ -1,7 +1,7 @@
 /** Mutants (deliberate bugs) of state transfer on BFT, where the sender may be Byzantine. */
 import type { Mutant } from './mutant.ts'
 
-export const states: readonly Mutant[] = [
+export const stateTransfer: readonly Mutant[] = [
   {
     name: 'digest-not-compared',
     why: 'a member believes the state that it was sent, and a liar has made that state up',

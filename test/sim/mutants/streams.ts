@@ -26,7 +26,7 @@ export const streams: readonly Mutant[] = [
       {
         file: streamsFile,
         find: '    this.blocks.seal(changes)\n',
-        replace: '    this.blocks.seal(changes)\n    for (const stream of this.open) this.clearEnd(stream)\n',
+        replace: '    this.blocks.seal(changes)\n    for (const stream of this.open) this.clearTail(stream)\n',
       },
     ],
     breaks: ['no event is lost'],

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { present } from '../../../base/index.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import type { Cluster } from '../../../src/testing/index.ts'
-import { Thief } from '../../../src/testing/trust/thief.ts'
+import { Intruder } from '../../../src/testing/trust/thief.ts'
 import type { Node } from '../../../src/node/index.ts'
 
 const waiting = 'waiting for a peer to send its state'
@@ -45,7 +45,7 @@ test('a member that repairs its state goes on refusing plain text', async () => 
   const { world, first } = await formed()
   await world.answer(first.trust.require(true))
   const last = await damaged(world, first)
-  new Thief(world).enter('n3', 'plain text')
+  new Intruder(world).enter('n3', 'plain text')
   await world.run(3_000)
   expect(last.status().waiting).toBe(waiting)
   await healed(world)

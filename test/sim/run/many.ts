@@ -1,7 +1,7 @@
 /** Runs many simulation seeds, in this process or in child processes, and prints the progress and a summary. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
-import { meshEvidence } from '../mesh/evidence.ts'
+import { meshSummary } from '../mesh/evidence.ts'
 import { Results } from './results.ts'
 import { runSeed } from './worker.ts'
 import type { SeedOptions, SeedResult } from './worker.ts'
@@ -115,7 +115,7 @@ function lineOf(
 function conclude(results: Results, line: string, hasClusters: boolean): number {
   const { done, failed, operations, answers, cpuMs } = results
   if (hasClusters) for (const row of results.table()) print(row)
-  for (const row of meshEvidence(results.meshes)) print(row)
+  for (const row of meshSummary(results.meshes)) print(row)
   print(line)
   const rate = ((100 * answers) / Math.max(1, operations)).toFixed(1)
   print(`seeds ${results.from} to ${Math.max(...done)}, ${(cpuMs / 3_600_000).toFixed(2)} CPU hours`)

@@ -13,7 +13,7 @@ import {
   minimize,
   simulate,
 } from '../../../src/testing/index.ts'
-import { Atlas } from '../../../src/testing/faults/atlas.ts'
+import { DamageBudget } from '../../../src/testing/faults/atlas.ts'
 import { planFaults } from '../../../src/testing/faults/schedule.ts'
 import { Operator } from '../../../src/testing/operator.ts'
 import { standardFaults } from '../../../src/testing/faults/standard.ts'
@@ -71,12 +71,10 @@ describe('faults', () => {
     const world = cluster(3, { seed: 1 })
     world.startAll()
     await world.until(() => world.converged(), 10_000)
-    const [minority, anywhere, none] = (['minority', 'any', 'none'] as const).map((rule) => new Atlas(world, rule)) as [
-      Atlas,
-      Atlas,
-      Atlas,
-    ]
-    for (const atlas of [minority, anywhere, none]) atlas.wounded('n1')
+    const [minority, anywhere, none] = (['minority', 'any', 'none'] as const).map(
+      (rule) => new DamageBudget(world, rule),
+    ) as [DamageBudget, DamageBudget, DamageBudget]
+    for (const budget of [minority, anywhere, none]) budget.recordDamage('n1')
     expect([minority.allows('n1'), minority.allows('n2'), anywhere.allows('n2'), none.allows('n1')]).toEqual([
       true,
       false,
@@ -95,11 +93,11 @@ describe('faults', () => {
 
   test('take no directory from a cluster that is not founded yet', async () => {
     const world = cluster(3, { seed: 1 })
-    const atlas = new Atlas(world, 'minority')
+    const budget = new DamageBudget(world, 'minority')
     world.startAll()
-    expect(atlas.allowsLoss('n1')).toBe(false)
+    expect(budget.allowsLoss('n1')).toBe(false)
     await world.until(() => world.converged(), 10_000)
-    expect(atlas.allowsLoss('n1')).toBe(true)
+    expect(budget.allowsLoss('n1')).toBe(true)
   })
 })
 
@@ -109,7 +107,7 @@ describe('an operator', () => {
       const world = cluster(4, { seed })
       for (const name of ['n1', 'n2', 'n3']) world.start(name)
       const knobs = knobsOf(seed, { reconfigure: true, operatorPauseMs: [20, 100] })
-      void new Operator(world, new Atlas(world, 'none'), knobs).begin()
+      void new Operator(world, new DamageBudget(world, 'none'), knobs).begin()
       await world.run(1_000)
       expect(world.names).toEqual(['n1', 'n2', 'n3', 'n4'])
       expect([...world.ruined]).toEqual([])

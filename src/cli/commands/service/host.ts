@@ -5,12 +5,12 @@ import { Command } from 'commander'
 import { NitroError, isNitroError, silentLogger } from '../../../../base/index.ts'
 import {
   drain,
-  emptied,
-  endStandstill,
+  waitUntilDrained,
+  resumeAfterRestore,
   readHosts,
   resume,
-  standsStill,
-  withoutRoom,
+  isPausedAfterRestore,
+  unplacedServices,
 } from '../../../platform/runner/deploy/index.ts'
 import { homePath } from '../../../server/index.ts'
 import { restoredBackup } from '../../advice.ts'
@@ -52,7 +52,7 @@ function listCommand(context: CliContext): Command {
         })
         const hint = '"nitrostate service runner" makes this machine one'
         await printList(context, output, rows, { main: 'name', what: 'hosts', hint })
-        if (await standsStill(site)) await context.stderr.write(hintLine(restoredBackup, context.invocation))
+        if (await isPausedAfterRestore(site)) await context.stderr.write(hintLine(restoredBackup, context.invocation))
       }),
     )
 }
@@ -66,8 +66,9 @@ function drainCommand(context: CliContext): Command {
       await announce(context, command)
       await withSite(context, command, async (site) => {
         const ran = await drain(site, name)
-        if (wait) await emptied(site, name, ran)
-        for (const line of wait ? await withoutRoom(site, ran) : []) await note(context, `warning: ${escapeText(line)}`)
+        if (wait) await waitUntilDrained(site, name, ran)
+        for (const line of wait ? await unplacedServices(site, ran) : [])
+          await note(context, `warning: ${escapeText(line)}`)
         const state = wait ? 'runs nothing' : 'is being drained'
         const sentence = `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`
         await printDone(context, site.output, { name, state: wait ? 'drained' : 'draining' }, sentence)
@@ -83,7 +84,7 @@ function resumeCommand(context: CliContext): Command {
       await announce(context, command)
       await withSite(context, command, async (site) => {
         if (name !== undefined) await resume(site, name)
-        const restored = await endStandstill(site)
+        const restored = await resumeAfterRestore(site)
         const sentences = [
           ...(name === undefined ? [] : [`${name} takes instances again.`]),
           ...(restored ? ['The services of this restored backup start.'] : []),

@@ -1,7 +1,7 @@
 /** `nitrostate service update | start | stop | remove` */
 import { Command } from 'commander'
 import { NitroError } from '../../../../base/index.ts'
-import { deploy, gone, remove } from '../../../platform/runner/deploy/index.ts'
+import { deploy, waitForRemoval, remove } from '../../../platform/runner/deploy/index.ts'
 import type { Change } from '../../../platform/runner/deploy/index.ts'
 import { integer } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
@@ -76,7 +76,7 @@ export function removeCommand(context: CliContext): Command {
       await withSite(context, command, async (site) => {
         const service = { namespace: site.namespace, name }
         await remove(site, service)
-        if (wait) await gone(site, service)
+        if (wait) await waitForRemoval(site, service)
         await printDone(context, site.output, { removed: name }, `Removed ${name}.`)
       })
     })

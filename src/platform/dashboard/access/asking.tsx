@@ -14,21 +14,21 @@ import { callOf, permissionText, reasonsFor } from './grants.ts'
 import type { Question, Reason } from './grants.ts'
 import { rolesOf, useAccess } from './reading.ts'
 
-type Wish = 'read' | 'write' | 'call'
+type Operation = 'read' | 'write' | 'call'
 
-interface Asked {
+interface CheckInput {
   readonly user: string
-  readonly wish: Wish
+  readonly wish: Operation
   readonly what: string
 }
 
-const wishes = (['read', 'write', 'call'] as const).map((wish) => [wish, wish] as const)
+const operations = (['read', 'write', 'call'] as const).map((wish) => [wish, wish] as const)
 
 /** Users other than root can only ask about themselves. */
-export function Asking(): VNode {
+export function PermissionCheck(): VNode {
   const session = useSession()
-  const [typed, setTyped] = useState<Asked>({ user: session.isRoot ? '' : session.user, wish: 'read', what: '' })
-  const [asked, setAsked] = useState<Asked | undefined>(undefined)
+  const [typed, setTyped] = useState<CheckInput>({ user: session.isRoot ? '' : session.user, wish: 'read', what: '' })
+  const [asked, setAsked] = useState<CheckInput | undefined>(undefined)
   const { user, wish, what } = typed
   const ask = (event: Event): void => {
     event.preventDefault()
@@ -46,7 +46,12 @@ export function Asking(): VNode {
             placeholder="ada"
           />
         )}
-        <Select label="Wants to" options={wishes} value={wish} onChoose={(one) => setTyped({ ...typed, wish: one })} />
+        <Select
+          label="Wants to"
+          options={operations}
+          value={wish}
+          onChoose={(one) => setTyped({ ...typed, wish: one })}
+        />
         <Field
           {...(wish === 'call'
             ? { label: 'Endpoint', placeholder: 'billing/refund' }
@@ -62,7 +67,7 @@ export function Asking(): VNode {
   )
 }
 
-function Answer({ asked }: { readonly asked: Asked }): VNode {
+function Answer({ asked }: { readonly asked: CheckInput }): VNode {
   const session = useSession()
   const { user, wish, what } = asked
   const [{ value: roles, error }] = useAccess((users) => rolesOf(users, user), [user])
@@ -75,7 +80,7 @@ function Answer({ asked }: { readonly asked: Asked }): VNode {
   if (isNitroError(error, 'UserNotFound')) return <Notice tone="warn">There is no user {user}.</Notice>
   if (roles === undefined || error !== undefined) return <Failure error={error} />
   const reasons = reasonsFor(roles, question)
-  const deed = (
+  const action = (
     <>
       {wish} <code>{question.name}</code>
     </>
@@ -84,12 +89,12 @@ function Answer({ asked }: { readonly asked: Asked }): VNode {
     <Notice tone={reasons.length > 0 ? 'good' : 'warn'}>
       {reasons.length === 0 && (
         <p>
-          <strong>No.</strong> None of the roles of {user} may {deed}.
+          <strong>No.</strong> None of the roles of {user} may {action}.
         </p>
       )}
       {reasons.length > 0 && (
         <p>
-          <strong>Yes.</strong> {user} may {deed}, by {reasons.map(reasonText).join('; and by ')}.
+          <strong>Yes.</strong> {user} may {action}, by {reasons.map(reasonText).join('; and by ')}.
         </p>
       )}
       {session.user === '' && <p>This applies once authentication is enabled.</p>}

@@ -5,9 +5,9 @@
 import { NitroError, fromLatin1, latin1, prefixEnd } from '../../../../base/index.ts'
 import { isProductKey, programPermissionKey } from '../../../../execution/codec.ts'
 import type { Access, AuthRole, Permission } from '../../../api/index.ts'
-import { callPermission, calledBy } from '../../service/codec.ts'
-import { wordsOf } from '../data/changes.ts'
-import { keyText, wordOf } from '../data/keys.ts'
+import { callPermission, callTargetOf } from '../../service/codec.ts'
+import { cliCommand } from '../data/changes.ts'
+import { keyText, keyArgument } from '../data/keys.ts'
 import { rightsOf } from '../session/rights.ts'
 
 /** The target of a permission, in the terms of `nitrostate role grant-permission`. */
@@ -24,7 +24,7 @@ const programs = programPermissionKey('')
 export function scopeOf(permission: Pick<Permission, 'key' | 'rangeEnd'>): Scope {
   const key = latin1(permission.key)
   const end = latin1(permission.rangeEnd ?? new Uint8Array())
-  const called = calledBy(permission.key, permission.rangeEnd)
+  const called = callTargetOf(permission.key, permission.rangeEnd)
   if (called !== undefined) return { kind: 'service', key: called }
   if (end === '')
     return key.startsWith(programs) ? { kind: 'program', key: key.slice(programs.length) } : { kind: 'key', key }
@@ -73,10 +73,10 @@ const flags = { prefix: '--prefix', from: '--from-key', all: '--prefix', service
 
 /** Returns the CLI command that grants this access or, without `access`, revokes the permission. */
 export function commandOf(role: string, { kind, key, end }: Scope, access?: Access): readonly string[] | undefined {
-  const keys = [kind === 'all' ? '' : key, ...(kind === 'range' ? [end ?? ''] : [])].map(wordOf)
+  const keys = [kind === 'all' ? '' : key, ...(kind === 'range' ? [end ?? ''] : [])].map(keyArgument)
   const flag = kind === 'key' || kind === 'range' ? [] : [flags[kind]]
-  if (access === undefined) return wordsOf('role revoke-permission', [role, ...keys], flag)
-  return wordsOf('role grant-permission', [role, access, ...keys], flag)
+  if (access === undefined) return cliCommand('role revoke-permission', [role, ...keys], flag)
+  return cliCommand('role grant-permission', [role, access, ...keys], flag)
 }
 
 export interface Question {
@@ -94,7 +94,7 @@ export function callOf(typed: string, namespace: string): Question & { readonly 
   if (parts.length !== 2 && parts.length !== 3)
     throw new NitroError('InvalidArgument', 'write SERVICE/ENDPOINT, or NAMESPACE/SERVICE/ENDPOINT')
   const { key } = callPermission([namespace, ...parts].slice(-3).join('/'))
-  return { wish: 'read', key: latin1(key), name: calledBy(key, undefined) ?? typed }
+  return { wish: 'read', key: latin1(key), name: callTargetOf(key, undefined) ?? typed }
 }
 
 export interface Reason {

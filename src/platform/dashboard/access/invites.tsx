@@ -14,7 +14,7 @@ import { RoleField } from './permissions.tsx'
 
 type Kind = InviteInfo['kind']
 
-interface Made {
+interface CreatedInvite {
   readonly kind: Kind
   readonly number: number
   readonly invite: string
@@ -24,15 +24,15 @@ const kinds = { user: 'A person', service: 'A service', member: 'A machine' } sa
 
 export function Invites(): VNode {
   const { client, mayManage } = useSession()
-  const [made, setMade] = useState<Made | undefined>(undefined)
-  const [live, again] = usePolled((signal) => client.trust.invites({ signal }), [client])
+  const [made, setMade] = useState<CreatedInvite | undefined>(undefined)
+  const [live, refresh] = usePolled((signal) => client.trust.invites({ signal }), [client])
   const revoke = ({ number, state }: InviteInfo): VNode => (
     <Action
       may={mayManage && state === 'open'}
       label="Revoke"
       title={`Revoke invite ${number}?`}
       look="danger"
-      onDone={again}
+      onDone={refresh}
       command={['nitrostate', 'trust', 'revoke', String(number)]}
       run={() => client.trust.revoke(number).then(() => setMade((one) => (one?.number === number ? undefined : one)))}
     >
@@ -46,13 +46,13 @@ export function Invites(): VNode {
     { title: 'State', cell: ({ state }) => <Badge tone={state === 'open' ? 'good' : 'plain'}>{state}</Badge> },
     { title: 'Actions', kind: 'actions', cell: revoke },
   ]
-  const onMade = (one: Made): void => {
+  const onMade = (one: CreatedInvite): void => {
     setMade(one)
-    again()
+    refresh()
   }
   return (
     <Card title="Invites" actions={<NewInvite onMade={onMade} />}>
-      {made !== undefined && <Told made={made} />}
+      {made !== undefined && <InviteNotice made={made} />}
       <Loaded live={live}>
         {(rows) => (
           <Table
@@ -68,7 +68,7 @@ export function Invites(): VNode {
   )
 }
 
-function Told({ made: { kind, number, invite } }: { readonly made: Made }): VNode {
+function InviteNotice({ made: { kind, number, invite } }: { readonly made: CreatedInvite }): VNode {
   const [where, words] = (
     {
       user: [
@@ -98,7 +98,7 @@ const times = [
   ['168', 'One week'],
 ] as const
 
-function NewInvite({ onMade }: { readonly onMade: (made: Made) => void }): VNode {
+function NewInvite({ onMade }: { readonly onMade: (made: CreatedInvite) => void }): VNode {
   const { client, mayManage, namespace } = useSession()
   const [kind, setKind] = useState<Kind>('user')
   const [name, setName] = useState('')
@@ -106,8 +106,8 @@ function NewInvite({ onMade }: { readonly onMade: (made: Made) => void }): VNode
   const [hours, setHours] = useState('1')
   const role = kind === 'member' || typedRole === '' ? undefined : typedRole
   const ttlMs = kind === 'service' || hours === '1' ? undefined : Number(hours) * hourMs
-  const wish: InviteOptions = { ...(kind === 'member' ? {} : { [kind]: name }), role, ttlMs }
-  const flags = { user: wish.user, service: wish.service, role, ttl: ttlMs && `${hours}h` }
+  const options: InviteOptions = { ...(kind === 'member' ? {} : { [kind]: name }), role, ttlMs }
+  const flags = { user: options.user, service: options.service, role, ttl: ttlMs && `${hours}h` }
   const clear = (): void => {
     setName('')
     setRole('')
@@ -124,7 +124,7 @@ function NewInvite({ onMade }: { readonly onMade: (made: Made) => void }): VNode
         'invite',
         ...Object.entries(flags).flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag}=${value}`])),
       ]}
-      run={async () => onMade({ kind, ...(await client.trust.invite(wish)) })}
+      run={async () => onMade({ kind, ...(await client.trust.invite(options)) })}
     >
       <Select label="For" options={Object.entries(kinds) as [Kind, string][]} value={kind} onChoose={setKind} />
       {kind === 'user' && (

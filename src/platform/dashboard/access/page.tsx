@@ -1,11 +1,11 @@
 /** The dashboard's Access page. Root manages users, roles and invites; other users see their own roles. */
 import type { VNode } from 'preact'
-import { Parts } from '../data/controls.tsx'
+import { TabbedViews } from '../data/controls.tsx'
 import { Command } from '../parts/action.tsx'
 import { Card, PageHead } from '../parts/layout.tsx'
 import { Loaded, Notice } from '../parts/notice.tsx'
 import { useSession } from '../session/session.ts'
-import { Asking } from './asking.tsx'
+import { PermissionCheck } from './asking.tsx'
 import { Invites } from './invites.tsx'
 import { RoleSummary } from './permissions.tsx'
 import { rolesOf, useAccess } from './reading.ts'
@@ -30,12 +30,12 @@ export function AccessPage(): VNode {
           </div>
         </Notice>
       )}
-      {isRoot ? <Parts page="access" label="Parts of Access" views={parts} /> : <Own />}
+      {isRoot ? <TabbedViews page="access" label="Parts of Access" views={parts} /> : <OwnRoles />}
     </>
   )
 }
 
-function Own(): VNode {
+function OwnRoles(): VNode {
   const { user } = useSession()
   const [live] = useAccess((users) => rolesOf(users, user), [user])
   return (
@@ -51,7 +51,7 @@ function Own(): VNode {
           }
         </Loaded>
       </Card>
-      <Asking />
+      <PermissionCheck />
     </>
   )
 }

@@ -2,9 +2,9 @@
 import type { ComponentChildren, VNode } from 'preact'
 import { useId } from 'preact/hooks'
 import type { AuthRole, Permission } from '../../../api/index.ts'
-import { withoutFinding } from '../../service/codec.ts'
+import { withoutDiscoveryPermissions } from '../../service/codec.ts'
 import { hrefOf } from '../parts/route.ts'
-import { rowsAtOnce } from '../parts/table.tsx'
+import { rowsPerPage } from '../parts/table.tsx'
 import { committed } from '../session/who.ts'
 import { permissionText } from './grants.ts'
 import { useAccess } from './reading.ts'
@@ -21,8 +21,8 @@ export function PermissionLine({ permission }: { readonly permission: Permission
 }
 
 /** The first `most` permissions of a role. */
-export function Allowed({ role, most = Infinity }: { readonly role: AuthRole; readonly most?: number }): VNode {
-  const all = withoutFinding(role)
+export function PermissionList({ role, most = Infinity }: { readonly role: AuthRole; readonly most?: number }): VNode {
+  const all = withoutDiscoveryPermissions(role)
   if (role.name === 'root' || all.length === 0)
     return <p class="muted">{role.name === 'root' ? 'everything' : 'nothing'}</p>
   return (
@@ -50,7 +50,7 @@ export function RoleSummary({ role, href, action }: RoleSummaryProps): VNode {
         <h3>{href === undefined ? role.name : <a href={href}>{role.name}</a>}</h3>
         {action}
       </div>
-      <Allowed role={role} />
+      <PermissionList role={role} />
     </div>
   )
 }
@@ -65,7 +65,7 @@ export interface RoleFieldProps {
 export function RoleField({ value, onInput, required = false }: RoleFieldProps): VNode {
   const id = useId()
   const [{ value: names = [] }] = useAccess((users) => users.roleList(committed), [])
-  const suggested = [...new Set([...names, 'root'])].filter((name) => name.includes(value)).slice(0, rowsAtOnce)
+  const suggested = [...new Set([...names, 'root'])].filter((name) => name.includes(value)).slice(0, rowsPerPage)
   return (
     <div class="field">
       <label for={id}>Role</label>

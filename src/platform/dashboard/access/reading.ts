@@ -3,25 +3,25 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { AuthRole } from '../../../api/index.ts'
 import { usePolled } from '../data/fresh.ts'
 import type { Live } from '../parts/live.ts'
-import { rowsAtOnce } from '../parts/table.tsx'
+import { rowsPerPage } from '../parts/table.tsx'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import type { UserReading } from '../session/who.ts'
+import type { UserReader } from '../session/who.ts'
 
 /** Polls `read`. For root it polls only the auth revision until that changes; other users may not read the revision. */
 export function useAccess<T>(
-  read: (users: UserReading) => Promise<T>,
+  read: (users: UserReader) => Promise<T>,
   inputs: readonly unknown[],
 ): readonly [Live<T>, () => void] {
   const { users, isRoot } = useSession()
-  const [live, again] = usePolled<{ readonly revision: number | undefined; readonly found: T }>(
+  const [live, refresh] = usePolled<{ readonly revision: number | undefined; readonly found: T }>(
     async (_signal, last) => {
       const revision = isRoot ? (await users.status(committed)).authRevision : undefined
       return revision !== undefined && revision === last?.revision ? last : { revision, found: await read(users) }
     },
     [users, isRoot, ...inputs],
   )
-  return [{ ...live, value: live.value?.found }, again]
+  return [{ ...live, value: live.value?.found }, refresh]
 }
 
 /**
@@ -38,16 +38,16 @@ export async function readSome<T>(
     if (isNitroError(error, 'UserNotFound') || isNitroError(error, 'RoleNotFound')) return []
     throw error
   }
-  const rows = await Promise.all(wanted.slice(0, rowsAtOnce).map((name) => read(name).then((one) => [one], gone)))
+  const rows = await Promise.all(wanted.slice(0, rowsPerPage).map((name) => read(name).then((one) => [one], gone)))
   return { rows: rows.flat(), count: wanted.length }
 }
 
 /** A user can have the root role even if that role was never created. */
-export function readRole(users: UserReading, name: string): Promise<AuthRole> {
+export function readRole(users: UserReader, name: string): Promise<AuthRole> {
   return name === 'root' ? Promise.resolve({ name, permissions: [] }) : users.roleGet(name, committed)
 }
 
-export async function rolesOf(users: UserReading, user: string): Promise<readonly AuthRole[]> {
+export async function rolesOf(users: UserReader, user: string): Promise<readonly AuthRole[]> {
   const { roles } = await users.userGet(user, committed)
   return Promise.all(roles.map((role) => readRole(users, role)))
 }

@@ -3,9 +3,9 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1 } from '../../../../base/index.ts'
 import type { Access, AuthRole, Permission } from '../../../api/index.ts'
-import { allowCalls, forbidCalls, withoutFinding } from '../../service/codec.ts'
-import { wordsOf } from '../data/changes.ts'
-import { Detail, Filter, Narrow, Select } from '../data/controls.tsx'
+import { allowCalls, forbidCalls, withoutDiscoveryPermissions } from '../../service/codec.ts'
+import { cliCommand } from '../data/changes.ts'
+import { Detail, Filter, TruncationHint, Select } from '../data/controls.tsx'
 import { keyOf } from '../data/keys.ts'
 import { Action } from '../parts/action.tsx'
 import { Field } from '../parts/layout.tsx'
@@ -17,7 +17,7 @@ import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
 import { commandOf, keysOf, scopeOf } from './grants.ts'
 import type { Scope } from './grants.ts'
-import { Allowed, PermissionLine, roleHref } from './permissions.tsx'
+import { PermissionList, PermissionLine, roleHref } from './permissions.tsx'
 import { readSome, useAccess } from './reading.ts'
 
 export function Roles(): VNode {
@@ -25,7 +25,7 @@ export function Roles(): VNode {
   const chosen = useRoute().query.get('role') || undefined
   const [typed, setTyped] = useState('')
   const [added, setAdded] = useState('')
-  const [live, again] = useAccess(
+  const [live, refresh] = useAccess(
     async (users) => readSome(await users.roleList(committed), typed, (name) => users.roleGet(name, committed)),
     [typed],
   )
@@ -36,7 +36,7 @@ export function Roles(): VNode {
   )
   const columns: Column<AuthRole>[] = [
     { title: 'Role', cell: name },
-    { title: 'May', cell: (role) => <Allowed role={role} most={2} /> },
+    { title: 'May', cell: (role) => <PermissionList role={role} most={2} /> },
   ]
   return (
     <div class={chosen === undefined ? 'browser' : 'browser split'}>
@@ -49,8 +49,8 @@ export function Roles(): VNode {
             confirm="Add"
             look="primary"
             onOpen={() => setAdded('')}
-            command={wordsOf('role add', [added])}
-            run={() => client.auth.roleAdd(added).then(again)}
+            command={cliCommand('role add', [added])}
+            run={() => client.auth.roleAdd(added).then(refresh)}
             onDone={() => go(roleHref(added))}
           >
             <Field label="Name" value={added} onInput={setAdded} required />
@@ -66,12 +66,12 @@ export function Roles(): VNode {
                 keyOf={(role) => role.name}
                 empty="There are no roles."
               />
-              <Narrow count={count} />
+              <TruncationHint count={count} />
             </>
           )}
         </Loaded>
       </section>
-      {chosen !== undefined && <Role key={chosen} name={chosen} onChange={again} />}
+      {chosen !== undefined && <Role key={chosen} name={chosen} onChange={refresh} />}
     </div>
   )
 }
@@ -79,9 +79,9 @@ export function Roles(): VNode {
 function Role({ name, onChange }: { readonly name: string; readonly onChange: () => void }): VNode {
   const { client, mayManage } = useSession()
   const { auth } = client
-  const [live, again] = useAccess((users) => users.roleGet(name, committed), [name])
+  const [live, refresh] = useAccess((users) => users.roleGet(name, committed), [name])
   const onDone = (): void => {
-    again()
+    refresh()
     onChange()
   }
   const may = mayManage && name !== 'root'
@@ -120,7 +120,7 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
             <Table
               label="Permissions"
               columns={columns}
-              rows={withoutFinding(role)}
+              rows={withoutDiscoveryPermissions(role)}
               keyOf={idOf}
               empty="This role allows nothing."
             />
@@ -132,7 +132,7 @@ function Role({ name, onChange }: { readonly name: string; readonly onChange: ()
                 title={`Delete the role ${name}?`}
                 look="danger"
                 onDone={onChange}
-                command={wordsOf('role delete', [name])}
+                command={cliCommand('role delete', [name])}
                 run={() => auth.roleDelete(name).then(() => go(roleHref()))}
               >
                 <p>All users who have it lose it.</p>

@@ -3,8 +3,8 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { NitroError } from '../../../../base/index.ts'
 import type { AuthUser } from '../../../api/index.ts'
-import { wordsOf } from '../data/changes.ts'
-import { Detail, Filter, Narrow } from '../data/controls.tsx'
+import { cliCommand } from '../data/changes.ts'
+import { Detail, Filter, TruncationHint } from '../data/controls.tsx'
 import { Action } from '../parts/action.tsx'
 import { Field } from '../parts/layout.tsx'
 import { Badge, Loaded } from '../parts/notice.tsx'
@@ -13,7 +13,7 @@ import { Table } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { Asking } from './asking.tsx'
+import { PermissionCheck } from './asking.tsx'
 import { RoleField, RoleSummary, roleHref } from './permissions.tsx'
 import { readRole, readSome, useAccess } from './reading.ts'
 
@@ -23,7 +23,7 @@ const rolesShownMax = 5
 export function Users(): VNode {
   const chosen = useRoute().query.get('user') || undefined
   const [typed, setTyped] = useState('')
-  const [live, again] = useAccess(
+  const [live, refresh] = useAccess(
     async (users) => readSome(await users.userList(committed), typed, (name) => users.userGet(name, committed)),
     [typed],
   )
@@ -47,12 +47,12 @@ export function Users(): VNode {
   ]
   return (
     <>
-      {chosen === undefined && <Asking />}
+      {chosen === undefined && <PermissionCheck />}
       <div class={chosen === undefined ? 'browser' : 'browser split'}>
         <section class="card" aria-label="Users">
           <div class="row">
             <Filter label="Names that contain" value={typed} onInput={setTyped} />
-            <NewUser onChange={again} />
+            <NewUser onChange={refresh} />
           </div>
           <Loaded live={live}>
             {({ rows, count }) => (
@@ -64,12 +64,12 @@ export function Users(): VNode {
                   keyOf={(user) => user.name}
                   empty="There are no users."
                 />
-                <Narrow count={count} />
+                <TruncationHint count={count} />
               </>
             )}
           </Loaded>
         </section>
-        {chosen !== undefined && <User key={chosen} name={chosen} onChange={again} />}
+        {chosen !== undefined && <User key={chosen} name={chosen} onChange={refresh} />}
       </div>
     </>
   )
@@ -96,7 +96,7 @@ function NewUser({ onChange }: { readonly onChange: () => void }): VNode {
       look="primary"
       onOpen={clear}
       onDone={done}
-      command={wordsOf('user add', [name], password === '' ? ['--no-password'] : [])}
+      command={cliCommand('user add', [name], password === '' ? ['--no-password'] : [])}
       run={() => client.auth.userAdd(name, password === '' ? { noPassword: true } : { password })}
     >
       <Field label="Name" value={name} onInput={setName} required />
@@ -115,7 +115,7 @@ function NewUser({ onChange }: { readonly onChange: () => void }): VNode {
 function User({ name, onChange }: { readonly name: string; readonly onChange: () => void }): VNode {
   const { client, mayManage, user: self } = useSession()
   const [role, setRole] = useState('')
-  const [live, again] = useAccess(
+  const [live, refresh] = useAccess(
     async (users) => {
       const user = await users.userGet(name, committed)
       return { user, roles: await Promise.all(user.roles.map((one) => readRole(users, one))) }
@@ -123,7 +123,7 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
     [name],
   )
   const onDone = (): void => {
-    again()
+    refresh()
     onChange()
   }
   // While authentication is enabled, the user root must exist and have the root role.
@@ -134,7 +134,7 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
       label="Take away"
       title={`Take ${taken} from ${name}?`}
       onDone={onDone}
-      command={wordsOf('user revoke-role', [name, taken])}
+      command={cliCommand('user revoke-role', [name, taken])}
       run={() => client.auth.userRevokeRole(name, taken)}
     >
       {name === self && <p>This is you. You lose at once what only this role allows.</p>}
@@ -163,7 +163,7 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
                 look="primary"
                 onOpen={() => setRole('')}
                 onDone={onDone}
-                command={wordsOf('user grant-role', [name, role])}
+                command={cliCommand('user grant-role', [name, role])}
                 run={() => client.auth.userGrantRole(name, role)}
               >
                 <RoleField value={role} onInput={setRole} required />
@@ -175,7 +175,7 @@ function User({ name, onChange }: { readonly name: string; readonly onChange: ()
                 title={`Delete the user ${name}?`}
                 look="danger"
                 onDone={onChange}
-                command={wordsOf('user delete', [name])}
+                command={cliCommand('user delete', [name])}
                 run={() => client.auth.userDelete(name).then(() => go(userHref()))}
               >
                 <p>All logins and identities of this user end at once.</p>
@@ -209,7 +209,7 @@ function Password({ name }: { readonly name: string }): VNode {
       run={run}
       onOpen={clear}
       onDone={clear}
-      command={wordsOf('user passwd', [name])}
+      command={cliCommand('user passwd', [name])}
     >
       <Field
         {...secret}

@@ -9,28 +9,28 @@ import { Action } from '../parts/action.tsx'
 import { Field } from '../parts/layout.tsx'
 import { Loaded } from '../parts/notice.tsx'
 import { go, hrefOf, useRoute } from '../parts/route.ts'
-import { Table, rowsAtOnce } from '../parts/table.tsx'
+import { Table, rowsPerPage } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { bytesText, counted } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
-import { commandFor, commit, wordsOf } from './changes.ts'
+import { commandFor, commit, cliCommand } from './changes.ts'
 import { Filter, Icon } from './controls.tsx'
 import { useWatched } from './fresh.ts'
 import { KeyCard } from './key.tsx'
-import { allowedSpans, folderOf, homeOf, keyOf, keyText, mayChange, overlap, wordOf } from './keys.ts'
+import { allowedSpans, folderOf, homeOf, keyOf, keyText, mayChange, overlap, keyArgument } from './keys.ts'
 import { readListing, readPreviews } from './listing.ts'
 import type { Listing, Preview, Row } from './listing.ts'
 import { DraftFields } from './value.tsx'
-import { bytesIn, noBytes } from './values.ts'
+import { bytesIn, invalidHexError } from './values.ts'
 import type { Draft } from './values.ts'
 
-interface Where {
+interface BrowserLocation {
   readonly prefix: string
   readonly from?: string | undefined
   readonly key?: string | undefined
 }
 
-function hrefAt({ prefix, from, key }: Where): string {
+function hrefAt({ prefix, from, key }: BrowserLocation): string {
   const typed = (one: string | undefined): string | undefined => (one === undefined ? undefined : keyText(one))
   return hrefOf('data', [], { prefix: keyText(prefix), from: typed(from), key: typed(key) })
 }
@@ -53,19 +53,19 @@ export function KeyBrowser(): VNode {
   )
 }
 
-type Shown = Listing & { readonly previews: ReadonlyMap<string, Preview> }
+type FolderView = Listing & { readonly previews: ReadonlyMap<string, Preview> }
 
-function Folder({ where }: { readonly where: Where }): VNode {
+function Folder({ where }: { readonly where: BrowserLocation }): VNode {
   const session = useSession()
   const { store } = session.client
   const { prefix, from = '' } = where
   const spans = allowedSpans(session, 'read', prefix)
-  const previews = useRef<Shown['previews']>(new Map())
-  const live = useWatched<Shown>(
+  const previews = useRef<FolderView['previews']>(new Map())
+  const live = useWatched<FolderView>(
     store,
     spans,
     async ({ show, signal }) => {
-      const listing = await readListing(store, { prefix, spans, from, rowsMax: rowsAtOnce }, signal)
+      const listing = await readListing(store, { prefix, spans, from, rowsMax: rowsPerPage }, signal)
       const shown = { ...listing, previews: await readPreviews(store, listing.rows, previews.current, signal) }
       previews.current = shown.previews
       show(() => shown)
@@ -91,7 +91,7 @@ function Folder({ where }: { readonly where: Where }): VNode {
           <NewKey prefix={prefix} />
         </div>
       </div>
-      <Beginning prefix={prefix} />
+      <PrefixFilter prefix={prefix} />
       <Loaded live={live}>
         {(shown) => (
           <>
@@ -112,7 +112,7 @@ function Folder({ where }: { readonly where: Where }): VNode {
                 )}
                 {shown.next !== undefined && (
                   <a class="button" href={hrefAt({ ...where, from: shown.next })}>
-                    Next {rowsAtOnce}
+                    Next {rowsPerPage}
                   </a>
                 )}
               </span>
@@ -124,7 +124,7 @@ function Folder({ where }: { readonly where: Where }): VNode {
   )
 }
 
-function columnsOf(where: Where, { previews }: Shown): readonly Column<Row>[] {
+function columnsOf(where: BrowserLocation, { previews }: FolderView): readonly Column<Row>[] {
   const folder = folderOf(where.prefix)
   const name = ({ key, count }: Row): VNode => (
     <a
@@ -166,7 +166,7 @@ function Path({ folder }: { readonly folder: string }): VNode {
 }
 
 /** Edits the part of the prefix after the current folder. Typing a slash opens the folder just typed. */
-function Beginning({ prefix }: { readonly prefix: string }): VNode {
+function PrefixFilter({ prefix }: { readonly prefix: string }): VNode {
   const [typed, setTyped] = useState('')
   const latest = useRef(prefix)
   // The input may be ahead of the URL, and an incomplete escape sequence is written differently there.
@@ -195,7 +195,7 @@ function NewKey({ prefix }: { readonly prefix: string }): VNode {
   const key = keyOf(typed)
   const value = bytesIn(draft)
   const run = async (): Promise<void> => {
-    if (value === undefined) throw noBytes()
+    if (value === undefined) throw invalidHexError()
     if (!mayChange(session, key)) throw new NitroError('PermissionDenied', `you may not read and write ${typed}`)
     const refused = await commit(session.client.store, { key, base: undefined, value })
     if (refused !== undefined) throw new NitroError('Conflict', `there is a key ${typed} already; open it to change it`)
@@ -223,14 +223,14 @@ function NewKey({ prefix }: { readonly prefix: string }): VNode {
 
 function DeleteAll({ prefix, count }: { readonly prefix: string; readonly count: number }): VNode {
   const { client, may } = useSession()
-  const word = wordOf(prefix)
+  const word = keyArgument(prefix)
   return (
     <Action
       may={prefix !== '' && !prefix.startsWith('\0') && count > 0 && may('write', { prefix: fromLatin1(prefix) })}
       label="Delete all"
       title="Delete these keys?"
       look="danger"
-      command={word === undefined ? undefined : wordsOf('del', [], [`--prefix=${word}`])}
+      command={word === undefined ? undefined : cliCommand('del', [], [`--prefix=${word}`])}
       run={() => client.store.deleteRange({ prefix: fromLatin1(prefix) })}
     >
       <p>

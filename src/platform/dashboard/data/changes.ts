@@ -5,7 +5,7 @@
 import { fromLatin1, latin1 } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
 import { del, get, key as keyIs, put } from '../../../store/index.ts'
-import { textIn, wordOf } from './keys.ts'
+import { textIn, keyArgument } from './keys.ts'
 
 export interface Change {
   readonly key: string
@@ -39,8 +39,8 @@ export function commandFor(change: Change): { readonly command: readonly string[
   const text = value && value.length <= argumentBytesMax ? textIn(value) : undefined
   const command =
     value === undefined
-      ? wordsOf('del', [wordOf(key)], flags)
-      : wordsOf('put', [wordOf(key), text === '-' ? undefined : text], [...flags, ...lease])
+      ? cliCommand('del', [keyArgument(key)], flags)
+      : cliCommand('put', [keyArgument(key), text === '-' ? undefined : text], [...flags, ...lease])
   return command === undefined ? { command: ['nitrostate', 'txn'], input: transactionOf(change) } : { command }
 }
 
@@ -67,7 +67,7 @@ function member(name: string, bytes: Uint8Array): Record<string, string> {
  * Builds a command in which no argument can be mistaken for a flag. Returns undefined if an argument cannot be passed
  * on a command line.
  */
-export function wordsOf(
+export function cliCommand(
   command: string,
   args: readonly (string | undefined)[],
   flags: readonly string[] = [],

@@ -6,7 +6,7 @@ import { Tabs } from '../parts/layout.tsx'
 import { Badge } from '../parts/notice.tsx'
 import { hrefOf, useRoute } from '../parts/route.ts'
 import type { Page } from '../parts/route.ts'
-import { rowsAtOnce } from '../parts/table.tsx'
+import { rowsPerPage } from '../parts/table.tsx'
 import { keyText } from './keys.ts'
 
 export interface ChoiceProps<T extends string> {
@@ -79,11 +79,11 @@ export function Icon({ of }: { readonly of: keyof typeof drawings }): VNode {
 }
 
 /** Shows a hint if a list was truncated. */
-export function Narrow({ count }: { readonly count: number }): VNode | null {
-  return count > rowsAtOnce ? <p class="muted">These are the first {rowsAtOnce}. Type above to find others.</p> : null
+export function TruncationHint({ count }: { readonly count: number }): VNode | null {
+  return count > rowsPerPage ? <p class="muted">These are the first {rowsPerPage}. Type above to find others.</p> : null
 }
 
-export interface PartsProps {
+export interface TabbedViewsProps {
   readonly page: Page
   readonly label: string
   /** Views by tab title. The lowercase title is the URL path; the first tab has an empty path. */
@@ -91,7 +91,7 @@ export interface PartsProps {
 }
 
 /** Tabs, and the view that the URL names. */
-export function Parts({ page, label, views }: PartsProps): VNode {
+export function TabbedViews({ page, label, views }: TabbedViewsProps): VNode {
   const [name] = useRoute().path
   const titles = Object.keys(views)
   const shown = titles.find((title) => title.toLowerCase() === name) ?? titles[0]

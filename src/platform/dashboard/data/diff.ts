@@ -69,7 +69,7 @@ function aligned(from: readonly string[], to: readonly string[]): DiffLine[] {
 }
 
 /** Leaves out equal lines that are further than `near` from a change. */
-export function around(lines: readonly DiffLine[], near = 3): readonly DiffLine[] {
+export function withContext(lines: readonly DiffLine[], near = 3): readonly DiffLine[] {
   const kept: DiffLine[] = []
   lines.forEach((line, at) => {
     if (lines.slice(Math.max(0, at - near), at + near + 1).some(({ kind }) => kind !== 'same')) kept.push(line)

@@ -6,15 +6,15 @@ import { Action, Command } from '../parts/action.tsx'
 import { Field } from '../parts/layout.tsx'
 import { Badge, Failure, Loaded, Notice } from '../parts/notice.tsx'
 import { go } from '../parts/route.ts'
-import { rowsAtOnce } from '../parts/table.tsx'
+import { rowsPerPage } from '../parts/table.tsx'
 import { counted } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
-import { wordsOf } from './changes.ts'
+import { cliCommand } from './changes.ts'
 import { Detail, Select } from './controls.tsx'
-import { assign, isEditable, valueIn, valueText } from './fields.ts'
+import { assign, isEditable, parseValue, valueText } from './fields.ts'
 import type { DocField, FieldKind } from './fields.ts'
 import { idOf, useDocument } from './opened.ts'
-import type { Opened } from './opened.ts'
+import type { DocumentView } from './opened.ts'
 import { SharedText } from './shared-text.tsx'
 
 const kinds: Readonly<Record<FieldKind, string>> = {
@@ -44,13 +44,13 @@ export function DocumentCard({ name, back }: { readonly name: string; readonly b
   )
 }
 
-function Fields({ opened, back }: { readonly opened: Opened; readonly back: string }): VNode {
+function Fields({ opened, back }: { readonly opened: DocumentView; readonly back: string }): VNode {
   const { client, may } = useSession()
   const { doc, fields, isDeleted, refusal } = opened
   if (isDeleted) return <Notice tone="warn">This document was deleted.</Notice>
   const mayWrite = may('write', doc.key)
   const isThere = doc.createRevision !== 0
-  const words = wordsOf('doc get', [doc.key])
+  const words = cliCommand('doc get', [doc.key])
   return (
     <>
       <div class="row">
@@ -65,11 +65,11 @@ function Fields({ opened, back }: { readonly opened: Opened; readonly back: stri
       {fields.length === 0 && (
         <p class="empty">{isThere ? 'This document is empty.' : 'A document begins with its first value.'}</p>
       )}
-      {fields.slice(0, rowsAtOnce).map((field) => (
+      {fields.slice(0, rowsPerPage).map((field) => (
         <FieldView key={idOf(field)} field={field} opened={opened} mayWrite={mayWrite} />
       ))}
-      {fields.length > rowsAtOnce && (
-        <p class="muted">These are the first {rowsAtOnce} values. The command below prints all.</p>
+      {fields.length > rowsPerPage && (
+        <p class="muted">These are the first {rowsPerPage} values. The command below prints all.</p>
       )}
       <div class="row">
         {mayWrite && <AddValue opened={opened} />}
@@ -78,7 +78,7 @@ function Fields({ opened, back }: { readonly opened: Opened; readonly back: stri
           label="Delete"
           title="Delete this document?"
           look="danger"
-          command={wordsOf('doc delete', [doc.key])}
+          command={cliCommand('doc delete', [doc.key])}
           run={() => client.store.deleteDoc(doc.key).then(() => go(back))}
         >
           <p>It is deleted for everybody. Changes that devices have not sent yet are refused.</p>
@@ -95,7 +95,7 @@ function FieldView({
   mayWrite,
 }: {
   readonly field: DocField
-  readonly opened: Opened
+  readonly opened: DocumentView
   readonly mayWrite: boolean
 }): VNode {
   const id = useId()
@@ -104,7 +104,7 @@ function FieldView({
   const [error, setError] = useState<unknown>(undefined)
   const path = [...field.maps, field.name].join(' › ')
   if (field.kind === 'text') {
-    const change: Opened['change'] = (run) => {
+    const change: DocumentView['change'] = (run) => {
       try {
         opened.change(run)
         setError(undefined)
@@ -136,7 +136,7 @@ function FieldView({
           title={`Change ${path}`}
           onOpen={begin}
           command={undefined}
-          run={async () => opened.change((doc) => assign(doc, base, valueIn(typed)))}
+          run={async () => opened.change((doc) => assign(doc, base, parseValue(typed)))}
         >
           <Field label="Value" lines={3} value={typed} onInput={setTyped} hint="As JSON. Numbers are whole." />
         </Action>
@@ -147,25 +147,25 @@ function FieldView({
 }
 
 /** The kinds of fields that users can add, each with its empty value. */
-const beginnings = { text: '', register: null, counter: 0, list: [], addWinsSet: [], enableWinsFlag: false } as const
+const emptyValues = { text: '', register: null, counter: 0, list: [], addWinsSet: [], enableWinsFlag: false } as const
 
-function AddValue({ opened }: { readonly opened: Opened }): VNode {
+function AddValue({ opened }: { readonly opened: DocumentView }): VNode {
   const [name, setName] = useState('')
-  const [kind, setKind] = useState<keyof typeof beginnings>('text')
+  const [kind, setKind] = useState<keyof typeof emptyValues>('text')
   const [typed, setTyped] = useState('')
   const run = async (): Promise<void> => {
     if (Object.hasOwn(opened.doc.value() as object, name))
       throw new NitroError('Conflict', `there is a value ${name} already`)
     opened.change((doc) => {
       if (kind === 'text') doc.text(name).insert(0, typed)
-      else assign(doc, { maps: [], name, kind, value: beginnings[kind] }, valueIn(typed))
+      else assign(doc, { maps: [], name, kind, value: emptyValues[kind] }, parseValue(typed))
     })
   }
   const begin = (): void => {
     setName('')
     setTyped('')
   }
-  const options = (Object.keys(beginnings) as (keyof typeof beginnings)[]).map((one) => [one, kinds[one]] as const)
+  const options = (Object.keys(emptyValues) as (keyof typeof emptyValues)[]).map((one) => [one, kinds[one]] as const)
   return (
     <Action may label="Add a value" confirm="Add" command={undefined} run={run} onOpen={begin}>
       <Field label="Name" value={name} onInput={setName} required />

@@ -7,13 +7,13 @@ import { Action } from '../parts/action.tsx'
 import { Field } from '../parts/layout.tsx'
 import { Loaded } from '../parts/notice.tsx'
 import { go, hrefOf, useRoute } from '../parts/route.ts'
-import { Table, rowsAtOnce } from '../parts/table.tsx'
+import { Table, rowsPerPage } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { bytesText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
 import type { Session } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { Filter, Icon, Narrow } from './controls.tsx'
+import { Filter, Icon, TruncationHint } from './controls.tsx'
 import { DocumentCard } from './document.tsx'
 import { usePolled } from './fresh.ts'
 import { allowedSpans, homeOf, keyOf, keyText, readablePrefixes } from './keys.ts'
@@ -41,7 +41,7 @@ export function Documents(): VNode {
   const session = useSession()
   const key = useRoute().query.get('key') || undefined
   const [typed, setTyped] = useState('')
-  const [live] = usePolled((signal) => readDocuments(session, typed, rowsAtOnce + 1, signal), [session, typed])
+  const [live] = usePolled((signal) => readDocuments(session, typed, rowsPerPage + 1, signal), [session, typed])
   const name = (one: DocumentEntry): VNode => (
     <a class="name" href={documentHref(one.key)} aria-current={one.key === key ? 'true' : undefined}>
       <Icon of="key" />
@@ -66,11 +66,11 @@ export function Documents(): VNode {
               <Table
                 label="Documents"
                 columns={columns}
-                rows={rows.slice(0, rowsAtOnce)}
+                rows={rows.slice(0, rowsPerPage)}
                 keyOf={(one) => one.createRevision}
                 empty="There are no documents here."
               />
-              <Narrow count={rows.length} />
+              <TruncationHint count={rows.length} />
             </>
           )}
         </Loaded>

@@ -11,7 +11,7 @@ import { Failure, Notice } from '../parts/notice.tsx'
 import { useSession } from '../session/session.ts'
 import { commandFor, commit } from './changes.ts'
 import { Difference, DraftFields } from './value.tsx'
-import { bytesIn, draftOf, isJson, noBytes } from './values.ts'
+import { bytesIn, draftOf, isJson, invalidHexError } from './values.ts'
 
 export interface EditorProps {
   readonly name: string
@@ -39,7 +39,7 @@ export function Editor({ name, present, value: first, onDone }: EditorProps): VN
   const save = (event: Event): void => {
     event.preventDefault()
     start(async () => {
-      if (value === undefined) throw noBytes()
+      if (value === undefined) throw invalidHexError()
       if ((await commit(store, { key: name, base, value })) === undefined) onDone()
       else setRefused(true)
     })

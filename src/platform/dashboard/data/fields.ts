@@ -15,7 +15,7 @@ export interface DocField {
   readonly value: Value
 }
 
-type Places = Omit<DocumentValues, 'epoch' | 'value'>
+type Container = Omit<DocumentValues, 'epoch' | 'value'>
 
 const readers = {
   text: (at, name) => at.text(name).toString(),
@@ -27,7 +27,7 @@ const readers = {
   removeWinsSet: (at, name) => at.removeWinsSet(name).values(),
   enableWinsFlag: (at, name) => at.enableWinsFlag(name).value,
   disableWinsFlag: (at, name) => at.disableWinsFlag(name).value,
-} satisfies Record<string, (at: Places, name: string) => Value | undefined>
+} satisfies Record<string, (at: Container, name: string) => Value | undefined>
 
 /** JSON, in which large whole numbers keep their digits and bytes are `0x` and hexadecimal digits. */
 export function valueText(value: Value | undefined): string {
@@ -44,7 +44,7 @@ function isMap(value: Value | undefined): value is Readonly<Record<string, Value
 }
 
 /** Throws `InvalidArgument`. */
-export function valueIn(typed: string): Value {
+export function parseValue(typed: string): Value {
   try {
     return JSON.parse(typed) as Value
   } catch {
@@ -55,14 +55,14 @@ export function valueIn(typed: string): Value {
 /** Whether the value is the same after it was written as text and read again. */
 export function isEditable({ kind, value }: DocField): boolean {
   try {
-    return kind !== 'other' && valueText(valueIn(valueText(value))) === valueText(value)
+    return kind !== 'other' && valueText(parseValue(valueText(value))) === valueText(value)
   } catch {
     return false
   }
 }
 
-export const placesOf = (doc: Places, maps: readonly string[]): Places =>
-  maps.reduce<Places>((at, name) => at.map(name), doc)
+export const containerAt = (doc: Container, maps: readonly string[]): Container =>
+  maps.reduce<Container>((at, name) => at.map(name), doc)
 
 /**
  * Returns the first `most` fields. A document exposes values but not their CRDT types, so each type is read until one
@@ -71,8 +71,8 @@ export const placesOf = (doc: Places, maps: readonly string[]): Places =>
 export function fieldsOf(doc: DocumentValues, most: number): readonly DocField[] {
   const fields: DocField[] = []
   const visit = (maps: readonly string[], values: Value): void => {
-    const at = placesOf(doc, maps)
-    const map = maps.length === 0 ? undefined : (at as ReturnType<Places['map']>)
+    const at = containerAt(doc, maps)
+    const map = maps.length === 0 ? undefined : (at as ReturnType<Container['map']>)
     for (const [name, value] of Object.entries(isMap(values) ? values : {})) {
       if (fields.length >= most) return
       const shown = valueText(value)
@@ -92,11 +92,11 @@ export function fieldsOf(doc: DocumentValues, most: number): readonly DocField[]
  * Applies the difference between `field.value`, which the user saw, and `value`. Concurrent additions to a counter or
  * set are preserved. Throws `InvalidArgument`, and `Conflict` if a list has changed concurrently.
  */
-export function assign(doc: Places, { maps, name, kind, value: before }: DocField, value: Value): void {
-  const at = placesOf(doc, maps)
+export function assign(doc: Container, { maps, name, kind, value: before }: DocField, value: Value): void {
+  const at = containerAt(doc, maps)
   const wrong = (wanted: string): NitroError => new NitroError('InvalidArgument', `this takes ${wanted}`)
   if (kind === 'register') return at.register(name).set(value)
-  if (kind === 'entry') return (at as ReturnType<Places['map']>).set(name, value)
+  if (kind === 'entry') return (at as ReturnType<Container['map']>).set(name, value)
   if (kind === 'text' || kind === 'other') throw wrong('no whole value')
   if (kind === 'counter') {
     if (!Number.isSafeInteger(value)) throw wrong('a whole number')

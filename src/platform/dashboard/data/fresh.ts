@@ -4,7 +4,7 @@ import { isNitroError, systemClock } from '../../../../base/index.ts'
 import type { Store } from '../../../api/index.ts'
 import { pause, useLive } from '../parts/live.ts'
 import type { Feed, Live } from '../parts/live.ts'
-import { paintEveryMs } from '../parts/painter.ts'
+import { renderIntervalMs } from '../parts/painter.ts'
 import { rangeOf } from './keys.ts'
 import type { Span } from './keys.ts'
 
@@ -30,7 +30,7 @@ export function useWatched<T>(
         try {
           const beganMs = systemClock.monotonicMs()
           const revision = await read(feed)
-          await pause(Math.max(paintEveryMs, systemClock.monotonicMs() - beganMs), signal)
+          await pause(Math.max(renderIntervalMs, systemClock.monotonicMs() - beganMs), signal)
           await (spans.length > watchesMax ? pause(pollMs, signal) : changed(store, spans, revision, signal))
         } catch (error) {
           feed.fail(error)

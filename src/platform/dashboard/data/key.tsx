@@ -6,14 +6,14 @@ import type { EntryVersion, KeyHistory } from '../../../api/index.ts'
 import { Action, Command } from '../parts/action.tsx'
 import { usePoll } from '../parts/live.ts'
 import { Loaded, Notice } from '../parts/notice.tsx'
-import { bytesText, countText, spanText } from '../parts/words.ts'
+import { bytesText, countText, durationText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { commandFor, commit, wordsOf } from './changes.ts'
+import { commandFor, commit, cliCommand } from './changes.ts'
 import { Detail } from './controls.tsx'
 import { Editor } from './editor.tsx'
 import { useWatched } from './fresh.ts'
-import { folderOf, keyText, mayChange, successor, wordOf } from './keys.ts'
+import { folderOf, keyText, mayChange, successor, keyArgument } from './keys.ts'
 import { ValueView } from './value.tsx'
 import { Versions, versionsRead } from './versions.tsx'
 
@@ -56,7 +56,7 @@ function Key({ name, history, onDone }: KeyProps): VNode {
   const [newest] = history.versions
   const present = newest?.deleted === false ? newest : undefined
   const may = mayChange(session, name)
-  const words = wordsOf('get', [wordOf(name)])
+  const words = cliCommand('get', [keyArgument(name)])
   const done = (): void => {
     setEdited(undefined)
     onDone()
@@ -67,7 +67,7 @@ function Key({ name, history, onDone }: KeyProps): VNode {
       {present === undefined && (
         <Notice>{newest === undefined ? 'There is no such key.' : 'This key was deleted.'}</Notice>
       )}
-      {present !== undefined && <Facts entry={present} />}
+      {present !== undefined && <KeyMetadata entry={present} />}
       {present !== undefined && <ValueView value={present.value} name={keyText(name.slice(folderOf(name).length))} />}
       <div class="row">
         {may && (
@@ -83,7 +83,7 @@ function Key({ name, history, onDone }: KeyProps): VNode {
   )
 }
 
-function Facts({ entry }: { readonly entry: EntryVersion }): VNode {
+function KeyMetadata({ entry }: { readonly entry: EntryVersion }): VNode {
   return (
     <dl class="key-facts">
       <div>
@@ -109,7 +109,7 @@ function Lease({ id }: { readonly id: number }): VNode {
   return (
     <div>
       <dt>Lease {id}</dt>
-      <dd>{value === undefined ? '…' : `${spanText(value.remainingMs)} left`}</dd>
+      <dd>{value === undefined ? '…' : `${durationText(value.remainingMs)} left`}</dd>
     </div>
   )
 }

@@ -24,13 +24,13 @@ const escaped = (key: string): string =>
  * Invisible and bidirectional control characters, leading and trailing spaces, and backslashes that would be read as an
  * escape.
  */
-const unseen = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|^ | $|\\(?=x[\da-f]{2})/giu
+const needsEscape = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]|^ | $|\\(?=x[\da-f]{2})/giu
 /** Matches a possible multi-byte UTF-8 sequence, or else a single non-ASCII byte. */
 const wide = /([\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff])/
 
 export function keyText(key: string): string {
   const shown = (part: string): string | undefined =>
-    textIn(fromLatin1(part))?.replaceAll(unseen, (one) => escaped(latin1(utf8(one))))
+    textIn(fromLatin1(part))?.replaceAll(needsEscape, (one) => escaped(latin1(utf8(one))))
   const inParts = (): string[] => key.split(wide).map((part) => shown(part) ?? escaped(part))
   return shown(key) ?? inParts().join('')
 }
@@ -43,7 +43,7 @@ export function keyOf(typed: string): string {
 }
 
 /** Returns the key as a command-line argument, or undefined if it cannot be one. */
-export function wordOf(key: string): string | undefined {
+export function keyArgument(key: string): string | undefined {
   return key.includes('\0') ? undefined : textIn(fromLatin1(key))
 }
 

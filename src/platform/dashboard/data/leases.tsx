@@ -7,12 +7,12 @@ import type { Leases as ClientLeases, TimeToLive } from '../../../api/index.ts'
 import { Action, Command } from '../parts/action.tsx'
 import { Loaded } from '../parts/notice.tsx'
 import { hrefOf } from '../parts/route.ts'
-import { Table, rowsAtOnce } from '../parts/table.tsx'
+import { Table, rowsPerPage } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
-import { counted, spanText } from '../parts/words.ts'
+import { counted, durationText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { Filter, Narrow } from './controls.tsx'
+import { Filter, TruncationHint } from './controls.tsx'
 import { usePolled } from './fresh.ts'
 import { keyText } from './keys.ts'
 
@@ -35,12 +35,12 @@ async function readLease(leases: ClientLeases, id: number, signal: AbortSignal):
 export function Leases(): VNode {
   const { client, mayManage } = useSession()
   const [typed, setTyped] = useState('')
-  const [live, again] = usePolled(
+  const [live, refresh] = usePolled(
     async (signal) => {
       const ids = (await client.leases.list({ ...committed, signal })).filter((id) =>
         String(id).startsWith(typed.trim()),
       )
-      const rows = await Promise.all(ids.slice(0, rowsAtOnce).map((id) => readLease(client.leases, id, signal)))
+      const rows = await Promise.all(ids.slice(0, rowsPerPage).map((id) => readLease(client.leases, id, signal)))
       return { rows: rows.flat(), count: ids.length }
     },
     [client, typed],
@@ -51,7 +51,7 @@ export function Leases(): VNode {
       label="Revoke"
       title={`Revoke lease ${id}?`}
       look="danger"
-      onDone={again}
+      onDone={refresh}
       command={['nitrostate', 'lease', 'revoke', String(id)]}
       run={() => client.leases.revoke(id)}
     >
@@ -63,7 +63,7 @@ export function Leases(): VNode {
   )
   const columns: Column<TimeToLive>[] = [
     { title: 'Lease', cell: ({ id }) => <code>{id}</code> },
-    { title: 'Time left', cell: (one) => `${spanText(one.remainingMs)} of ${spanText(one.grantedMs)}` },
+    { title: 'Time left', cell: (one) => `${durationText(one.remainingMs)} of ${durationText(one.grantedMs)}` },
     { title: 'Keys', cell: (one) => <Keys lease={one} /> },
     { title: 'Actions', kind: 'actions', cell: revoke },
   ]
@@ -74,7 +74,7 @@ export function Leases(): VNode {
         {({ rows, count }) => (
           <>
             <Table label="Leases" columns={columns} rows={rows} keyOf={({ id }) => id} empty="There are no leases." />
-            <Narrow count={count} />
+            <TruncationHint count={count} />
           </>
         )}
       </Loaded>

@@ -27,7 +27,7 @@ export interface Listing {
   readonly revision: number
 }
 
-export interface Place {
+export interface ListingRequest {
   readonly prefix: string
   /** The keys with this prefix that may be read. */
   readonly spans: readonly Span[]
@@ -41,8 +41,8 @@ const committed = { consistency: 'committed' } as const
 /** How many keys to request after a large folder. Few, because the next folder may be just as large. */
 const probeKeys = 16
 
-export async function readListing(store: Reader, place: Place, signal?: AbortSignal): Promise<Listing> {
-  const { prefix, spans, rowsMax } = place
+export async function readListing(store: Reader, request: ListingRequest, signal?: AbortSignal): Promise<Listing> {
+  const { prefix, spans, rowsMax } = request
   const count = (span: Span): Promise<{ count: number; revision: number }> =>
     store.range({ ...rangeOf(span), ...committed, countOnly: true, signal })
   const total = async (within: Span): Promise<number> => {
@@ -50,7 +50,7 @@ export async function readListing(store: Reader, place: Place, signal?: AbortSig
     return counts.reduce((sum, one) => sum + one.count, 0)
   }
   const revision = spans[0] === undefined ? 0 : (await count(spans[0])).revision
-  const found = await walk(store, place, signal)
+  const found = await walk(store, request, signal)
   const withCount = async (row: Row): Promise<Row> =>
     row.key.includes('/', prefix.length) ? { ...row, count: await total(spanOf(row.key)) } : row
   const [all, rows] = await Promise.all([total(spanOf(prefix)), Promise.all(found.slice(0, rowsMax).map(withCount))])
@@ -58,7 +58,11 @@ export async function readListing(store: Reader, place: Place, signal?: AbortSig
 }
 
 /** Returns the rows of the page, plus at least one more if there is one. Skips the contents of each subfolder. */
-async function walk(store: Reader, { prefix, spans, from, rowsMax }: Place, signal?: AbortSignal): Promise<Row[]> {
+async function walk(
+  store: Reader,
+  { prefix, spans, from, rowsMax }: ListingRequest,
+  signal?: AbortSignal,
+): Promise<Row[]> {
   const rows: Row[] = []
   let start: string | undefined = from
   let limit = rowsMax + 1

@@ -19,12 +19,12 @@ import { Age } from '../parts/age.tsx'
 import { Dialog } from '../parts/dialog.tsx'
 import { usePoll } from '../parts/live.ts'
 import { Badge, Loaded } from '../parts/notice.tsx'
-import { Table, rowsAtOnce } from '../parts/table.tsx'
+import { Table, rowsPerPage } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { countText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
-import { Filter, KeyName, Narrow } from './controls.tsx'
+import { Filter, KeyName, TruncationHint } from './controls.tsx'
 import { keyOf, keyText, readablePrefixes } from './keys.ts'
 
 const titles: Readonly<Record<number, string>> = {
@@ -68,8 +68,8 @@ export function Locks(): VNode {
       const found: SyncListItem[] = []
       // `sync.list` would read all of them.
       for (const request of readablePrefixes(session, keyOf(typed)).flatMap(requestsOf)) {
-        if (found.length > rowsAtOnce) break
-        const args = encodeSyncListArgs({ ...request, limit: rowsAtOnce + 1 })
+        if (found.length > rowsPerPage) break
+        const args = encodeSyncListArgs({ ...request, limit: rowsPerPage + 1 })
         const answer = await session.client.engine.query('sync', 'list', args, { ...committed, signal })
         found.push(...decodeSyncListResult(answer.slice()).resources)
       }
@@ -104,11 +104,11 @@ export function Locks(): VNode {
             <Table
               label="Locks"
               columns={columns}
-              rows={rows.slice(0, rowsAtOnce)}
+              rows={rows.slice(0, rowsPerPage)}
               keyOf={idOf}
               empty="Nothing is held or waited for."
             />
-            <Narrow count={rows.length} />
+            <TruncationHint count={rows.length} />
           </>
         )}
       </Loaded>
@@ -126,7 +126,7 @@ function Queue({ resource }: { readonly resource: SyncListItem }): VNode {
   const { engine } = useSession().client
   const live = usePoll(
     async (signal) => {
-      const answer = await engine.query('sync', 'inspect', encodeInspectArgs(resource, rowsAtOnce), {
+      const answer = await engine.query('sync', 'inspect', encodeInspectArgs(resource, rowsPerPage), {
         ...committed,
         signal,
       })

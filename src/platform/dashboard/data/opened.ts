@@ -2,14 +2,14 @@
 import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
 import { pause, useLive } from '../parts/live.ts'
 import type { Live } from '../parts/live.ts'
-import { paintEveryMs } from '../parts/painter.ts'
-import { rowsAtOnce } from '../parts/table.tsx'
+import { renderIntervalMs } from '../parts/painter.ts'
+import { rowsPerPage } from '../parts/table.tsx'
 import { useSession } from '../session/session.ts'
 import { committed } from '../session/who.ts'
 import { fieldsOf } from './fields.ts'
 import type { DocField } from './fields.ts'
 
-export interface Opened {
+export interface DocumentView {
   readonly doc: LiveDocument
   readonly fields: readonly DocField[]
   readonly isDeleted: boolean
@@ -21,9 +21,9 @@ export interface Opened {
 
 export const idOf = ({ kind, maps, name }: DocField): string => JSON.stringify([...maps, name, kind])
 
-export function useDocument(name: string, mayRead: boolean): Live<Opened> {
+export function useDocument(name: string, mayRead: boolean): Live<DocumentView> {
   const { store } = useSession().client
-  return useLive<Opened>(
+  return useLive<DocumentView>(
     async ({ signal, show }) => {
       if (!mayRead) return
       const doc = await store.doc(name, { ...committed, signal })
@@ -33,15 +33,15 @@ export function useDocument(name: string, mayRead: boolean): Live<Opened> {
       let isDeleted = false
       let refusal: unknown
       let fields: readonly DocField[] = []
-      const look = (): Opened => {
-        const found = isDeleted ? [] : fieldsOf(doc, rowsAtOnce + 1)
+      const look = (): DocumentView => {
+        const found = isDeleted ? [] : fieldsOf(doc, rowsPerPage + 1)
         // A document omits empty texts, but a user who has just emptied one must be able to keep typing.
         const emptied = fields.filter((one) => one.kind === 'text' && !found.some((other) => idOf(other) === idOf(one)))
-        fields = [...found, ...emptied].toSorted((a, b) => (idOf(a) < idOf(b) ? -1 : 1)).slice(0, rowsAtOnce + 1)
+        fields = [...found, ...emptied].toSorted((a, b) => (idOf(a) < idOf(b) ? -1 : 1)).slice(0, rowsPerPage + 1)
         return { doc, fields, isDeleted, refusal, change }
       }
       const again = (): void => show(look)
-      const change: Opened['change'] = (run) => {
+      const change: DocumentView['change'] = (run) => {
         refusal = undefined
         doc.change(run)
         void settled()
@@ -51,7 +51,7 @@ export function useDocument(name: string, mayRead: boolean): Live<Opened> {
       const settled = async (): Promise<void> => {
         if (isWaiting) return
         isWaiting = true
-        while (doc.open > 0 && !signal.aborted) await pause(paintEveryMs, signal)
+        while (doc.open > 0 && !signal.aborted) await pause(renderIntervalMs, signal)
         isWaiting = false
         again()
       }

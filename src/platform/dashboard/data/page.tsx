@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import { PageHead } from '../parts/layout.tsx'
 import { useSession } from '../session/session.ts'
 import { KeyBrowser } from './browser.tsx'
-import { Parts } from './controls.tsx'
+import { TabbedViews } from './controls.tsx'
 import { Documents } from './documents.tsx'
 import { Leases } from './leases.tsx'
 import { Locks } from './locks.tsx'
@@ -16,7 +16,7 @@ export function DataPage(): VNode {
   return (
     <>
       <PageHead title="Data" />
-      <Parts page="data" label="Parts of Data" views={useSession().isRoot ? forRoot : forAll} />
+      <TabbedViews page="data" label="Parts of Data" views={useSession().isRoot ? forRoot : forAll} />
     </>
   )
 }

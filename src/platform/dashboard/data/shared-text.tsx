@@ -6,7 +6,7 @@ import type { VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
 import { textSpliceOf } from './diff.ts'
-import { placesOf } from './fields.ts'
+import { containerAt } from './fields.ts'
 import type { DocField } from './fields.ts'
 
 export interface SharedTextProps {
@@ -22,7 +22,7 @@ const visible = (text: string): string => text.replaceAll('\r', '␍')
 
 export function SharedText({ id, doc, field: { maps, name }, change }: SharedTextProps): VNode {
   const element = useRef<HTMLTextAreaElement>(null)
-  const present = (): string => visible(placesOf(doc, maps).text(name).toString())
+  const present = (): string => visible(containerAt(doc, maps).text(name).toString())
   const catchUp = (area: HTMLTextAreaElement): void => {
     const text = present()
     const { at, removed, added } = textSpliceOf(area.value, text)
@@ -47,7 +47,7 @@ export function SharedText({ id, doc, field: { maps, name }, change }: SharedTex
     const typed = area.value
     const { at, removed, added } = textSpliceOf(present(), typed)
     change?.((changes) => {
-      const text = placesOf(changes, maps).text(name)
+      const text = containerAt(changes, maps).text(name)
       text.delete(at, removed)
       text.insert(at, typed.slice(at, at + added))
     })

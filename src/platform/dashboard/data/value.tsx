@@ -8,8 +8,8 @@ import { Field } from '../parts/layout.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { bytesText, counted } from '../parts/words.ts'
 import { Switch } from './controls.tsx'
-import { around, diffLines } from './diff.ts'
-import { bytesIn, draftOf, dump, formOf, hexDraft, indented, isJson, noBytes } from './values.ts'
+import { withContext, diffLines } from './diff.ts'
+import { bytesIn, draftOf, dump, formOf, hexDraft, indented, isJson, invalidHexError } from './values.ts'
 import type { Draft } from './values.ts'
 
 type Form = 'json' | 'text' | 'bytes'
@@ -84,7 +84,7 @@ export function Difference({ before, after }: { readonly before: Uint8Array; rea
     const form = one === other ? one : one === 'bytes' || other === 'bytes' ? 'bytes' : 'text'
     // JSON that differs only in its spaces looks the same once it is indented.
     const isSpacing = form === 'json' && shown(before, form) === shown(after, form)
-    return around(diffLines(shown(before, isSpacing ? 'text' : form), shown(after, isSpacing ? 'text' : form)))
+    return withContext(diffLines(shown(before, isSpacing ? 'text' : form), shown(after, isSpacing ? 'text' : form)))
   }, [before, after])
   if (equalBytes(before, after)) return <p class="muted">The value is the same.</p>
   return (
@@ -114,7 +114,7 @@ export function DraftFields({ draft, onChange, wasJson = false }: DraftProps): V
   const isHex = draft.form === 'hex'
   const convert = async (form: 'text' | 'hex'): Promise<void> => {
     const bytes = bytesIn(draft)
-    if (bytes === undefined) throw noBytes()
+    if (bytes === undefined) throw invalidHexError()
     const next = form === 'hex' ? hexDraft(bytes) : draftOf(bytes)
     if (form === 'text' && next.form === 'hex') throw new NitroError('InvalidArgument', 'these bytes are no text')
     onChange(next)

@@ -73,6 +73,6 @@ export function bytesIn({ form, text }: Draft): Uint8Array | undefined {
   return utf8(form === 'crlf' ? text.replaceAll('\n', '\r\n') : text)
 }
 
-export function noBytes(): NitroError {
+export function invalidHexError(): NitroError {
   return new NitroError('InvalidArgument', 'each byte is two hexadecimal digits, such as 0a or ff')
 }

@@ -11,7 +11,7 @@ import { Table } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { countText, counted } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
-import { link } from '../session/visit.ts'
+import { connectViaGateway } from '../session/visit.ts'
 import { Filter, KeyName } from './controls.tsx'
 import { keyText } from './keys.ts'
 
@@ -32,7 +32,8 @@ async function askAll(client: Client, { signal, show, fail }: Feed<readonly Answ
   const ask = async (member: string): Promise<Answer> => {
     try {
       const own =
-        links.get(member) ?? (await link({ token: client.token, signal, connectTimeoutMs: timeoutMs }, member))
+        links.get(member) ??
+        (await connectViaGateway({ token: client.token, signal, connectTimeoutMs: timeoutMs }, member))
       links.set(member, own)
       return { member, list: await own.admin.watches({ timeoutMs, signal }) }
     } catch (error) {

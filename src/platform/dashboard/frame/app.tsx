@@ -5,20 +5,25 @@ import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
 import { pause } from '../parts/live.ts'
 import { Failure } from '../parts/notice.tsx'
-import { forgetLogin, isRefusal, keptLogin } from '../session/login.ts'
+import { forgetLogin, isLoginError, savedLogin } from '../session/login.ts'
 import type { Login } from '../session/login.ts'
-import type { Who } from '../session/rights.ts'
-import { enter, loggedOut, stay } from '../session/visit.ts'
-import type { Visit } from '../session/visit.ts'
-import { Gate, LoginForm } from './login.tsx'
+import type { CurrentUser } from '../session/rights.ts'
+import { openConnection, loggedOut, monitorConnection } from '../session/visit.ts'
+import type { Connection } from '../session/visit.ts'
+import { LoginLayout, LoginForm } from './login.tsx'
 import { Shell } from './shell.tsx'
 
 type State =
   | { readonly at: 'start'; readonly error?: unknown }
   | { readonly at: 'login'; readonly settings: DashboardSettings; readonly hasEnded: boolean }
-  | { readonly at: 'pages'; readonly settings: DashboardSettings; readonly visit: Visit; readonly who: Who }
+  | {
+      readonly at: 'pages'
+      readonly settings: DashboardSettings
+      readonly visit: Connection
+      readonly who: CurrentUser
+    }
 
-const devicePatienceMs = 3000
+const deviceLoginTimeoutMs = 3000
 
 type Show = (state: State) => void
 
@@ -27,12 +32,12 @@ export function App(): VNode {
   useEffect(() => void start(show), [])
   if (state.at === 'start') {
     return (
-      <Gate title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
+      <LoginLayout title={state.error === undefined ? 'Connecting…' : 'The cluster does not answer'}>
         <Failure error={state.error} />
         {state.error !== undefined && (
           <p class="muted">The page tries again by itself. To log in, it needs a majority of the members.</p>
         )}
-      </Gate>
+      </LoginLayout>
     )
   }
   const { settings } = state
@@ -40,14 +45,19 @@ export function App(): VNode {
     const { client, ending } = state.visit
     return <Shell settings={settings} client={client} who={state.who} logOut={() => ending.abort(loggedOut)} />
   }
-  return <LoginForm hasEnded={state.hasEnded} logIn={async (login) => void run(show, settings, await enter(login))} />
+  return (
+    <LoginForm
+      hasEnded={state.hasEnded}
+      logIn={async (login) => void run(show, settings, await openConnection(login))}
+    />
+  )
 }
 
 /** Connects with the login that the browser has saved, if any. */
 async function start(show: Show): Promise<void> {
   const never = new AbortController().signal
   for (;;) {
-    const kept = keptLogin()
+    const kept = savedLogin()
     let login: Login = kept.kind === 'device' ? { kind: 'device' } : kept
     let settings: DashboardSettings | undefined
     try {
@@ -55,21 +65,21 @@ async function start(show: Show): Promise<void> {
       if (!answer.ok) throw new NitroError('Unavailable', `the gateway answers ${answer.status}`)
       settings = (await answer.json()) as DashboardSettings
       if (kept.kind !== 'device' || kept.token === undefined) {
-        void run(show, settings, await enter(login))
+        void run(show, settings, await openConnection(login))
         return
       }
       // A device login needs a quorum, but the device's last token works without one.
-      const visit = await enter(login, devicePatienceMs).catch((error: unknown) => {
-        if (isRefusal(error)) throw error
+      const visit = await openConnection(login, deviceLoginTimeoutMs).catch((error: unknown) => {
+        if (isLoginError(error)) throw error
         login = kept
-        return enter(login)
+        return openConnection(login)
       })
       void run(show, settings, visit)
       return
     } catch (error) {
-      if (settings !== undefined && isRefusal(error)) {
+      if (settings !== undefined && isLoginError(error)) {
         forgetLogin(login, false)
-        if (keptLogin().kind === 'device' && login === kept) continue
+        if (savedLogin().kind === 'device' && login === kept) continue
         return show({ at: 'login', settings, hasEnded: login.kind !== 'none' })
       }
       show({ at: 'start', error })
@@ -78,17 +88,17 @@ async function start(show: Show): Promise<void> {
   }
 }
 
-async function run(show: Show, settings: DashboardSettings, visit: Visit): Promise<void> {
+async function run(show: Show, settings: DashboardSettings, visit: Connection): Promise<void> {
   const { login, ending } = visit
-  const showPages = (who: Who): void => show({ at: 'pages', settings, visit, who })
+  const showPages = (who: CurrentUser): void => show({ at: 'pages', settings, visit, who })
   ending.signal.addEventListener('abort', () => {
     const isLeaving = ending.signal.reason === loggedOut
     forgetLogin(login, isLeaving)
-    if (login.kind === 'device' && keptLogin().kind === 'device') {
+    if (login.kind === 'device' && savedLogin().kind === 'device') {
       show({ at: 'start' })
       void start(show)
     } else show({ at: 'login', settings, hasEnded: login.kind !== 'none' && !isLeaving })
   })
   showPages(visit.who)
-  await stay(visit, showPages)
+  await monitorConnection(visit, showPages)
 }

@@ -6,7 +6,13 @@ import { Field } from '../parts/layout.tsx'
 import { Failure, Notice } from '../parts/notice.tsx'
 import type { Login } from '../session/login.ts'
 
-export function Gate({ title, children }: { readonly title: string; readonly children?: ComponentChildren }): VNode {
+export function LoginLayout({
+  title,
+  children,
+}: {
+  readonly title: string
+  readonly children?: ComponentChildren
+}): VNode {
   return (
     <main class="gate">
       <p class="brand">
@@ -21,8 +27,8 @@ export function Gate({ title, children }: { readonly title: string; readonly chi
   )
 }
 
-const ways = { password: 'Password', device: 'Invite', token: 'Token' } as const
-type Way = keyof typeof ways
+const loginMethods = { password: 'Password', device: 'Invite', token: 'Token' } as const
+type LoginMethod = keyof typeof loginMethods
 
 export interface LoginFormProps {
   /** Whether an earlier login has expired or been revoked. */
@@ -32,30 +38,30 @@ export interface LoginFormProps {
 }
 
 export function LoginForm({ hasEnded, logIn }: LoginFormProps): VNode {
-  const [way, setWay] = useState<Way>('password')
+  const [way, setWay] = useState<LoginMethod>('password')
   return (
-    <Gate title="Log in">
+    <LoginLayout title="Log in">
       {hasEnded && <Notice tone="warn">Your login has ended. Log in again to go on where you were.</Notice>}
       <div class="ways" role="group" aria-label="Log in with">
-        {(Object.keys(ways) as Way[]).map((one) => (
+        {(Object.keys(loginMethods) as LoginMethod[]).map((one) => (
           <button type="button" aria-pressed={one === way} onClick={() => setWay(one)}>
-            {ways[one]}
+            {loginMethods[one]}
           </button>
         ))}
       </div>
-      <Asked key={way} way={way} logIn={logIn} />
-    </Gate>
+      <CredentialsForm key={way} way={way} logIn={logIn} />
+    </LoginLayout>
   )
 }
 
-function loginOf(way: Way, user: string, secret: string): Login {
+function loginOf(way: LoginMethod, user: string, secret: string): Login {
   if (way === 'password') return { kind: way, user, password: secret }
   // People paste the whole line that they were given.
   const word = secret.trim().split(/\s+/).at(-1) ?? ''
   return way === 'token' ? { kind: way, token: word } : { kind: way, invite: /nsi1\S*/.exec(secret)?.[0] ?? word }
 }
 
-const hints: Readonly<Record<Way, ComponentChildren>> = {
+const hints: Readonly<Record<LoginMethod, ComponentChildren>> = {
   password: undefined,
   device: (
     <>
@@ -65,7 +71,13 @@ const hints: Readonly<Record<Way, ComponentChildren>> = {
   token: 'A token from your OIDC provider or from the cluster. It is used in this tab until it expires.',
 }
 
-function Asked({ way, logIn }: { readonly way: Way; readonly logIn: LoginFormProps['logIn'] }): VNode {
+function CredentialsForm({
+  way,
+  logIn,
+}: {
+  readonly way: LoginMethod
+  readonly logIn: LoginFormProps['logIn']
+}): VNode {
   const [user, setUser] = useState('')
   const [secret, setSecret] = useState('')
   const { isBusy, error, start } = useAttempt()
@@ -77,7 +89,7 @@ function Asked({ way, logIn }: { readonly way: Way; readonly logIn: LoginFormPro
     <form class="stack" onSubmit={submit}>
       {way === 'password' && <Field label="User" value={user} onInput={setUser} autocomplete="username" required />}
       <Field
-        label={ways[way]}
+        label={loginMethods[way]}
         type="password"
         value={secret}
         onInput={setSecret}

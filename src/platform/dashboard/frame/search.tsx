@@ -12,18 +12,18 @@ import { pause, useLive } from '../parts/live.ts'
 import { Failure } from '../parts/notice.tsx'
 import { go, hrefOf, pages } from '../parts/route.ts'
 import { useFleet } from '../services/fleet.tsx'
-import { keepShortcut, keptShortcut } from '../session/login.ts'
+import { saveShortcut, savedShortcut } from '../session/login.ts'
 import { useSession } from '../session/session.ts'
 import type { Session } from '../session/session.ts'
 import { committed } from '../session/who.ts'
 
-interface Found {
+interface SearchResult {
   readonly kind: 'page' | 'service' | 'key' | 'document' | 'user' | 'role'
   readonly name: string
   readonly href: string
 }
 
-const ofEachKind = 6
+const resultsPerKind = 6
 /** At most this many of the user's readable key ranges are searched. */
 const spansMax = 16
 
@@ -31,7 +31,7 @@ export function Search(): VNode {
   const [isOpen, setOpen] = useState(false)
   useEffect(() => {
     const pressed = (event: KeyboardEvent): void => {
-      if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || !keptShortcut()) return
+      if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || !savedShortcut()) return
       if ((event.target as Element).closest('input, textarea, select, dialog, [contenteditable]') !== null) return
       event.preventDefault()
       setOpen(true)
@@ -48,7 +48,7 @@ export function Search(): VNode {
         <span>Search</span>
         <kbd aria-hidden="true">/</kbd>
       </button>
-      {isOpen && <Searching onClose={() => setOpen(false)} />}
+      {isOpen && <SearchDialog onClose={() => setOpen(false)} />}
     </>
   )
 }
@@ -57,54 +57,58 @@ export function Search(): VNode {
 function matching(names: readonly string[], typed: string): readonly string[] {
   const placeIn = (name: string): number => name.toLowerCase().indexOf(typed.toLowerCase())
   const found = names.filter((name) => placeIn(name) >= 0)
-  return found.sort((one, other) => Math.sign(placeIn(one)) - Math.sign(placeIn(other))).slice(0, ofEachKind)
+  return found.sort((one, other) => Math.sign(placeIn(one)) - Math.sign(placeIn(other))).slice(0, resultsPerKind)
 }
 
 async function readKeys(session: Session, typed: string, signal: AbortSignal): Promise<readonly string[]> {
   const spans = allowedSpans(session, 'read', keyOf(typed)).slice(0, spansMax)
-  const options = { keysOnly: true, limit: ofEachKind, signal, ...committed }
+  const options = { keysOnly: true, limit: resultsPerKind, signal, ...committed }
   const read = await Promise.all(spans.map((span) => session.client.store.range({ ...rangeOf(span), ...options })))
-  return read.flatMap(({ entries }) => entries.map(({ key }) => keyText(latin1(key)))).slice(0, ofEachKind)
+  return read.flatMap(({ entries }) => entries.map(({ key }) => keyText(latin1(key)))).slice(0, resultsPerKind)
 }
 
-async function ask(session: Session, typed: string, signal: AbortSignal): Promise<readonly Found[]> {
+async function search(session: Session, typed: string, signal: AbortSignal): Promise<readonly SearchResult[]> {
   const { users, isRoot } = session
   const [keys, documents, people, roles] = await Promise.all([
     readKeys(session, typed, signal),
     // Documents are unavailable until all members are upgraded. That error must not hide the other results.
-    readDocuments(session, typed, ofEachKind, signal).catch(() => []),
+    readDocuments(session, typed, resultsPerKind, signal).catch(() => []),
     isRoot ? users.userList(committed) : [],
     isRoot ? users.roleList(committed) : [],
   ])
   return [
-    ...keys.map((key): Found => ({ kind: 'key', name: key, href: hrefOf('data', [], { key }) })),
-    ...documents.map(({ key }): Found => ({
+    ...keys.map((key): SearchResult => ({ kind: 'key', name: key, href: hrefOf('data', [], { key }) })),
+    ...documents.map(({ key }): SearchResult => ({
       kind: 'document',
       name: keyText(latin1(utf8(key))),
       href: documentHref(key),
     })),
-    ...matching(people, typed).map((name): Found => ({ kind: 'user', name, href: userHref(name) })),
-    ...matching(roles, typed).map((name): Found => ({ kind: 'role', name, href: roleHref(name) })),
+    ...matching(people, typed).map((name): SearchResult => ({ kind: 'user', name, href: userHref(name) })),
+    ...matching(roles, typed).map((name): SearchResult => ({ kind: 'role', name, href: roleHref(name) })),
   ]
 }
 
-function Searching({ onClose }: { readonly onClose: () => void }): VNode {
+function SearchDialog({ onClose }: { readonly onClose: () => void }): VNode {
   const session = useSession()
   const services = useFleet().services ?? []
   const [typed, setTyped] = useState('')
   const form = useRef<HTMLFormElement>(null)
-  const asked = useLive<readonly Found[]>(
+  const asked = useLive<readonly SearchResult[]>(
     async ({ signal, show }) => {
       await pause(100, signal)
-      const found = typed === '' || signal.aborted ? [] : await ask(session, typed, signal)
+      const found = typed === '' || signal.aborted ? [] : await search(session, typed, signal)
       show(() => found)
     },
     [session, typed],
   )
   const names = services.map(({ name }) => name)
-  const found: readonly Found[] = [
-    ...matching(pages, typed).map((name): Found => ({ kind: 'page', name, href: `#/${name}` })),
-    ...matching(names, typed).map((name): Found => ({ kind: 'service', name, href: hrefOf('services', [name]) })),
+  const found: readonly SearchResult[] = [
+    ...matching(pages, typed).map((name): SearchResult => ({ kind: 'page', name, href: `#/${name}` })),
+    ...matching(names, typed).map((name): SearchResult => ({
+      kind: 'service',
+      name,
+      href: hrefOf('services', [name]),
+    })),
     ...(asked.value ?? []),
   ]
   const submit = (event: Event): void => {
@@ -142,8 +146,8 @@ function Searching({ onClose }: { readonly onClose: () => void }): VNode {
         <label class="row hint">
           <input
             type="checkbox"
-            defaultChecked={keptShortcut()}
-            onChange={(event) => keepShortcut(event.currentTarget.checked)}
+            defaultChecked={savedShortcut()}
+            onChange={(event) => saveShortcut(event.currentTarget.checked)}
           />
           The key / opens the search
         </label>

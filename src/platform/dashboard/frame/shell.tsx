@@ -9,7 +9,7 @@ import { DataPage } from '../data/page.tsx'
 import { HealthProvider, useHealth } from '../overview/health.tsx'
 import { OverviewPage } from '../overview/page.tsx'
 import { Age } from '../parts/age.tsx'
-import { Guard } from '../parts/guard.tsx'
+import { ErrorBoundary } from '../parts/guard.tsx'
 import { useFollow } from '../parts/live.ts'
 import { Badge, Notice } from '../parts/notice.tsx'
 import { hrefOf, pages, useRoute } from '../parts/route.ts'
@@ -17,12 +17,12 @@ import { counted } from '../parts/words.ts'
 import { FleetProvider } from '../services/fleet.tsx'
 import { ServicesPage } from '../services/page.tsx'
 import { RatesProvider } from '../services/rates.tsx'
-import { keepNamespace, keptNamespace } from '../session/login.ts'
+import { saveNamespace, savedNamespace } from '../session/login.ts'
 import { namespacesFor } from '../session/namespaces.ts'
 import { rightsOf } from '../session/rights.ts'
-import type { Who } from '../session/rights.ts'
+import type { CurrentUser } from '../session/rights.ts'
 import { SessionContext } from '../session/session.ts'
-import { userReading } from '../session/who.ts'
+import { userReader } from '../session/who.ts'
 import { Search } from './search.tsx'
 
 const views = { overview: OverviewPage, data: DataPage, services: ServicesPage, access: AccessPage }
@@ -31,16 +31,16 @@ const titles = { overview: 'Overview', data: 'Data', services: 'Services', acces
 export interface ShellProps {
   readonly settings: DashboardSettings
   readonly client: Client
-  readonly who: Who
+  readonly who: CurrentUser
   readonly logOut: () => void
 }
 
 export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   const { readOnly } = settings
   const rights = useMemo(() => rightsOf(who, readOnly), [who, readOnly])
-  const users = useMemo(() => userReading(client), [client])
+  const users = useMemo(() => userReader(client), [client])
   const added = useFollow(client.store, rights.isRoot ? namespacesPrefix : undefined).value
-  const [chosen, setChosen] = useState(keptNamespace)
+  const [chosen, setChosen] = useState(savedNamespace)
   // Until the namespaces have loaded, root keeps the namespace that was selected before.
   const namespaces = namespacesFor(rights, settings.namespace, added?.keys() ?? (chosen === undefined ? [] : [chosen]))
   const namespace = namespaces.find((one) => one === chosen) ?? namespaces[0] ?? settings.namespace
@@ -50,7 +50,7 @@ export function Shell({ settings, client, who, logOut }: ShellProps): VNode {
   )
   const choose = (event: Event): void => {
     const { value } = event.currentTarget as HTMLSelectElement
-    keepNamespace(value)
+    saveNamespace(value)
     setChosen(value)
   }
   return (
@@ -131,9 +131,9 @@ function Main(): VNode {
   return (
     <main class="stack" ref={main} tabIndex={-1}>
       {page !== 'overview' && <Outage />}
-      <Guard>
+      <ErrorBoundary>
         <View />
-      </Guard>
+      </ErrorBoundary>
     </main>
   )
 }

@@ -6,7 +6,7 @@ import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import { pause } from '../parts/live.ts'
 import type { Feed } from '../parts/live.ts'
-import { link } from '../session/visit.ts'
+import { connectViaGateway } from '../session/visit.ts'
 import { clusterAfter } from './facts.ts'
 import type { Cluster } from './facts.ts'
 
@@ -14,7 +14,7 @@ const everyMs = 2000
 const timeoutMs = 1500
 
 /** Shows the cluster every two seconds, until the feed ends. */
-export async function askMembers(client: Client, { signal, show }: Feed<Cluster>): Promise<void> {
+export async function pollMembers(client: Client, { signal, show }: Feed<Cluster>): Promise<void> {
   const links = new Map<string, Client>()
   const drop = (name: string): void => {
     void links.get(name)?.close()
@@ -25,7 +25,7 @@ export async function askMembers(client: Client, { signal, show }: Feed<Cluster>
       // Replace a lost connection: a new attempt fails at once, whereas waiting for a reconnect would take the whole
       // timeout.
       if (links.get(name)?.endpoint === '') drop(name)
-      const own = links.get(name) ?? (await link({ signal, connectTimeoutMs: timeoutMs }, name))
+      const own = links.get(name) ?? (await connectViaGateway({ signal, connectTimeoutMs: timeoutMs }, name))
       links.set(name, own)
       return [[name, await own.admin.status({ timeoutMs, signal })]]
     } catch {

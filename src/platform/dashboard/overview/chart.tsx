@@ -1,7 +1,7 @@
 /** The dashboard's line chart of the last few minutes, with a table of its values. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { clockText, countText, spanText } from '../parts/words.ts'
+import { clockText, countText, durationText } from '../parts/words.ts'
 
 export interface Point {
   readonly at: number
@@ -41,7 +41,7 @@ export function Chart({ title, unit, points, least }: ChartProps): VNode {
   const spanMs = Math.max(spanMinMs, (points.at(-1)?.at ?? 0) - (first?.at ?? Infinity))
   const stretches = stretchesOf(points, spanMs, Math.max(least, most))
   const line = (stretch: readonly [number, number][]): string => `M${stretch.join('L')}h0`
-  const summary = `last ${spanText(spanMs)}, at most ${textOf(most)}`
+  const summary = `last ${durationText(spanMs)}, at most ${textOf(most)}`
   return (
     <section class="card chart">
       <h2>{title}</h2>

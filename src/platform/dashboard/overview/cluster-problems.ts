@@ -3,12 +3,12 @@
  * monitoring page.
  */
 import type { NodeStatus } from '../../../api/index.ts'
-import { countText, counted, listed, spanText } from '../parts/words.ts'
+import { countText, counted, listed, durationText } from '../parts/words.ts'
 import { greatest, leaderOf, statusesOf } from './facts.ts'
 import type { Cluster, Member } from './facts.ts'
 import type { Finding } from './problem.ts'
 
-const bounds = {
+const thresholds = {
   behindEntries: 10_000,
   unflushedEntries: 100_000,
   /** Half of the default election timeout. */
@@ -41,20 +41,21 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
   return [
     ...leadership(cluster, spare),
     ...cluster.members.flatMap((member) => absence(member, spare)),
-    ...statuses.flatMap((status) => ofMember(status, newest, cluster.at)),
-    ...together(statuses),
+    ...statuses.flatMap((status) => memberProblems(status, newest, cluster.at)),
+    ...clusterWideProblems(statuses),
   ]
 }
 
 const isThere = ({ answers, connected }: Member): boolean => answers || connected
 const votersOf = ({ members }: Cluster): readonly Member[] => members.filter(({ role }) => role !== 'learner')
-const isBft = ({ members }: Cluster): boolean => members.some(({ said }) => said?.status.evidence !== undefined)
+const isBft = ({ members }: Cluster): boolean =>
+  members.some(({ lastReport: said }) => said?.status.evidence !== undefined)
 
 /** How many more voters can fail before writes stop. Negative if they have stopped. */
 export function sparesOf(cluster: Cluster): number {
   const voters = votersOf(cluster)
-  const borne = Math.floor((voters.length - 1) / (isBft(cluster) ? 3 : 2))
-  return borne - voters.filter((one) => !isThere(one)).length
+  const tolerated = Math.floor((voters.length - 1) / (isBft(cluster) ? 3 : 2))
+  return tolerated - voters.filter((one) => !isThere(one)).length
 }
 
 function leadership(cluster: Cluster, spare: number): readonly Finding[] {
@@ -92,13 +93,13 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
     ]
   }
   // A BFT cluster rotates its leader.
-  if (isBft(cluster) || cluster.takeovers.length <= bounds.takeovers) return []
+  if (isBft(cluster) || cluster.leaderChanges.length <= thresholds.takeovers) return []
   return [
     {
       id: 'takeovers',
       tone: 'warn',
       what: 'The leader keeps changing',
-      follows: `It changed ${cluster.takeovers.length} times in 15 minutes, and writes wait each time.`,
+      follows: `It changed ${cluster.leaderChanges.length} times in 15 minutes, and writes wait each time.`,
       helps: 'Look for a slow disk, a busy processor or a bad link. Distant members need longer timeouts.',
     },
   ]
@@ -132,7 +133,7 @@ function absence(member: Member, spare: number): readonly Finding[] {
   ]
 }
 
-function ofMember(status: NodeStatus, newest: number, now: number): readonly Finding[] {
+function memberProblems(status: NodeStatus, newest: number, now: number): readonly Finding[] {
   const { name, appliedIndex, worstLateMs, certificateEndMs = Infinity } = status
   const findings: Finding[] = []
   const add = (kind: string, what: string, follows: string, helps: string, tone: Finding['tone'] = 'warn'): void =>
@@ -144,7 +145,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
       `It serves no clients: ${status.waiting}.`,
       'Do not restart it: it waits for others.',
     )
-  } else if (newest - appliedIndex > bounds.behindEntries) {
+  } else if (newest - appliedIndex > thresholds.behindEntries) {
     const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so its reads are stale.`
     add(
       'behind',
@@ -153,7 +154,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
       'After a start it catches up by itself. Else look at its processor, disk and link.',
     )
   }
-  if (appliedIndex - status.durableAppliedIndex > bounds.unflushedEntries) {
+  if (appliedIndex - status.durableAppliedIndex > thresholds.unflushedEntries) {
     add(
       'flush',
       `${name} stores its state too slowly`,
@@ -161,7 +162,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
       'Use a faster disk, or write less.',
     )
   }
-  if (worstLateMs >= bounds.lateMs) {
+  if (worstLateMs >= thresholds.lateMs) {
     const follows = `In the last minute a tick ran ${countText(worstLateMs)} ms late. Requests wait meanwhile, and elections may follow.`
     add(
       'late',
@@ -170,7 +171,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
       'Take other work off its machine, or give it a faster processor.',
     )
   }
-  if (certificateEndMs - now < bounds.certificateMs) {
+  if (certificateEndMs - now < thresholds.certificateMs) {
     const helps =
       'Members renew their certificates at half their lifetime, and log why that failed. Replace a --cert-file yourself.'
     if (certificateEndMs <= now)
@@ -179,7 +180,7 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
       add(
         'certificate',
         `A certificate of ${name} is about to expire`,
-        `In ${spanText(certificateEndMs - now)} clients will refuse it.`,
+        `In ${durationText(certificateEndMs - now)} clients will refuse it.`,
         helps,
       )
   }
@@ -187,13 +188,15 @@ function ofMember(status: NodeStatus, newest: number, now: number): readonly Fin
 }
 
 /** Finds problems that appear only when members are compared, or that affect all members alike. */
-function together(statuses: readonly NodeStatus[]): readonly Finding[] {
+function clusterWideProblems(statuses: readonly NodeStatus[]): readonly Finding[] {
   const findings: Finding[] = []
-  for (const liar of new Set(statuses.flatMap(({ evidence = [] }) => evidence.map(({ member }) => member)))) {
+  for (const byzantineMember of new Set(
+    statuses.flatMap(({ evidence = [] }) => evidence.map(({ member }) => member)),
+  )) {
     findings.push({
-      id: `lie/${liar}`,
+      id: `lie/${byzantineMember}`,
       tone: 'bad',
-      what: `${liar} is proven to be Byzantine`,
+      what: `${byzantineMember} is proven to be Byzantine`,
       command: ['nitrostate', 'status'],
       follows: 'It has signed two conflicting votes. The cluster tolerates only a limited number of such members.',
       helps: 'Look at its machine and its software.',
@@ -214,7 +217,7 @@ function together(statuses: readonly NodeStatus[]): readonly Finding[] {
     })
   }
   const sessions = greatest(statuses, (one) => one.sessions) ?? 0
-  if (sessions > bounds.sessions) {
+  if (sessions > thresholds.sessions) {
     findings.push({
       id: 'sessions',
       tone: 'warn',

@@ -6,7 +6,7 @@ import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
 
 export interface Member extends MemberInfo {
   /** The member's last reported status, and when it arrived. */
-  readonly said: { readonly status: NodeStatus; readonly at: number } | undefined
+  readonly lastReport: { readonly status: NodeStatus; readonly at: number } | undefined
   /** Whether it has answered in the last round. */
   readonly answers: boolean
 }
@@ -30,7 +30,7 @@ export interface Cluster {
   /** The last member that was seen to lead. */
   readonly leader: string | undefined
   /** The times of the leader changes in the last 15 minutes. */
-  readonly takeovers: readonly number[]
+  readonly leaderChanges: readonly number[]
 }
 
 export interface Round {
@@ -46,7 +46,7 @@ const takeoversMs = 15 * 60_000
 
 /** Returns the statuses from the last round. */
 export function statusesOf({ members }: Pick<Cluster, 'members'>): readonly NodeStatus[] {
-  return members.flatMap(({ said, answers }) => (answers && said !== undefined ? said.status : []))
+  return members.flatMap(({ lastReport: said, answers }) => (answers && said !== undefined ? said.status : []))
 }
 
 /** Returns the highest value that any member reports; undefined if none answered. */
@@ -59,8 +59,8 @@ export function clusterAfter(before: Cluster | undefined, { at, table, statuses 
   const infos = table ?? before?.members.map((one) => ({ ...one, connected: false })) ?? []
   const members = infos.map((info): Member => {
     const status = statuses.get(info.name)
-    const said = status === undefined ? before?.members.find(({ id }) => id === info.id)?.said : { status, at }
-    return { ...info, said, answers: status !== undefined }
+    const said = status === undefined ? before?.members.find(({ id }) => id === info.id)?.lastReport : { status, at }
+    return { ...info, lastReport: said, answers: status !== undefined }
   })
   const now = statusesOf({ members })
   const [old, fresh] = [before ? statusesOf(before) : [], now].map((all) => greatest(all, (one) => one.revision))
@@ -74,7 +74,10 @@ export function clusterAfter(before: Cluster | undefined, { at, table, statuses 
     members,
     leader,
     samples: [...(before?.samples ?? []), sample].slice(-samplesKept),
-    takeovers: [...(before?.takeovers ?? []).filter((one) => one > at - takeoversMs), ...(isTakenOver ? [at] : [])],
+    leaderChanges: [
+      ...(before?.leaderChanges ?? []).filter((one) => one > at - takeoversMs),
+      ...(isTakenOver ? [at] : []),
+    ],
   }
 }
 

@@ -10,11 +10,11 @@ import { mayRunIn } from '../../runner/codec.ts'
 import { useLive } from '../parts/live.ts'
 import { useFleet } from '../services/fleet.tsx'
 import { useSession } from '../session/session.ts'
-import { askMembers } from './asking.ts'
+import { pollMembers } from './asking.ts'
 import { clusterProblems } from './cluster-problems.ts'
 import { statusesOf } from './facts.ts'
 import type { Cluster } from './facts.ts'
-import { dated } from './problem.ts'
+import { withFirstSeen } from './problem.ts'
 import type { Problem } from './problem.ts'
 import { serviceProblems } from './service-problems.ts'
 
@@ -32,17 +32,18 @@ export const useHealth = (): Health => useContext(HealthContext)
 export function HealthProvider({ children }: { readonly children: ComponentChildren }): VNode {
   const { client } = useSession()
   const { services, hosts, runsIn } = useFleet()
-  const cluster = useLive<Cluster>((feed) => askMembers(client, feed), [client]).value
+  const cluster = useLive<Cluster>((feed) => pollMembers(client, feed), [client]).value
   const seen = useRef<Partial<Record<'cluster' | 'services', readonly Problem[] | undefined>>>({})
   const health = useMemo(() => {
     const now = systemClock.wallMs()
     const clusterId = cluster && statusesOf(cluster).find((one) => one.clusterId !== '')?.clusterId
     const standsStill = clusterId !== undefined && !mayRunIn(clusterId, runsIn)
     const { current } = seen
-    current.cluster = cluster && dated(clusterProblems(cluster), current.cluster, now)
-    current.services = services && dated(serviceProblems({ services, hosts, standsStill, now }), current.services, now)
+    current.cluster = cluster && withFirstSeen(clusterProblems(cluster), current.cluster, now)
+    current.services =
+      services && withFirstSeen(serviceProblems({ services, hosts, standsStill, now }), current.services, now)
     const all = [...(current.cluster ?? []), ...(current.services ?? [])]
-    return { cluster, problems: dated(all, all, now) }
+    return { cluster, problems: withFirstSeen(all, all, now) }
   }, [cluster, services, hosts, runsIn])
   return <HealthContext.Provider value={health}>{children}</HealthContext.Provider>
 }

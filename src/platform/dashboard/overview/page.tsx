@@ -10,8 +10,8 @@ import { Badge, Sign } from '../parts/notice.tsx'
 import { hrefOf } from '../parts/route.ts'
 import { Table } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
-import { bytesText, countText, counted, spanText } from '../parts/words.ts'
-import { BackTo } from '../services/actions.tsx'
+import { bytesText, countText, counted, durationText } from '../parts/words.ts'
+import { RollbackAction } from '../services/actions.tsx'
 import { useFleet } from '../services/fleet.tsx'
 import { useRates } from '../services/rates.tsx'
 import { useSession } from '../session/session.ts'
@@ -136,14 +136,14 @@ function OneProblem({ problem, now }: { readonly problem: Problem; readonly now:
               Log
             </a>
           )}
-          {goodRelease !== undefined && <BackTo name={name} release={goodRelease} />}
+          {goodRelease !== undefined && <RollbackAction name={name} release={goodRelease} />}
         </div>
       )}
     </li>
   )
 }
 
-function State({ answers, connected, said }: Member): VNode {
+function State({ answers, connected, lastReport: said }: Member): VNode {
   if (answers && said) return <Badge tone={said.status.ready ? 'good' : 'warn'}>{said.status.role}</Badge>
   return (
     <>
@@ -155,17 +155,21 @@ function State({ answers, connected, said }: Member): VNode {
 
 function Members({ cluster }: { readonly cluster: Cluster }): VNode {
   const newest = greatest(statusesOf(cluster), (one) => one.commitIndex) ?? 0
-  const behind = ({ said }: Member): string | undefined =>
+  const behind = ({ lastReport: said }: Member): string | undefined =>
     said && countText(Math.max(0, newest - said.status.appliedIndex))
   const columns: readonly Column<Member>[] = [
     { title: 'Member', cell: ({ name }) => <strong>{name}</strong> },
     { title: 'State', cell: (member) => <State {...member} /> },
     { title: 'Address', cell: ({ address }) => address },
-    { title: 'Release', cell: ({ said }) => said?.status.version },
-    { title: 'Up for', kind: 'number', cell: ({ said }) => said && spanText(said.status.uptimeMs) },
+    { title: 'Release', cell: ({ lastReport: said }) => said?.status.version },
+    { title: 'Up for', kind: 'number', cell: ({ lastReport: said }) => said && durationText(said.status.uptimeMs) },
     { title: 'Entries behind', kind: 'number', cell: behind },
-    { title: 'Log', kind: 'number', cell: ({ said }) => said && bytesText(said.status.logBytes) },
-    { title: 'Event loop lag', kind: 'number', cell: ({ said }) => said && `${countText(said.status.worstLateMs)} ms` },
+    { title: 'Log', kind: 'number', cell: ({ lastReport: said }) => said && bytesText(said.status.logBytes) },
+    {
+      title: 'Event loop lag',
+      kind: 'number',
+      cell: ({ lastReport: said }) => said && `${countText(said.status.worstLateMs)} ms`,
+    },
   ]
   return (
     <Card title="Members">

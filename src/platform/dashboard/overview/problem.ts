@@ -1,5 +1,5 @@
 /** A problem as the dashboard reports it: a summary, its start time, its impact and a remedy. */
-import { clockText, spanText } from '../parts/words.ts'
+import { clockText, durationText } from '../parts/words.ts'
 
 export interface Finding {
   /** The same for as long as the problem lasts. */
@@ -34,7 +34,7 @@ export interface Problem extends Finding {
  * Adds to each finding the time when it was first seen, and sorts by severity. `before` is undefined at the first
  * check.
  */
-export function dated(
+export function withFirstSeen(
   findings: readonly Finding[],
   before: readonly Problem[] | undefined,
   now: number,
@@ -51,6 +51,6 @@ export function dated(
 /** `n2 is away since 12:03 (2 min).` */
 export function headline({ what, at, since, isOlder }: Problem, now: number): string {
   const clock = (time: number): string => clockText(time, now - time > 12 * 3_600_000 ? 'days' : 'minutes')
-  if (at !== undefined) return `${what} at ${clock(at)} (${spanText(now - at)} ago).`
-  return `${what} since ${clock(since)} ${isOlder ? 'or earlier' : `(${spanText(now - since)})`}.`
+  if (at !== undefined) return `${what} at ${clock(at)} (${durationText(now - at)} ago).`
+  return `${what} since ${clock(since)} ${isOlder ? 'or earlier' : `(${durationText(now - since)})`}.`
 }

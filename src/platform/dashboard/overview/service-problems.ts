@@ -1,12 +1,12 @@
 /** Detects problems with a namespace's services and their hosts, for the dashboard's Overview page. */
 import { causeOf } from '../../runner/deploy/index.ts'
 import type { HostState, Instance, ServiceState } from '../../runner/deploy/index.ts'
-import { counted, spanText } from '../parts/words.ts'
+import { counted, durationText } from '../parts/words.ts'
 import { commandIn } from '../services/model.ts'
 import type { Service } from '../services/model.ts'
 import type { Finding } from './problem.ts'
 
-export interface ServiceFacts {
+export interface ServicesStatus {
   readonly services: readonly Service[]
   /** Undefined if the user may not read hosts. */
   readonly hosts: readonly HostState[] | undefined
@@ -18,7 +18,7 @@ export interface ServiceFacts {
 /** How long a crash is still reported although the instance is ready again. */
 const recentMs = 60_000
 
-export function serviceProblems({ services, hosts, standsStill, now }: ServiceFacts): readonly Finding[] {
+export function serviceProblems({ services, hosts, standsStill, now }: ServicesStatus): readonly Finding[] {
   const wanted = services.filter(({ run }) => run?.wanted?.running === true && run.wanted.instances !== 0)
   const waiting = `${counted(wanted.length, 'service')} should run here.`
   // A shared cause is reported once, however many services it affects.
@@ -45,10 +45,13 @@ export function serviceProblems({ services, hosts, standsStill, now }: ServiceFa
       },
     ]
   }
-  return [...(hosts ?? []).flatMap(ofHost), ...wanted.flatMap((one) => (one.run ? ofService(one, one.run, now) : []))]
+  return [
+    ...(hosts ?? []).flatMap(hostProblems),
+    ...wanted.flatMap((one) => (one.run ? problemsOfService(one, one.run, now) : [])),
+  ]
 }
 
-function ofHost({ name, host, placed }: HostState): readonly Finding[] {
+function hostProblems({ name, host, placed }: HostState): readonly Finding[] {
   if (host !== undefined || placed.length === 0) return []
   return [
     {
@@ -66,7 +69,11 @@ function ofHost({ name, host, placed }: HostState): readonly Finding[] {
 const isCrashing = ({ state, last }: Instance): boolean =>
   state === 'crashing' || state === 'unbuilt' || (state === 'starting' && last !== undefined)
 
-function ofService({ name, ready, wanted, condition }: Service, run: ServiceState, now: number): readonly Finding[] {
+function problemsOfService(
+  { name, ready, wanted, condition }: Service,
+  run: ServiceState,
+  now: number,
+): readonly Finding[] {
   const { namespace, progress, revision, instances } = run
   const count = `${ready} of ${wanted} ${ready === 1 ? 'is' : 'are'} ready`
   const good = progress?.good ?? 0
@@ -97,7 +104,8 @@ function ofService({ name, ready, wanted, condition }: Service, run: ServiceStat
   const helps = 'Its log says why. The runner starts it again by itself, after longer and longer pauses.'
   if (crashing !== undefined) {
     const { instance, last, restarts } = crashing
-    const end = last === undefined ? 'does not start' : `ended with ${causeOf(last)}, ${spanText(now - last.at)} ago`
+    const end =
+      last === undefined ? 'does not start' : `ended with ${causeOf(last)}, ${durationText(now - last.at)} ago`
     const again = restarts > 0 ? `, after ${counted(restarts, 'restart')}` : ''
     return [
       { ...common, what: `${name} is crashing`, follows: `${count}: instance ${instance} ${end}${again}.`, helps },

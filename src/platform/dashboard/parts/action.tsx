@@ -100,12 +100,12 @@ export function Action(props: ActionProps): VNode | null {
       <button type="button" class={props.look} onClick={open}>
         {props.label}
       </button>
-      {isOpen && <Asking {...props} onClose={() => setOpen(false)} />}
+      {isOpen && <ConfirmDialog {...props} onClose={() => setOpen(false)} />}
     </>
   )
 }
 
-function Asking(props: ActionProps & { onClose: () => void }): VNode {
+function ConfirmDialog(props: ActionProps & { onClose: () => void }): VNode {
   const { label, confirm, title, command, input, run, look, children, onClose, onDone } = props
   const { isBusy, error, start } = useAttempt()
   const form = useRef<HTMLFormElement>(null)

@@ -1,11 +1,11 @@
 /** A dashboard component that shows the time since an event, updated every second. */
 import type { VNode } from 'preact'
 import { useNow } from './live.ts'
-import { clockText, spanText } from './words.ts'
+import { clockText, durationText } from './words.ts'
 
 /** `3 s ago`; with `bare` only `3 s`. `at` is in milliseconds since 1970. */
 export function Age({ at, bare = false }: { readonly at: number; readonly bare?: boolean }): VNode {
-  const span = spanText(useNow() - at)
+  const span = durationText(useNow() - at)
   return (
     <span class="age" title={clockText(at, 'days')}>
       {bare ? span : `${span} ago`}

@@ -5,7 +5,7 @@ import { messageOf } from '../../../../base/index.ts'
 import { Notice } from './notice.tsx'
 
 /** Shows the error if the children throw. They are rendered again when the URL changes. */
-export function Guard({ children }: { readonly children: ComponentChildren }): VNode {
+export function ErrorBoundary({ children }: { readonly children: ComponentChildren }): VNode {
   const [error, reset] = useErrorBoundary((thrown) => reportError(thrown)) as [unknown, () => void]
   useLayoutEffect(() => {
     addEventListener('hashchange', reset)

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { systemClock, systemScheduler } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
 import { pause as pauseOn } from '../../../waiting/index.ts'
-import { Painter } from './painter.ts'
+import { RenderThrottle } from './painter.ts'
 
 export interface Live<T> {
   /** Undefined until the first value arrives. After an error, the last good value. */
@@ -23,7 +23,7 @@ export interface Feed<T> {
   readonly fail: (error: unknown) => void
 }
 
-const painter = new Painter(systemScheduler)
+const renderThrottle = new RenderThrottle(systemScheduler)
 
 /** Runs `source` until the component unmounts or one of `inputs` changes, which resets the value to undefined. */
 export function useLive<T>(source: (feed: Feed<T>) => Promise<void>, inputs: readonly unknown[]): Live<T> {
@@ -45,11 +45,11 @@ export function useLive<T>(source: (feed: Feed<T>) => Promise<void>, inputs: rea
       next = make
       error = undefined
       at = systemClock.wallMs()
-      painter.ask(paint)
+      renderThrottle.schedule(paint)
     }
     const fail = (thrown: unknown): void => {
       error = thrown
-      painter.ask(paint)
+      renderThrottle.schedule(paint)
     }
     source({ signal, show, fail }).catch(fail)
     return () => ending.abort()
@@ -121,7 +121,7 @@ export function useNow(): number {
   useEffect(() => {
     const paint = (): void => setPaints((paints) => paints + 1)
     const tick = (): void => {
-      painter.ask(paint)
+      renderThrottle.schedule(paint)
       timer = systemScheduler.after(1000, tick)
     }
     let timer = systemScheduler.after(1000, tick)

@@ -24,10 +24,10 @@ export interface TableProps<Row> {
 }
 
 /** The number of rows shown initially, and added by each "Show more". */
-export const rowsAtOnce = 200
+export const rowsPerPage = 200
 
 export function Table<Row>({ label, columns, rows, keyOf, empty, isOld }: TableProps<Row>): VNode {
-  const [shown, setShown] = useState(rowsAtOnce)
+  const [shown, setShown] = useState(rowsPerPage)
   if (rows.length === 0) return <p class="empty">{empty}</p>
   return (
     <div class="table">
@@ -56,7 +56,7 @@ export function Table<Row>({ label, columns, rows, keyOf, empty, isOld }: TableP
       {rows.length > shown && (
         <p class="row more">
           {countText(shown)} of {countText(rows.length)}
-          <button type="button" onClick={() => setShown(shown + rowsAtOnce)}>
+          <button type="button" onClick={() => setShown(shown + rowsPerPage)}>
             Show more
           </button>
         </p>

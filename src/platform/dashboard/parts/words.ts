@@ -15,7 +15,7 @@ export function listed(names: readonly string[]): string {
 }
 
 /** `3 s`, `2 min`, `5 h`, `12 days`. */
-export function spanText(ms: number): string {
+export function durationText(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000))
   if (seconds < 120) return `${seconds} s`
   if (seconds < 7200) return `${Math.floor(seconds / 60)} min`

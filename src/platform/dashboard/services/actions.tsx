@@ -20,13 +20,13 @@ export const portsOf = ({ client }: Session): DeployPorts => ({
   scheduler: systemScheduler,
 })
 
-interface Changing {
+interface ServiceControl {
   readonly may: boolean
   readonly change: (change: Change) => Promise<unknown>
   readonly command: (verb: string, ...flags: readonly string[]) => readonly string[]
 }
 
-function useChanging(name: string): Changing {
+function useServiceControl(name: string): ServiceControl {
   const session = useSession()
   const { namespace, may, user } = session
   const place = { namespace, name }
@@ -37,8 +37,8 @@ function useChanging(name: string): Changing {
   }
 }
 
-export function BackTo({ name, release }: { readonly name: string; readonly release: number }): VNode {
-  const { may, change, command } = useChanging(name)
+export function RollbackAction({ name, release }: { readonly name: string; readonly release: number }): VNode {
+  const { may, change, command } = useServiceControl(name)
   return (
     <Action
       may={may}
@@ -53,7 +53,7 @@ export function BackTo({ name, release }: { readonly name: string; readonly rele
 }
 
 export function ServiceActions({ run: { name, wanted } }: { readonly run: ServiceState }): VNode | null {
-  const { may, change, command } = useChanging(name)
+  const { may, change, command } = useServiceControl(name)
   const [typed, setTyped] = useState<string>()
   if (wanted === undefined) return null
   if (!wanted.running) {

@@ -33,13 +33,13 @@ const FleetContext = createContext<Fleet | undefined>(undefined)
 
 export const useFleet = (): Fleet => useContext(FleetContext) as Fleet
 
-type Followed = Live<ReadonlyMap<string, Entry>>
+type LiveEntries = Live<ReadonlyMap<string, Entry>>
 
 /** Follows three prefixes if all may be read, and none otherwise. */
-function useThree(
+function useFollowAll(
   { client, may }: Session,
   all: readonly [string, string, string],
-): [boolean, Followed, Followed, Followed] {
+): [boolean, LiveEntries, LiveEntries, LiveEntries] {
   const isSeen = all.every((prefix) => may('read', { prefix }))
   const [first, second, third] = isSeen ? all : []
   return [isSeen, useFollow(client.store, first), useFollow(client.store, second), useFollow(client.store, third)]
@@ -59,7 +59,7 @@ export function FleetProvider({ children }: { readonly children: ComponentChildr
   const session = useSession()
   const { client, namespace, may } = session
   const own = [keys.wantedPrefix(namespace), keys.progressPrefix(namespace), keys.reportsPrefix(namespace)] as const
-  const [, wanted, progress, reports] = useThree(session, own)
+  const [, wanted, progress, reports] = useFollowAll(session, own)
   const registry = useFollow(client.store, servicesPrefix(namespace), partsOf(session, servicesPrefix(namespace)))
   const services = useMemo(() => {
     if (!wanted.value || !progress.value || !reports.value || !registry.value) return undefined
@@ -67,7 +67,7 @@ export function FleetProvider({ children }: { readonly children: ComponentChildr
     return servicesOf(servicesIn(namespace, entries), registry.value)
   }, [wanted.value, progress.value, reports.value, registry.value])
 
-  const [seesHosts, known, drained, placed] = useThree(session, [
+  const [seesHosts, known, drained, placed] = useFollowAll(session, [
     keys.hostsPrefix,
     keys.drainedPrefix,
     keys.placedPrefix(),

@@ -2,7 +2,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Session } from '../session/session.ts'
 
-export interface Asking {
+export interface RequestOptions {
   readonly signal: AbortSignal
   readonly method?: string
   readonly body?: string
@@ -10,10 +10,14 @@ export interface Asking {
 }
 
 /** Throws `Unavailable` if the gateway does not answer. */
-export async function ask({ client: { token }, namespace }: Session, path: string, asking: Asking): Promise<Response> {
+export async function fetchFromGateway(
+  { client: { token }, namespace }: Session,
+  path: string,
+  options: RequestOptions,
+): Promise<Response> {
   const login = token === undefined ? {} : { authorization: `Bearer ${token}` }
   try {
-    return await fetch(path, { ...asking, headers: { ...asking.headers, ...login, 'nitro-namespace': namespace } })
+    return await fetch(path, { ...options, headers: { ...options.headers, ...login, 'nitro-namespace': namespace } })
   } catch (cause) {
     throw new NitroError('Unavailable', 'the gateway does not answer', { cause })
   }
@@ -27,7 +31,7 @@ export async function read(
   signal: AbortSignal,
 ): Promise<Response> {
   const search = new URLSearchParams({ namespace: session.namespace, ...query }).toString()
-  const response = await ask(session, `v1/${what}?${search}`, { signal })
+  const response = await fetchFromGateway(session, `v1/${what}?${search}`, { signal })
   if (response.ok) return response
   const { message } = (await response.json().catch(() => ({}))) as { readonly message?: string }
   throw new Error(message ?? `the gateway answers ${response.status}`)

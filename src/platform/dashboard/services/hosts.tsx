@@ -17,7 +17,7 @@ function State({ host, isDrained, placed }: HostState): VNode {
   return isDrained ? <Badge>drained</Badge> : <Badge tone="good">ready</Badge>
 }
 
-function Draining({ name, isDrained, placed }: HostState): VNode {
+function DrainAction({ name, isDrained, placed }: HostState): VNode {
   const session = useSession()
   const [label, change] = isDrained ? ['Resume', resume] : ['Drain', drain]
   return (
@@ -50,7 +50,7 @@ const columns: readonly Column<HostState>[] = [
   { title: 'Node', cell: ({ host }) => host?.node },
   { title: 'Instances', kind: 'number', cell: ({ placed }) => countText(placed.length) },
   { title: 'Memory for services', kind: 'number', cell: ({ host }) => host && bytesText(host.memoryMb * 2 ** 20) },
-  { title: 'Actions', kind: 'actions', cell: (host) => <Draining {...host} /> },
+  { title: 'Actions', kind: 'actions', cell: (host) => <DrainAction {...host} /> },
 ]
 
 export function Hosts({ hosts }: { readonly hosts: readonly HostState[] }): VNode {

@@ -13,7 +13,7 @@ import type { Session } from '../session/session.ts'
 import { read, textsOf } from './gateway.ts'
 import { commandIn } from './model.ts'
 
-interface Shown {
+interface LogView {
   readonly lines: readonly (DashboardLogLine & { readonly number: number })[]
   /** The error message for each host whose runner does not respond. */
   readonly silent: ReadonlyMap<string, string>
@@ -22,12 +22,12 @@ interface Shown {
 const linesAtFirst = 200
 const linesKept = 500
 const charactersKept = 2000
-const againMs = 2000
+const retryMs = 2000
 
-async function follow(session: Session, name: string, { signal, show }: Feed<Shown>): Promise<void> {
+async function follow(session: Session, name: string, { signal, show }: Feed<LogView>): Promise<void> {
   const response = await read(session, 'logs', { name, tail: String(linesAtFirst), follow: '' }, signal)
   const silent = new Map<string, string>()
-  let lines: Shown['lines'] = []
+  let lines: LogView['lines'] = []
   let rest = ''
   let number = 0
   show(() => ({ lines, silent }))
@@ -56,12 +56,12 @@ function readable(text: string): string {
 export function Log({ name }: { readonly name: string }): VNode {
   const session = useSession()
   const [filter, setFilter] = useState('')
-  const [held, setHeld] = useState<Shown>()
-  const { value, error } = useLive<Shown>(
+  const [held, setHeld] = useState<LogView>()
+  const { value, error } = useLive<LogView>(
     async (feed) => {
       while (!feed.signal.aborted) {
         await follow(session, name, feed).catch(feed.fail)
-        await pause(againMs, feed.signal)
+        await pause(retryMs, feed.signal)
       }
     },
     [session.client, session.namespace, name],

@@ -9,13 +9,13 @@ import type { Condition, ServiceState } from '../../runner/deploy/index.ts'
 import { decodeEntry } from '../../service/codec.ts'
 
 /** An instance of an app, as the registry has it. */
-export type Registered = ReturnType<typeof decodeEntry>
+export type RegisteredInstance = ReturnType<typeof decodeEntry>
 
 export interface Service {
   readonly name: string
   /** Undefined if no runner manages the app, or if the user may not read the deployment state. */
   readonly run: ServiceState | undefined
-  readonly registered: readonly Registered[]
+  readonly registered: readonly RegisteredInstance[]
   readonly condition: Condition | 'registered'
   readonly ready: number
   /** The desired number of instances; undefined if there is no deployment state. */
@@ -24,7 +24,7 @@ export interface Service {
 
 /** In the order of their names. `registry` has the entries by `SERVICE/ID`. */
 export function servicesOf(run: readonly ServiceState[], registry: ReadonlyMap<string, Entry>): readonly Service[] {
-  const apps = new Map<string, Registered[]>()
+  const apps = new Map<string, RegisteredInstance[]>()
   for (const [rest, entry] of registry) {
     const [service = '', id = ''] = rest.split('/')
     if (service === 'topics') continue

@@ -15,12 +15,12 @@ import { Table } from '../parts/table.tsx'
 import type { Column } from '../parts/table.tsx'
 import { bytesText, commandLine, countText } from '../parts/words.ts'
 import { useSession } from '../session/session.ts'
-import { BackTo, ServiceActions } from './actions.tsx'
+import { RollbackAction, ServiceActions } from './actions.tsx'
 import { read } from './gateway.ts'
 import { Condition } from './list.tsx'
 import { Log } from './log.tsx'
 import { readyText } from './model.ts'
-import type { Registered, Service } from './model.ts'
+import type { RegisteredInstance, Service } from './model.ts'
 import { useRates } from './rates.tsx'
 import { p99Text } from './traffic.ts'
 import { Try } from './try.tsx'
@@ -80,7 +80,7 @@ function Trouble({ run: { progress, revision, instances } }: { readonly run: Ser
 
 const tones: Partial<Record<Report['state'], Tone>> = { ready: 'good', crashing: 'bad', unbuilt: 'bad' }
 
-const ofRunners: readonly Column<Instance>[] = [
+const runnerColumns: readonly Column<Instance>[] = [
   { title: 'Instance', cell: ({ instance }) => `#${instance}` },
   { title: 'State', cell: ({ state }) => <Badge tone={tones[state]}>{state}</Badge> },
   { title: 'For', cell: ({ since }) => <Age at={since} bare /> },
@@ -91,7 +91,7 @@ const ofRunners: readonly Column<Instance>[] = [
   { title: 'Restarts', kind: 'number', cell: ({ restarts }) => countText(restarts) },
 ]
 
-const ofRegistry: readonly Column<Registered>[] = [
+const registryColumns: readonly Column<RegisteredInstance>[] = [
   { title: 'Instance', cell: ({ id }) => <code>{id}</code> },
   { title: 'Address', cell: ({ address }) => address },
   { title: 'Version', cell: ({ version }) => version },
@@ -111,12 +111,12 @@ function Instances({ service: { name, run, registered } }: { readonly service: S
       error === undefined ? value?.stats.find((one) => one.host === host && one.instance === instance) : undefined
     return stats && bytesText(stats.memoryMb * 2 ** 20)
   }
-  const columns = [...ofRunners, ...(isAsked ? [{ title: 'Memory', kind: 'number', cell: memoryOf } as const] : [])]
+  const columns = [...runnerColumns, ...(isAsked ? [{ title: 'Memory', kind: 'number', cell: memoryOf } as const] : [])]
   const common = { label: 'Instances', empty: 'No instance is there.' }
   return (
     <Card title="Instances">
       {run === undefined ? (
-        <Table {...common} columns={ofRegistry} rows={registered} keyOf={({ id }) => id} />
+        <Table {...common} columns={registryColumns} rows={registered} keyOf={({ id }) => id} />
       ) : (
         <Table {...common} columns={columns} rows={run.instances} keyOf={(one) => `${one.instance}/${one.host}`} />
       )}
@@ -124,12 +124,12 @@ function Instances({ service: { name, run, registered } }: { readonly service: S
   )
 }
 
-type Numbered = Release & { readonly number: number }
+type NumberedRelease = Release & { readonly number: number }
 
 function Releases({ run }: { readonly run: ServiceState }): VNode {
   const live = useFollow(useSession().client.store, releasesPrefix(run))
-  const isWanted = ({ number }: Numbered): boolean => number === run.wanted?.release
-  const columns: readonly Column<Numbered>[] = [
+  const isWanted = ({ number }: NumberedRelease): boolean => number === run.wanted?.release
+  const columns: readonly Column<NumberedRelease>[] = [
     { title: 'Release', cell: (one) => [`${one.number} `, isWanted(one) && <Badge tone="good">wanted</Badge>] },
     { title: 'Made', cell: ({ at, by }) => [<Age at={at} />, by === '' ? '' : ` by ${by}`] },
     { title: 'Kind', cell: ({ kind }) => kind },
@@ -140,7 +140,7 @@ function Releases({ run }: { readonly run: ServiceState }): VNode {
     {
       title: 'Actions',
       kind: 'actions',
-      cell: (one) => !isWanted(one) && <BackTo name={run.name} release={one.number} />,
+      cell: (one) => !isWanted(one) && <RollbackAction name={run.name} release={one.number} />,
     },
   ]
   return (

@@ -10,7 +10,7 @@ import { Badge, Failure, Loaded } from '../parts/notice.tsx'
 import { useSession } from '../session/session.ts'
 import { callsUrl, curlOf, formOf, inputOf, parsed, pathOf, typeOf } from './form.ts'
 import type { Call, FormField } from './form.ts'
-import { ask, read, textsOf } from './gateway.ts'
+import { fetchFromGateway, read, textsOf } from './gateway.ts'
 import type { Service } from './model.ts'
 
 /** At most this many characters of a response are read. */
@@ -146,7 +146,7 @@ function Input(props: {
   const { field, value, onInput } = props
   const { name, kind, shape, isRequired } = field
   const id = useId()
-  const usual = shape.usual === undefined ? undefined : `default ${JSON.stringify(shape.usual)}`
+  const usual = shape.defaultValue === undefined ? undefined : `default ${JSON.stringify(shape.defaultValue)}`
   const what = {
     text: 'text',
     number: 'number',
@@ -176,7 +176,7 @@ function Input(props: {
   )
 }
 
-interface Answered {
+interface CallResponse {
   readonly status: number
   readonly tookMs: number
   readonly text: string
@@ -185,11 +185,11 @@ interface Answered {
 
 function Answer({ call }: { readonly call: Call }): VNode {
   const session = useSession()
-  const live = useLive<Answered>(
+  const live = useLive<CallResponse>(
     async ({ signal, show }) => {
       const beganMs = systemClock.monotonicMs()
       const request = { method: 'POST', body: call.body, headers: { 'content-type': typeOf(call.endpoint) }, signal }
-      const response = await ask(session, `call/${pathOf(call)}`, request)
+      const response = await fetchFromGateway(session, `call/${pathOf(call)}`, request)
       const head = { status: response.status, tookMs: Math.round(systemClock.monotonicMs() - beganMs) }
       let text = ''
       show(() => ({ ...head, text, state: 'open' }))

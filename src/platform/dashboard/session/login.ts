@@ -37,14 +37,14 @@ function tried<T>(use: () => T): T | undefined {
   }
 }
 
-export function keptLogin(): Login {
+export function savedLogin(): Login {
   const token = tried(() => sessionStorage.getItem(names.token))
   if (typeof token === 'string') return { kind: 'token', token }
   if (tried(() => localStorage.getItem(names.device)) !== device) return { kind: 'none' }
   return { kind: 'device', token: tried(() => sessionStorage.getItem(names.deviceToken)) ?? undefined }
 }
 
-export function keepLogin({ kind }: Login, token: string | undefined): void {
+export function saveLogin({ kind }: Login, token: string | undefined): void {
   if (kind === 'device') tried(() => localStorage.setItem(names.device, device))
   if (token !== undefined)
     tried(() => sessionStorage.setItem(kind === 'device' ? names.deviceToken : names.token, token))
@@ -62,7 +62,7 @@ export function forgetLogin(login: Login, isLeaving: boolean): void {
 }
 
 /** Calls `left` when another tab logs the device out. Returns a function that unsubscribes. */
-export function onDeviceLeft(left: () => void): () => void {
+export function onDeviceLogout(left: () => void): () => void {
   const changed = ({ key, newValue }: StorageEvent): void => {
     if (key === names.device && newValue === null) left()
   }
@@ -70,14 +70,15 @@ export function onDeviceLeft(left: () => void): () => void {
   return () => removeEventListener('storage', changed)
 }
 
-export const keptNamespace = (): string | undefined => tried(() => sessionStorage.getItem(names.namespace)) ?? undefined
-export const keepNamespace = (name: string): void => tried(() => sessionStorage.setItem(names.namespace, name))
+export const savedNamespace = (): string | undefined =>
+  tried(() => sessionStorage.getItem(names.namespace)) ?? undefined
+export const saveNamespace = (name: string): void => tried(() => sessionStorage.setItem(names.namespace, name))
 
-export const keptShortcut = (): boolean => !tried(() => localStorage.getItem(names.noShortcut))
-export const keepShortcut = (isOn: boolean): void =>
+export const savedShortcut = (): boolean => !tried(() => localStorage.getItem(names.noShortcut))
+export const saveShortcut = (isOn: boolean): void =>
   tried(() => (isOn ? localStorage.removeItem(names.noShortcut) : localStorage.setItem(names.noShortcut, 'yes')))
 
-const refusals: ReadonlySet<unknown> = new Set([
+const loginErrorCodes: ReadonlySet<unknown> = new Set([
   'UserEmpty',
   'InvalidAuthToken',
   'AuthFailed',
@@ -87,5 +88,5 @@ const refusals: ReadonlySet<unknown> = new Set([
 ])
 
 /** Whether this error code means that the user must log in again. */
-export const isRefusalCode = (code: unknown): boolean => refusals.has(code)
-export const isRefusal = (error: unknown): boolean => isNitroError(error) && isRefusalCode(error.code)
+export const isLoginErrorCode = (code: unknown): boolean => loginErrorCodes.has(code)
+export const isLoginError = (error: unknown): boolean => isNitroError(error) && isLoginErrorCode(error.code)

@@ -9,7 +9,7 @@ import type { BytesLike, Permission } from '../../../api/index.ts'
 /** One key, or all that begin with a prefix. */
 export type Keys = BytesLike | { readonly prefix: BytesLike }
 
-export interface Who {
+export interface CurrentUser {
   /** Empty while authentication is disabled. */
   readonly user: string
   readonly roles: readonly string[]
@@ -17,29 +17,32 @@ export interface Who {
   readonly permissions: readonly Permission[]
 }
 
-export interface Rights extends Who {
+export interface Rights extends CurrentUser {
   /** True if the user has the root role or authentication is disabled. */
   readonly isRoot: boolean
   /** Whether the user may change members, users and roles: root, unless the dashboard is read-only. */
   readonly mayManage: boolean
   /** In a read-only dashboard nobody may write. */
-  readonly may: (wish: 'read' | 'write', keys: Keys) => boolean
+  readonly may: (operation: 'read' | 'write', keys: Keys) => boolean
 }
 
 const textOf = (key: BytesLike): string => latin1(typeof key === 'string' ? utf8(key) : key)
 
-export function rightsOf(who: Who, readOnly: boolean): Rights {
+export function rightsOf(who: CurrentUser, readOnly: boolean): Rights {
   const isRoot = who.user === '' || who.roles.includes('root')
   const stored = who.permissions.map((one) => ({ ...one, key: textOf(one.key), rangeEnd: textOf(one.rangeEnd ?? '') }))
   const access = accessFrom(stored, isRoot)
-  const may: Rights['may'] = (wish, keys) => {
-    if (wish === 'write' && readOnly) return false
+  const may: Rights['may'] = (operation, keys) => {
+    if (operation === 'write' && readOnly) return false
     if (isRoot) return true
     const isOne = typeof keys === 'string' || keys instanceof Uint8Array
     const start = textOf(isOne ? keys : keys.prefix)
     // User keys sort after the reserved keys, which begin with a zero byte.
     const from = start === '' ? '\x01' : start
-    return (isProductKey(start) ? access.product : access)[wish].covers(from, isOne ? `${start}\0` : prefixEnd(start))
+    return (isProductKey(start) ? access.product : access)[operation].covers(
+      from,
+      isOne ? `${start}\0` : prefixEnd(start),
+    )
   }
   return { ...who, isRoot, mayManage: isRoot && !readOnly, may }
 }

@@ -4,13 +4,13 @@ import { useContext } from 'preact/hooks'
 import type { DashboardSettings } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import type { Rights } from './rights.ts'
-import type { UserReading } from './who.ts'
+import type { UserReader } from './who.ts'
 
 /** Replaced when the user's permissions change. `client` stays the same until the next login. */
 export interface Session extends Rights {
   readonly client: Client
   /** Reads users and roles with `committed` consistency, which `client.auth` does not support. */
-  readonly users: UserReading
+  readonly users: UserReader
   readonly readOnly: boolean
   readonly settings: DashboardSettings
   /** Applies to services only. Keys are used exactly as typed. */

@@ -7,7 +7,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Transport } from '../../../../net/index.ts'
 
 /** Dials with `sockets`. After a failure, it dials only once `isThere` resolves with true. */
-export function askingFirst(sockets: Transport, isThere: (timeoutMs: number) => Promise<boolean>): Transport {
+export function probeBeforeRedial(sockets: Transport, isThere: (timeoutMs: number) => Promise<boolean>): Transport {
   let hasFailed = false
   return {
     ...sockets,

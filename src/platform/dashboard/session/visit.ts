@@ -9,16 +9,16 @@ import { connect } from '../../../client/web.ts'
 import type { Client, ConnectOptions } from '../../../client/web.ts'
 import { whenAborted } from '../../../waiting/index.ts'
 import { pause } from '../parts/live.ts'
-import { isRefusal, isRefusalCode, keepLogin, onDeviceLeft, optionsOf } from './login.ts'
+import { isLoginError, isLoginErrorCode, saveLogin, onDeviceLogout, optionsOf } from './login.ts'
 import type { Login } from './login.ts'
-import type { Who } from './rights.ts'
-import { askingFirst } from './transport.ts'
-import { whoIs } from './who.ts'
+import type { CurrentUser } from './rights.ts'
+import { probeBeforeRedial } from './transport.ts'
+import { readCurrentUser } from './who.ts'
 
-const askEveryMs = 2000
+const pollIntervalMs = 2000
 
 /** Shared by all connections, because the browser counts their failures together. */
-const transport = askingFirst(webTransport({ scheduler: systemScheduler }), async (timeoutMs) => {
+const transport = probeBeforeRedial(webTransport({ scheduler: systemScheduler }), async (timeoutMs) => {
   const late = new AbortController()
   const timer = systemScheduler.after(timeoutMs, () => late.abort())
   const asked = fetch('settings.json', { method: 'HEAD', cache: 'no-store', signal: late.signal })
@@ -26,32 +26,32 @@ const transport = askingFirst(webTransport({ scheduler: systemScheduler }), asyn
 })
 
 /** Connects through the gateway that has served the page: to any member, or to the one of this name. Throws what `connect` throws. */
-export function link(options: Partial<ConnectOptions>, member?: string): Promise<Client> {
+export function connectViaGateway(options: Partial<ConnectOptions>, member?: string): Promise<Client> {
   const url = new URL('v1/link', location.href)
   if (member !== undefined) url.searchParams.set('member', member)
   const way = { endpoints: [url.href], ports: { transport } }
   return connect({ ...options, ...way, name: 'dashboard', followLeader: false, failFast: true })
 }
 
-export interface Visit {
+export interface Connection {
   readonly login: Login
   readonly client: Client
-  readonly who: Who
+  readonly who: CurrentUser
   /** Aborted when the login becomes invalid or the user logs out. */
   readonly ending: AbortController
 }
 
 /** Throws what `connect` throws, and `UserEmpty` if a login is needed. */
-export async function enter(login: Login, connectTimeoutMs = 40_000): Promise<Visit> {
+export async function openConnection(login: Login, connectTimeoutMs = 40_000): Promise<Connection> {
   const ending = new AbortController()
   // If its login is rejected on a reconnect, the client only logs a warning and retries.
   const warn: Logger['warn'] = (facts) => {
-    if (isRefusalCode((facts as { readonly code?: unknown }).code)) ending.abort()
+    if (isLoginErrorCode((facts as { readonly code?: unknown }).code)) ending.abort()
   }
-  const client = await link({ ...optionsOf(login), logger: { ...silentLogger, warn }, connectTimeoutMs })
+  const client = await connectViaGateway({ ...optionsOf(login), logger: { ...silentLogger, warn }, connectTimeoutMs })
   try {
-    if (login.kind !== 'none') keepLogin(login, client.token)
-    return { login, client, who: await whoIs(client), ending }
+    if (login.kind !== 'none') saveLogin(login, client.token)
+    return { login, client, who: await readCurrentUser(client), ending }
   } catch (error) {
     await client.close()
     throw error
@@ -59,26 +59,29 @@ export async function enter(login: Login, connectTimeoutMs = 40_000): Promise<Vi
 }
 
 /** Reports each change of the user's permissions until the login ends, and then closes the client. */
-export async function stay({ login, client, who, ending }: Visit, changed: (who: Who) => void): Promise<void> {
+export async function monitorConnection(
+  { login, client, who, ending }: Connection,
+  changed: (who: CurrentUser) => void,
+): Promise<void> {
   const { signal } = ending
-  const leave = onDeviceLeft(() => login.kind === 'device' && ending.abort())
+  const leave = onDeviceLogout(() => login.kind === 'device' && ending.abort())
   let known = JSON.stringify(who)
   const ask = async (): Promise<void> => {
     const { token } = client
     try {
-      const now = await whoIs(client)
+      const now = await readCurrentUser(client)
       if (signal.aborted) return
-      keepLogin(login, client.token)
+      saveLogin(login, client.token)
       const before = known
       known = JSON.stringify(now)
       if (known !== before) changed(now)
     } catch (error) {
       // If the token was renewed during the request, the error concerns only the old token.
-      if (isRefusal(error) && (client.token === token || client.token === undefined)) ending.abort(error)
+      if (isLoginError(error) && (client.token === token || client.token === undefined)) ending.abort(error)
     }
   }
   const ended = whenAborted(signal)
-  while (!signal.aborted) await Promise.race([pause(askEveryMs, signal).then(ask), ended])
+  while (!signal.aborted) await Promise.race([pause(pollIntervalMs, signal).then(ask), ended])
   leave()
   await client.close()
 }

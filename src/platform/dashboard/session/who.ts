@@ -3,15 +3,15 @@ import { AssertionError, NitroError, isNitroError } from '../../../../base/index
 import type { ReadOptions, UserManagement } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import { EngineAuth } from '../../../store/index.ts'
-import type { Who } from './rights.ts'
+import type { CurrentUser } from './rights.ts'
 
 /** Options for reads that a member answers locally, even without a quorum. */
 export const committed = { consistency: 'committed' } as const satisfies ReadOptions
 
-export type UserReading = Pick<UserManagement, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'>
+export type UserReader = Pick<UserManagement, 'status' | 'userGet' | 'userList' | 'roleGet' | 'roleList'>
 
 /** Reads users and roles as `client.auth` does, but heeds `consistency`. */
-export function userReading({ engine }: Client): UserReading {
+export function userReader({ engine }: Client): UserReader {
   const never = (): never => {
     throw new AssertionError('reading makes no credentials')
   }
@@ -19,8 +19,8 @@ export function userReading({ engine }: Client): UserReading {
 }
 
 /** Throws `UserEmpty` if a login is needed, and `InvalidAuthToken` or `UserNotFound` if it has ended. */
-export async function whoIs(client: Client): Promise<Who> {
-  const users = userReading(client)
+export async function readCurrentUser(client: Client): Promise<CurrentUser> {
+  const users = userReader(client)
   // Only root may read the status, so `PermissionDenied` means that authentication is enabled.
   const status = await users.status(committed).catch((error: unknown) => {
     if (!isNitroError(error, 'PermissionDenied')) throw error

@@ -3,11 +3,11 @@
  * the error if the service is missing or down.
  */
 import { NitroError, asNitroError, nearestName } from '../../../../base/index.ts'
-import { noHeaders, noService, settle, tokenOf, whenThere, firstWordOf } from '../../service/gateway.ts'
-import type { Arrival, Asker, Finder, Soon, Target } from '../../service/gateway.ts'
-import { isGranted, withLoginAsked } from './known/callers.ts'
+import { noHeaders, noService, settle, tokenOf, andThen, firstWordOf } from '../../service/gateway.ts'
+import type { InboundCall, RequestHeaders, TargetFinder, MaybePromise, Target } from '../../service/gateway.ts'
+import { isGranted, withLoginHint } from './known/callers.ts'
 import type { Namespace } from './known/namespace.ts'
-import type { Located, Namespaces } from './known/namespaces.ts'
+import type { ServiceLookup, Namespaces } from './known/namespaces.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { outageOf } from './known/service.ts'
 import type { GatewayMetrics } from './metrics.ts'
@@ -15,7 +15,7 @@ import { forwardedFor } from './sites/headers.ts'
 import type { Traffic } from './traffic.ts'
 
 /** The timeout of a call if neither the caller nor the endpoint sets one. */
-const usualMs = 10_000
+const defaultTimeoutMs = 10_000
 
 export interface CallsOptions extends GatewayPorts {
   readonly namespaces: Namespaces
@@ -25,20 +25,20 @@ export interface CallsOptions extends GatewayPorts {
   readonly callsMax: number
 }
 
-export class Calls implements Finder {
+export class Calls implements TargetFinder {
   private readonly options: CallsOptions
 
   constructor(options: CallsOptions) {
     this.options = options
   }
 
-  find(path: string, named: string | undefined, asker: Asker): Soon<Target> {
+  find(path: string, named: string | undefined, asker: RequestHeaders): MaybePromise<Target> {
     const typed = firstWordOf(path, named)
-    return whenThere(this.options.namespaces.locate(asker.header('nitro-namespace'), typed), (located) => {
+    return andThen(this.options.namespaces.locate(asker.header('nitro-namespace'), typed), (located) => {
       const { namespace, service } = located
       const refuse = async (error?: unknown): Promise<never> => {
         const token = tokenOf(asker.header('authorization'))
-        throw withLoginAsked(await this.whyNot(located, typed, token, error).catch(asNitroError))
+        throw withLoginHint(await this.lookupError(located, typed, token, error).catch(asNitroError))
       }
       if (typed === '') return namespace.targets.find(path, named)
       if (service?.kind !== 'app' || service.instances.length === 0) return refuse()
@@ -55,8 +55,8 @@ export class Calls implements Finder {
    * Builds the error for a failed lookup. Service names, endpoint names and the reason for an outage are revealed only
    * to callers with access to the service.
    */
-  private async whyNot(
-    { namespace, service }: Located,
+  private async lookupError(
+    { namespace, service }: ServiceLookup,
     typed: string,
     token: string | undefined,
     error: unknown,
@@ -64,8 +64,8 @@ export class Calls implements Finder {
     const { callers, services } = namespace
     if (service === undefined) {
       const near = typed.length > 63 ? undefined : nearestName(typed.toLowerCase(), services.keys())
-      const isTold = near !== undefined && (await isGranted(() => callers.mustSee(token, near)).catch(() => false))
-      return noService(typed, isTold ? [near] : [])
+      const mayReveal = near !== undefined && (await isGranted(() => callers.mustSee(token, near)).catch(() => false))
+      return noService(typed, mayReveal ? [near] : [])
     }
     await callers.mustSee(token, service.name)
     if (service.kind === 'port') {
@@ -91,7 +91,7 @@ export class Calls implements Finder {
   }
 
   /** Forwards a call whose endpoint has been resolved. */
-  readonly take = (arrival: Arrival): void => {
+  readonly take = (arrival: InboundCall): void => {
     const { namespaces, traffic, callsMax } = this.options
     const fail = (error: unknown): void => arrival.fail(asNitroError(error), noHeaders)
     if (traffic.calls >= callsMax)
@@ -103,22 +103,22 @@ export class Calls implements Finder {
     )
   }
 
-  private async pass(namespace: Namespace, arrival: Arrival): Promise<void> {
+  private async pass(namespace: Namespace, arrival: InboundCall): Promise<void> {
     const { traffic, metrics, isBehindProxy } = this.options
-    const { head, shown } = arrival
+    const { head, credentials: shown } = arrival
     const about = namespace.descriptions.endpoint(head.service, head.endpoint)
     const isLong = about?.manyInputs === true || about?.manyOutputs === true
     let outcome = 'ok'
     traffic.callBegun()
     try {
-      await namespace.forwarder.passOn(arrival, {
-        onBehalfOf: namespace.callers.stranger,
+      await namespace.forwarder.forward(arrival, {
+        onBehalfOf: namespace.callers.anonymousUser,
         idempotent: about?.idempotent === true,
-        timeoutMs: about?.timeoutMs ?? (isLong ? undefined : usualMs),
+        timeoutMs: about?.timeoutMs ?? (isLong ? undefined : defaultTimeoutMs),
         from: forwardedFor(shown.remote, head.headers.get('x-forwarded-for'), isBehindProxy),
       })
     } catch (thrown) {
-      const error = withLoginAsked(await this.told(namespace, arrival, asNitroError(thrown)))
+      const error = withLoginHint(await this.errorForCaller(namespace, arrival, asNitroError(thrown)))
       outcome = error.code
       arrival.fail(error, noHeaders)
     } finally {
@@ -127,7 +127,11 @@ export class Calls implements Finder {
     }
   }
 
-  private async told(namespace: Namespace, { head, shown }: Arrival, error: NitroError): Promise<NitroError> {
+  private async errorForCaller(
+    namespace: Namespace,
+    { head, credentials: shown }: InboundCall,
+    error: NitroError,
+  ): Promise<NitroError> {
     const outage = this.outageBehind(namespace, head.service, error)
     if (outage === undefined) return error
     return namespace.callers.mustSee(shown.token, head.service).then(() => outage, asNitroError)

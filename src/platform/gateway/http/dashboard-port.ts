@@ -4,14 +4,14 @@ import type { Encryption, Listener, PageRules } from '../../../../net/index.ts'
 import { wsTransport } from '../../../../net/node.ts'
 import type { OpenPort } from '../../../../net/node.ts'
 import type { DashboardSettings } from '../../../api/index.ts'
-import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
-import type { HttpDoor, OwnPath } from '../../service/gateway.ts'
+import { createBareListener, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
+import type { HttpListener, BuiltInRoute } from '../../service/gateway.ts'
 import type { Calls } from './calls.ts'
-import { DashboardFront } from './dashboard/front.ts'
-import { Links } from './dashboard/links.ts'
+import { DashboardRouter } from './dashboard/front.ts'
+import { LinkProxy } from './dashboard/links.ts'
 import { readsOnly } from './dashboard/reads-only.ts'
-import { Runners } from './dashboard/runners.ts'
-import { insightOf } from './insight.ts'
+import { RunnerProxy } from './dashboard/runners.ts'
+import { serviceInfoQuery } from './insight.ts'
 import type { Namespaces } from './known/namespaces.ts'
 import type { GatewayPorts } from './known/ports.ts'
 import { encryptionOf, listenOn } from './listening.ts'
@@ -33,14 +33,14 @@ export interface DashboardOptions {
 }
 
 /** The state that the gateway's two ports share. */
-export interface Shared extends GatewayPorts {
+export interface SharedGatewayState extends GatewayPorts {
   readonly names: ReadonlySet<string>
   readonly certificate: (() => Certificate) | undefined
   readonly isBehindProxy: boolean
   readonly linksMax: number
   readonly namespaces: Namespaces
   readonly calls: Calls
-  readonly paths: ReadonlyMap<string, OwnPath>
+  readonly paths: ReadonlyMap<string, BuiltInRoute>
   readonly traffic: Traffic
   readonly metrics: GatewayMetrics | undefined
   readonly settings: () => Omit<DashboardSettings, 'readOnly'>
@@ -50,18 +50,18 @@ export interface Shared extends GatewayPorts {
 const otherConnectionsMax = 1_000
 
 export class DashboardPort {
-  readonly links: Links
+  readonly links: LinkProxy
   private readonly options: DashboardOptions
-  private readonly shared: Shared
-  private readonly door: HttpDoor
-  private readonly front: DashboardFront
+  private readonly shared: SharedGatewayState
+  private readonly callListener: HttpListener
+  private readonly router: DashboardRouter
   private readonly ending = new AbortController()
   private listener: Listener | undefined
   private port: OpenPort | undefined
-  private runners: Runners | undefined
+  private runners: RunnerProxy | undefined
   private waiting: Promise<void> | undefined
 
-  constructor(options: DashboardOptions, shared: Shared) {
+  constructor(options: DashboardOptions, shared: SharedGatewayState) {
     const { folder, encryption, isReadOnly = false } = options
     const { names, certificate, isBehindProxy, calls, traffic, metrics } = shared
     // Excludes the domains of websites: a user who deploys one chooses its domain, and could point it at this port.
@@ -75,14 +75,14 @@ export class DashboardPort {
     }
     this.options = options
     this.shared = shared
-    this.links = new Links({
+    this.links = new LinkProxy({
       ...shared,
       encryption,
       isReadOnly,
       watch: (socket) => traffic.watch(socket),
       counted: (outcome) => metrics?.linked(outcome),
     })
-    this.door = bareDoor({
+    this.callListener = createBareListener({
       ...shared,
       pages,
       isDraining: () => traffic.isDraining,
@@ -91,13 +91,13 @@ export class DashboardPort {
       targets: isReadOnly ? readsOnly(calls) : calls,
       take: calls.take,
     })
-    this.front = new DashboardFront({
+    this.router = new DashboardRouter({
       pages,
       folder,
       links: this.links,
-      door: this.door,
-      insight: insightOf(shared),
-      runners: () => (this.runners ??= new Runners(shared, this.ending.signal)),
+      callListener: this.callListener,
+      serviceInfo: serviceInfoQuery(shared),
+      runners: () => (this.runners ??= new RunnerProxy(shared, this.ending.signal)),
       settings: () => ({ ...shared.settings(), readOnly: isReadOnly }),
       begin: (request, response) => traffic.begin(request, response),
     })
@@ -123,7 +123,7 @@ export class DashboardPort {
   }
 
   private async listen(ifInUse: IfInUse): Promise<void> {
-    const { front, shared } = this
+    const { router, shared } = this
     const { scheduler, clock, certificate, linksMax, logger } = shared
     const { listen: address } = this.options
     const transport = wsTransport({
@@ -131,9 +131,9 @@ export class DashboardPort {
       scheduler,
       clock,
       insecure: true,
-      http: front.http,
-      upgrade: front.upgrade,
-      webSocket: this.door.webSocket,
+      http: router.http,
+      upgrade: router.upgrade,
+      webSocket: this.callListener.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: linksMax + otherConnectionsMax,
       opened: (port) => {
@@ -153,7 +153,7 @@ export class DashboardPort {
     await this.waiting
     await this.listener?.close()
     this.links.close()
-    this.door.close()
+    this.callListener.close()
     await this.runners?.close()
   }
 }

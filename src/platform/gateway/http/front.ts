@@ -7,8 +7,8 @@ import type { Clock } from '../../../../base/index.ts'
 import { hostNameOf, judgePage } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
 import type { UpgradeHandler } from '../../../../net/node.ts'
-import { headerOf, isEncrypted, pathAndQuery, whenThere, firstWordOf } from '../../service/gateway.ts'
-import type { HttpDoor, OwnPath, Soon } from '../../service/gateway.ts'
+import { headerOf, isEncrypted, pathAndQuery, andThen, firstWordOf } from '../../service/gateway.ts'
+import type { HttpListener, BuiltInRoute, MaybePromise } from '../../service/gateway.ts'
 import type { Namespaces } from './known/namespaces.ts'
 import type { KnownService } from './known/service.ts'
 import type { GatewayMetrics } from './metrics.ts'
@@ -16,12 +16,12 @@ import { refuse, responseOn } from './sites/visit.ts'
 import type { Sites } from './sites/sites.ts'
 import type { Traffic } from './traffic.ts'
 
-export interface FrontOptions {
+export interface RouterOptions {
   readonly clock: Clock
   readonly namespaces: Namespaces
   readonly pages: PageRules
-  readonly paths: ReadonlyMap<string, OwnPath>
-  readonly door: Pick<HttpDoor, 'http'>
+  readonly paths: ReadonlyMap<string, BuiltInRoute>
+  readonly callListener: Pick<HttpListener, 'http'>
   readonly sites: Sites
   readonly traffic: Traffic
   readonly metrics: GatewayMetrics | undefined
@@ -33,23 +33,23 @@ interface Route {
   readonly prefix?: string | undefined
 }
 
-const toDoor: Route = {}
+const toCallListener: Route = {}
 /** The status that proxies conventionally record when the client disconnects before the response. */
-const leftStatus = 499
+const clientClosedStatus = 499
 
-export class Front {
-  private readonly options: FrontOptions
+export class Router {
+  private readonly options: RouterOptions
 
-  constructor(options: FrontOptions) {
+  constructor(options: RouterOptions) {
     this.options = options
   }
 
   readonly http = (request: IncomingMessage, response: ServerResponse): void => {
-    const { door, sites } = this.options
+    const { callListener, sites } = this.options
     const note = this.begin(request, response)
     this.routed(request, ({ service, prefix }) => {
       note(service)
-      if (service === undefined || prefix === undefined) door.http(request, response)
+      if (service === undefined || prefix === undefined) callListener.http(request, response)
       else sites.take({ request, response, prefix, head: undefined }, service)
     })
   }
@@ -76,7 +76,7 @@ export class Front {
     const sinceMs = clock.monotonicMs()
     let whose: KnownService | undefined
     traffic.begin(request, response, () => {
-      const status = response.headersSent || response.statusCode === 101 ? response.statusCode : leftStatus
+      const status = response.headersSent || response.statusCode === 101 ? response.statusCode : clientClosedStatus
       metrics.answered(whose, status, clock.monotonicMs() - sinceMs)
     })
     return (service) => {
@@ -89,17 +89,17 @@ export class Front {
     const run = (route: Route): void => {
       if (!request.socket.destroyed) go(route)
     }
-    let route: Soon<Route>
+    let route: MaybePromise<Route>
     try {
       route = this.route(request)
     } catch {
-      route = toDoor
+      route = toCallListener
     }
-    if (route instanceof Promise) route.then(run, () => run(toDoor)).catch(() => request.socket.destroy())
+    if (route instanceof Promise) route.then(run, () => run(toCallListener)).catch(() => request.socket.destroy())
     else run(route)
   }
 
-  private route(request: IncomingMessage): Soon<Route> {
+  private route(request: IncomingMessage): MaybePromise<Route> {
     const { namespaces, paths } = this.options
     const { domains } = namespaces
     const { host = '' } = request.headers
@@ -107,9 +107,9 @@ export class Front {
     if (named !== undefined) return { service: named, prefix: '' }
     const { path } = pathAndQuery(request.url ?? '/')
     const endpoint = headerOf(request, 'micro-endpoint')
-    if (endpoint === undefined && paths.has(path)) return toDoor
+    if (endpoint === undefined && paths.has(path)) return toCallListener
     const typed = firstWordOf(path, endpoint)
-    return whenThere(namespaces.locate(headerOf(request, 'nitro-namespace'), typed), ({ service }) => {
+    return andThen(namespaces.locate(headerOf(request, 'nitro-namespace'), typed), ({ service }) => {
       if (service?.kind !== 'port' || endpoint !== undefined) return { service }
       const prefix = `/${typed}`
       return /^[\w-]+$/.test(typed) && `${path}/`.startsWith(`${prefix}/`) ? { service, prefix } : { service }

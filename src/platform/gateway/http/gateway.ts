@@ -7,16 +7,16 @@ import type { Listener, PageRules } from '../../../../net/index.ts'
 import { wsTransport } from '../../../../net/node.ts'
 import type { OpenPort } from '../../../../net/node.ts'
 import { defaultNamespace, ownNamespace } from '../../runner/codec.ts'
-import { bareDoor, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
-import type { HttpDoor } from '../../service/gateway.ts'
+import { createBareListener, defaultLimits, forwardedCodecs } from '../../service/gateway.ts'
+import type { HttpListener } from '../../service/gateway.ts'
 import { atMost, nextTurn } from '../../../waiting/index.ts'
 import { Calls } from './calls.ts'
 import { DashboardPort } from './dashboard-port.ts'
-import type { DashboardOptions, Shared } from './dashboard-port.ts'
-import { Front } from './front.ts'
+import type { DashboardOptions, SharedGatewayState } from './dashboard-port.ts'
+import { Router } from './front.ts'
 import { Namespaces, namespaceName } from './known/namespaces.ts'
 import type { GatewayPorts } from './known/ports.ts'
-import { encryptionOf, listenOn, mustBeGuarded } from './listening.ts'
+import { encryptionOf, listenOn, requireSecureAddress } from './listening.ts'
 import type { Certificate, IfInUse } from './listening.ts'
 import { GatewayMetrics } from './metrics.ts'
 import { ownPaths } from './own-paths.ts'
@@ -38,7 +38,7 @@ export interface GatewayLimits {
   readonly reachMs: number
 }
 
-const usualLimits: GatewayLimits = {
+const defaultGatewayLimits: GatewayLimits = {
   connectionsMax: 10_000,
   namespacesMax: 256,
   linksMax: 1_000,
@@ -98,9 +98,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     throw new NitroError('InvalidArgument', `the namespace ${ownNamespace} is the product's own, and is not served`)
   }
   const guards = { isEncrypted: certificate !== undefined || isBehindProxy, hasIdentity: user !== undefined }
-  mustBeGuarded(listen, guards)
+  requireSecureAddress(listen, guards)
   const dashboard = options.dashboard && apartFrom(listen, options.dashboard)
-  if (dashboard !== undefined) mustBeGuarded(dashboard.listen, guards)
+  if (dashboard !== undefined) requireSecureAddress(dashboard.listen, guards)
   const allowOrigin = new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, '--allow-origin')))
   const gateway = new RunningGateway({ ...options, namespace, dashboard }, allowOrigin)
   try {
@@ -130,10 +130,10 @@ class RunningGateway implements Gateway {
   private readonly namespaces: Namespaces
   private readonly traffic: Traffic
   private readonly sites: Sites
-  private readonly door: HttpDoor
-  private readonly front: Front
+  private readonly callListener: HttpListener
+  private readonly router: Router
   private readonly listeners: Listener[] = []
-  private readonly shared: Shared
+  private readonly shared: SharedGatewayState
   private dashboard: DashboardPort | undefined
   private port: OpenPort | undefined
   private closing: Promise<void> | undefined
@@ -141,7 +141,7 @@ class RunningGateway implements Gateway {
   constructor(options: GatewayOptions, allowOrigin: ReadonlySet<string>) {
     const { client, clock, scheduler, random, logger, certificate, host, version, isBehindProxy = false } = options
     const ports = { client, clock, scheduler, random, logger }
-    const limits = { ...usualLimits, ...options.limits }
+    const limits = { ...defaultGatewayLimits, ...options.limits }
     const names = new Set(options.names?.map((name) => name.toLowerCase()))
     const open = { connections: () => this.port?.connections() ?? 0, links: () => this.dashboard?.links.count ?? 0 }
     const metrics = (options.metricsListen ?? options.dashboard) === undefined ? undefined : new GatewayMetrics(open)
@@ -165,7 +165,7 @@ class RunningGateway implements Gateway {
     this.namespaces = namespaces
     this.traffic = traffic
     this.sites = new Sites({ ...ports, ...limits, namespaces, pages, host, isDraining })
-    this.door = bareDoor({
+    this.callListener = createBareListener({
       clock,
       scheduler,
       pages,
@@ -176,7 +176,16 @@ class RunningGateway implements Gateway {
       codecs: forwardedCodecs,
       limits: defaultLimits,
     })
-    this.front = new Front({ clock, namespaces, pages, paths, door: this.door, sites: this.sites, traffic, metrics })
+    this.router = new Router({
+      clock,
+      namespaces,
+      pages,
+      paths,
+      callListener: this.callListener,
+      sites: this.sites,
+      traffic,
+      metrics,
+    })
     this.shared = {
       ...ports,
       names,
@@ -196,14 +205,14 @@ class RunningGateway implements Gateway {
     return this.dashboard?.address
   }
 
-  private servicesPlace(): Pick<ReturnType<Shared['settings']>, 'services'> {
+  private servicesPlace(): Pick<ReturnType<SharedGatewayState['settings']>, 'services'> {
     if (this.address === '') return {}
     const { host, port } = parseAddress(this.address)
     return { services: { port, isLoopback: isLoopback(host), isEncrypted: this.options.certificate !== undefined } }
   }
 
   async open(): Promise<void> {
-    const { options, front, door, metrics } = this
+    const { options, router, callListener, metrics } = this
     const { scheduler, clock, certificate, metricsListen, listen: address } = options
     const { ifInUse = 'fail', signal = new AbortController().signal } = options
     // `requireSecureAddress` has already checked the address for calls. A metrics address is always an explicit choice.
@@ -221,10 +230,10 @@ class RunningGateway implements Gateway {
     }
     const transport = wsTransport({
       ...common,
-      http: front.http,
-      upgrade: front.upgrade,
-      http2: door.http2,
-      webSocket: door.webSocket,
+      http: router.http,
+      upgrade: router.upgrade,
+      http2: callListener.http2,
+      webSocket: callListener.webSocket,
       encryption: certificate && encryptionOf(address, certificate),
       maxConnections: this.limits.connectionsMax,
       opened: (port) => {
@@ -245,12 +254,12 @@ class RunningGateway implements Gateway {
     this.port?.stopAccepting()
     this.dashboard?.stopAccepting()
     const drained = this.traffic.drain()
-    this.door.drain()
+    this.callListener.drain()
     await atMost(scheduler, graceMs, drained)
     // The last HTTP/2 and WebSocket responses are flushed at the end of the turn.
     await nextTurn(scheduler)
     await Promise.all([...this.listeners.map((one) => one.close()), this.dashboard?.close()])
-    this.door.close()
+    this.callListener.close()
     this.traffic.close()
     await Promise.all([this.sites.close(), this.namespaces.close()])
   }

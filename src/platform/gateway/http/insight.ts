@@ -5,20 +5,20 @@
 import { NitroError, asNitroError, isNitroError } from '../../../../base/index.ts'
 import type { DashboardTraffic } from '../../../api/index.ts'
 import { noService } from '../../service/gateway.ts'
-import type { Insight } from './dashboard/front.ts'
-import { isGranted, withLoginAsked } from './known/callers.ts'
+import type { ServiceInfoQuery } from './dashboard/front.ts'
+import { isGranted, withLoginHint } from './known/callers.ts'
 import { isName } from './known/namespace.ts'
 import type { Namespaces } from './known/namespaces.ts'
 import { buckets } from './metrics.ts'
 import type { GatewayMetrics } from './metrics.ts'
-import { callable, mapped } from './own-paths.ts'
+import { callable, mapConcurrently } from './own-paths.ts'
 
-export interface InsightOptions {
+export interface ServiceInfoOptions {
   readonly namespaces: Namespaces
   readonly metrics: GatewayMetrics | undefined
 }
 
-export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
+export function serviceInfoQuery({ namespaces, metrics }: ServiceInfoOptions): ServiceInfoQuery {
   const endpoints = async (typed: string | undefined, name: string, token: string | undefined): Promise<object> => {
     if (!isName(name))
       throw new NitroError('InvalidArgument', 'name is missing, or no name: ask as in ?name=helloworld')
@@ -40,7 +40,7 @@ export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
       })
       const seen = async (one: (typeof called)[number]): Promise<typeof one | undefined> =>
         (await isGranted(() => callers.mustSee(token, one.name))) ? one : undefined
-      return { boundsMs, services: await mapped(called, seen) }
+      return { boundsMs, services: await mapConcurrently(called, seen) }
     } catch (error) {
       if (isNitroError(error, 'ServiceNotFound')) return { boundsMs, services: [] }
       throw error
@@ -49,6 +49,6 @@ export function insightOf({ namespaces, metrics }: InsightOptions): Insight {
   return (what, query, token) => {
     const typed = query.get('namespace') ?? undefined
     const answer = what === 'traffic' ? traffic(typed, token) : endpoints(typed, query.get('name') ?? '', token)
-    return answer.catch((error: unknown) => Promise.reject(withLoginAsked(asNitroError(error))))
+    return answer.catch((error: unknown) => Promise.reject(withLoginHint(asNitroError(error))))
   }
 }

@@ -17,13 +17,13 @@ export interface Certificate extends Credentials {
 /** What is done if the port is in use: `wait` until it is free, take an `other` one, or `fail`. */
 export type IfInUse = 'fail' | 'wait' | 'other'
 
-const againMs = 1_000
+const retryMs = 1_000
 
 /**
  * Throws `InsecureAddress` for a non-loopback address unless its traffic is encrypted and the gateway has an identity,
  * without which callers are not authenticated.
  */
-export function mustBeGuarded(
+export function requireSecureAddress(
   address: string,
   { isEncrypted, hasIdentity }: { readonly isEncrypted: boolean; readonly hasIdentity: boolean },
   danger = 'call every service',
@@ -48,7 +48,7 @@ export function encryptionOf(address: string, certificate: () => Certificate): E
   return { accepts: () => plain, dials: () => 'never', listener, isPublic: true }
 }
 
-interface Opening {
+interface ListenOptions {
   readonly address: string
   readonly ifInUse: IfInUse
   readonly signal: AbortSignal
@@ -60,18 +60,18 @@ interface Opening {
 export async function listenOn(
   { scheduler, logger }: Pick<GatewayPorts, 'scheduler' | 'logger'>,
   transport: Transport,
-  { address, ifInUse, signal, of = 'gateway' }: Opening,
+  { address, ifInUse, signal, of = 'gateway' }: ListenOptions,
 ): Promise<Listener> {
   const listen = (at: string): Promise<Listener> => transport.listen(at, (link) => link.close())
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     signal.throwIfAborted()
     try {
       return await listen(address)
     } catch (error) {
       if (!isNitroError(error, 'AddressInUse') || ifInUse === 'fail') throw error
       if (ifInUse === 'other') return listen(formatAddress(parseAddress(address).host, 0))
-      if (!isTold) logger.warn({ address }, `the port of the ${of} is in use; it goes on trying`)
-      await pause(scheduler, againMs, signal)
+      if (!hasWarned) logger.warn({ address }, `the port of the ${of} is in use; it goes on trying`)
+      await pause(scheduler, retryMs, signal)
     }
   }
 }

@@ -8,13 +8,13 @@ import { metricTable } from '../../../../base/index.ts'
 import type { MetricName } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules } from '../../../../net/index.ts'
-import type { ServicePlace } from '../../runner/codec.ts'
+import type { ServiceId } from '../../runner/codec.ts'
 import { headerOf, pathAndQuery } from '../../service/gateway.ts'
 
 /** The upper bounds of the duration histogram, in seconds. */
 export const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10]
 const serviceLabels = ['namespace', 'service']
-const unknown: ServicePlace = { namespace: '', name: '' }
+const unknown: ServiceId = { namespace: '', name: '' }
 /** Scrapers may reach this machine by any host name. */
 const pages: PageRules = { allowOrigin: new Set(), hosts: 'any' }
 
@@ -53,7 +53,7 @@ export class GatewayMetrics {
     const gauge: Gauge = new Gauge({ ...this.define(name), collect: () => gauge.set(read()) })
   }
 
-  answered({ namespace, name: service }: ServicePlace = unknown, status: number, tookMs: number): void {
+  answered({ namespace, name: service }: ServiceId = unknown, status: number, tookMs: number): void {
     this.requests.inc({ namespace, service, status })
     this.durations.observe({ namespace, service }, tookMs / 1000)
   }

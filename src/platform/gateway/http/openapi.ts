@@ -33,7 +33,8 @@ export function openApiOf({ version, namespace, isNamed, descriptions }: OpenApi
   for (const { name: service, endpoints } of descriptions) {
     for (const endpoint of endpoints) {
       const id = `${service}.${endpoint.name}`
-      for (const side of ['input', 'output'] as const) named[`${id}.${side}`] = placed(endpoint[side], `${id}.${side}`)
+      for (const side of ['input', 'output'] as const)
+        named[`${id}.${side}`] = embedSchema(endpoint[side], `${id}.${side}`)
       paths[`/${service}/${endpoint.name.replace('.', '/')}`] = {
         ...(isNamed ? { parameters: [header] } : {}),
         ...operationsOf(service, id, endpoint),
@@ -85,23 +86,23 @@ function parametersOf({ properties, required }: JsonSchema, name: string): reado
     in: 'query',
     required: Array.isArray(required) && required.includes(field),
     ...((Object(schema) as JsonSchema)['type'] === 'object' ? { style: 'deepObject', explode: true } : {}),
-    schema: moved(schema, name),
+    schema: rewriteRefs(schema, name),
   }))
 }
 
 /** Prepares a standalone schema for embedding in the OpenAPI document. */
-function placed({ $schema: _dialect, $id: _id, ...schema }: JsonSchema, name: string): unknown {
-  return moved(schema, name)
+function embedSchema({ $schema: _dialect, $id: _id, ...schema }: JsonSchema, name: string): unknown {
+  return rewriteRefs(schema, name)
 }
 
 /** Rewrites local `$ref`s, which were relative to the schema's own root. */
-function moved(value: unknown, name: string): unknown {
+function rewriteRefs(value: unknown, name: string): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map((one) => moved(one, name))
+  if (Array.isArray(value)) return value.map((one) => rewriteRefs(one, name))
   return Object.fromEntries(
     Object.entries(value).map(([key, one]) => {
       const isLocal = key === '$ref' && typeof one === 'string' && /^#(\/|$)/.test(one)
-      return [key, isLocal ? schemas + name + one.slice(1) : moved(one, name)]
+      return [key, isLocal ? schemas + name + one.slice(1) : rewriteRefs(one, name)]
     }),
   )
 }

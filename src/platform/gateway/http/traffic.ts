@@ -13,7 +13,7 @@ export class Traffic {
   calls = 0
   isDraining = false
   private readonly scheduler: Scheduler
-  private readonly patienceMs: number
+  private readonly idleTimeoutMs: number
   private requests = 0
   /**
    * The completion callbacks of each connection's requests. A map keyed by request would retain all past requests until
@@ -26,10 +26,10 @@ export class Traffic {
   private idle: (() => void) | undefined
 
   /** `idleTimeoutMs` is how long a caller may go without reading a pending response. */
-  constructor(scheduler: Scheduler, patienceMs: number) {
+  constructor(scheduler: Scheduler, idleTimeoutMs: number) {
     this.scheduler = scheduler
-    this.patienceMs = patienceMs
-    this.timer = scheduler.after(patienceMs / sweeps, this.sweep)
+    this.idleTimeoutMs = idleTimeoutMs
+    this.timer = scheduler.after(idleTimeoutMs / sweeps, this.sweep)
   }
 
   /** Tracks a request until its response has ended, and then calls `ended`. */
@@ -103,6 +103,6 @@ export class Traffic {
       if (count >= sweeps) socket.destroy()
       else this.stalled.set(socket, { sentBytes, sweeps: count })
     }
-    this.timer = this.scheduler.after(this.patienceMs / sweeps, this.sweep)
+    this.timer = this.scheduler.after(this.idleTimeoutMs / sweeps, this.sweep)
   }
 }

@@ -9,7 +9,7 @@ import { documentLimits } from '../../../../execution/format/document-codec.ts'
 import type { OpenPresence, StoredUpdate, StoredUpdates, UpdateLog } from '../../../api/index.ts'
 import { Cursors } from './cursors.ts'
 import { folded } from './folding.ts'
-import { docOf, open } from './opening.ts'
+import { docOf, loadDocument } from './opening.ts'
 import { checkUpdate } from './updates.ts'
 
 /** A fold (compaction) is due at a quarter of what the log accepts between two folds. */
@@ -47,7 +47,7 @@ export class Copy {
   private folding: Promise<void> | undefined
 
   constructor(read: StoredUpdates, scheduler: Scheduler, openSeat: () => Promise<OpenPresence>) {
-    this.doc = open(read).doc
+    this.doc = loadDocument(read).doc
     this.revision = read.revision
     this.createRevision = read.createRevision
     this.tail = tailOf(read)

@@ -28,13 +28,13 @@ export class Cursors {
   private readonly openSeat: () => Promise<Seat>
   private readonly broadcast: (message: Uint8Array) => void
   /** Resolves to undefined if the seat could not be opened. The document then works without cursors. */
-  private readonly onlooker: Promise<Seat | undefined>
+  private readonly observer: Promise<Seat | undefined>
 
   constructor(scheduler: Scheduler, openSeat: () => Promise<Seat>, broadcast: (message: Uint8Array) => void) {
     this.openSeat = openSeat
     this.broadcast = broadcast
-    this.onlooker = openSeat().catch(() => undefined)
-    void this.onlooker.then((seat) => {
+    this.observer = openSeat().catch(() => undefined)
+    void this.observer.then((seat) => {
       if (seat === undefined) return
       for (const [id, value] of seat.others()) this.onSeatChange(id, value)
       // A room learns through a promise that it may no longer read. A cursor that came in the same read must not overtake that.
@@ -107,7 +107,7 @@ export class Cursors {
   }
 
   close(): void {
-    void this.onlooker.then((seat) => seat?.close())
+    void this.observer.then((seat) => seat?.close())
   }
 }
 

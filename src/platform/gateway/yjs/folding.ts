@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as Y from 'yjs'
 import type { StoredUpdates } from '../../../api/index.ts'
-import { open } from './opening.ts'
+import { loadDocument } from './opening.ts'
 import { valuesIn } from './updates.ts'
 
 /**
@@ -13,8 +13,8 @@ import { valuesIn } from './updates.ts'
  * nothing. Throws `UnsupportedFormat` rather than return a base that can't be opened.
  */
 export function folded(read: StoredUpdates): Uint8Array {
-  const reopen = (bytes: Uint8Array): Y.Doc => open({ ...read, base: { revision: 0, bytes }, updates: [] }).doc
-  const { doc, applied } = open(read)
+  const reopen = (bytes: Uint8Array): Y.Doc => loadDocument({ ...read, base: { revision: 0, bytes }, updates: [] }).doc
+  const { doc, applied } = loadDocument(read)
   const compact = Y.encodeStateAsUpdate(doc)
   if (isDeepStrictEqual(contentsOf(reopen(compact)), contentsOf(doc))) return compact
   const merged = Y.mergeUpdates(applied)

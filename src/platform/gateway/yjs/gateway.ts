@@ -11,7 +11,7 @@ import type { HttpHandler, OpenPort, UpgradeHandler } from '../../../../net/node
 import { refuse } from '../../../../net/sockets/ws-requests.ts'
 import { atMost } from '../../../waiting/index.ts'
 import type { GatewayOptions } from '../http/index.ts'
-import { encryptionOf, listenOn, mustBeGuarded } from '../http/listening.ts'
+import { encryptionOf, listenOn, requireSecureAddress } from '../http/listening.ts'
 import { closeWith } from './closing.ts'
 import type { GatewayContext, Limits } from './context.ts'
 import { Editor } from './editor.ts'
@@ -57,7 +57,7 @@ export interface YjsGateway {
 export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGateway> {
   const { listen: address, cluster, certificate, hasIdentity, scheduler, clock, logger, ifInUse = 'fail' } = options
   const isEncrypted = certificate !== undefined || options.isBehindProxy === true
-  mustBeGuarded(address, { isEncrypted, hasIdentity }, 'change every document')
+  requireSecureAddress(address, { isEncrypted, hasIdentity }, 'change every document')
 
   const limits = { ...defaultLimits, ...options.limits }
   const context: GatewayContext = { cluster, hasIdentity, copies: new Map(), limits, logger, scheduler }

@@ -73,7 +73,7 @@ class Login {
     const known = this.rooms.get(name)
     if (known !== undefined) return known
     // A node checks a token's expiry only when the token is presented, so it is presented again for each room.
-    const log = this.shared.show().then(() => this.shared.updates(name))
+    const log = this.shared.validate().then(() => this.shared.updates(name))
     const room = new Room(this.context, name, log, (done) => {
       this.rooms.delete(name)
       void done.then(() => this.release())

@@ -4,7 +4,7 @@ import { NitroError } from '../../../../base/index.ts'
 import type { StoredUpdate, StoredUpdates } from '../../../api/index.ts'
 import { checkUpdate } from './updates.ts'
 
-export interface Opened {
+export interface LoadedDocument {
   readonly doc: Y.Doc
   /** The base and the updates that are in `doc`, in order. */
   readonly applied: Uint8Array[]
@@ -22,7 +22,7 @@ export function docOf(updates: readonly Uint8Array[]): Y.Doc {
 }
 
 /** Leaves out damaged updates, which other clients of the cluster may have appended. Throws `UnsupportedFormat` for a damaged base. */
-export function open(read: StoredUpdates): Opened {
+export function loadDocument(read: StoredUpdates): LoadedDocument {
   const applied: Uint8Array[] = []
   let doc = new Y.Doc()
   for (const part of partsOf(read)) {

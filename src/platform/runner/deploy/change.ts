@@ -4,15 +4,15 @@
  */
 import { NitroError, isServiceName } from '../../../../base/index.ts'
 import { ownNamespace } from '../state/keys.ts'
-import type { Release, ServicePlace, Source, Wanted } from '../state/model.ts'
+import type { Release, ServiceId, Source, DesiredState } from '../state/model.ts'
 import { bytesOf, readRelease, readWanted, runLimits } from '../state/values.ts'
 
 export interface Change {
-  readonly instances?: Wanted['instances'] | undefined
+  readonly instances?: DesiredState['instances'] | undefined
   readonly running?: boolean | undefined
   readonly single?: boolean | undefined
   /** Replaces all labels. */
-  readonly on?: Wanted['on'] | undefined
+  readonly on?: DesiredState['on'] | undefined
   readonly memoryMb?: number | undefined
   /** An empty string removes the domain. */
   readonly domain?: string | undefined
@@ -31,10 +31,10 @@ export interface Change {
 }
 
 /** A release without its author and time. */
-export type Recipe = Omit<Release, 'by' | 'at'>
+export type ReleaseSpec = Omit<Release, 'by' | 'at'>
 
 /** Reserved: the names of a namespace's roles, and the service name under which its topics are registered. */
-const takenNames = ['service', 'developer', 'topics']
+const reservedNames = ['service', 'developer', 'topics']
 const domain = /^(?=.{1,253}$)[a-z\d]([a-z\d-]*[a-z\d])?(\.[a-z\d]([a-z\d-]*[a-z\d])?)*$/
 /** The runner sets these. */
 const ownVariables = /^NITROSTATE_(?:IDENTITY|ENDPOINTS|APP_(?:NAME|NAMESPACE|IDENTITY|ENDPOINTS|INSTANCE))$/
@@ -44,15 +44,15 @@ function refuse(message: string): never {
 }
 
 /** Throws `InvalidArgument` unless a service of this name can be run. */
-export function checkPlace({ namespace, name }: ServicePlace): void {
+export function checkServiceId({ namespace, name }: ServiceId): void {
   if (namespace === ownNamespace) refuse(`the namespace ${ownNamespace} belongs to the product`)
-  if (takenNames.includes(name)) refuse(`"${name}" is a reserved word: give the service another name with --name`)
+  if (reservedNames.includes(name)) refuse(`"${name}" is a reserved word: give the service another name with --name`)
   if (isServiceName(`${namespace}/${name}`)) return
   refuse(`"${name}" is no name of a service, which has up to 63 letters, digits and dashes, and begins with a letter`)
 }
 
 /** Throws `InvalidArgument`, and `RequestTooLarge`. */
-export function recipeAfter(before: Recipe | undefined, change: Change): Recipe {
+export function releaseSpecAfter(before: ReleaseSpec | undefined, change: Change): ReleaseSpec {
   const { source = before?.source, kind = before?.kind ?? 'app', command = before?.command } = change
   if (source === undefined) refuse('the release that this builds on is not kept: "nitrostate run" makes a new one')
   const variables = Object.entries({ ...before?.env, ...change.env }).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -81,19 +81,19 @@ function checkVariable(name: string, value: string): void {
   if (value === 'config:') refuse(`${name} refers to no setting: write its path, as in config:db.url`)
 }
 
-export function isSameRecipe(one: Recipe, other: Recipe): boolean {
-  const textOf = ({ kind, source, command, env, health }: Recipe): string =>
+export function isSameReleaseSpec(one: ReleaseSpec, other: ReleaseSpec): boolean {
+  const textOf = ({ kind, source, command, env, health }: ReleaseSpec): string =>
     JSON.stringify([kind, source, command, health, Object.entries(env).sort(([a], [b]) => (a < b ? -1 : 1))])
   return textOf(one) === textOf(other)
 }
 
 /** Throws `InvalidArgument`. */
 export function wantedAfter(
-  before: Wanted | undefined,
+  before: DesiredState | undefined,
   change: Change,
   release: number,
   kind: Release['kind'],
-): Wanted {
+): DesiredState {
   const { single = before?.single ?? false, running = before?.running ?? true } = change
   const { on = before?.on ?? {}, memoryMb = before?.memoryMb ?? 0 } = change
   const { instances = single ? 1 : (before?.instances ?? 1) } = change

@@ -15,10 +15,10 @@ import {
   reportsPrefix,
   runsInKey,
 } from '../state/keys.ts'
-import type { Host, InstancePlace } from '../state/model.ts'
+import type { Host, InstanceId } from '../state/model.ts'
 import { readHost } from '../state/values.ts'
 import type { DeployPorts } from './ports.ts'
-import { below, readService, valueOf } from './reading.ts'
+import { readPrefix, readService, valueOf } from './reading.ts'
 import { until } from './waiting.ts'
 
 export interface HostState {
@@ -26,12 +26,12 @@ export interface HostState {
   /** Undefined while the host has no live runner. */
   readonly host: Host | undefined
   readonly isDrained: boolean
-  readonly placed: readonly InstancePlace[]
+  readonly placed: readonly InstanceId[]
 }
 
 /** All hosts that have a runner or instances, or are drained, in the order of their names. */
 export async function readHosts({ client: { store } }: DeployPorts): Promise<readonly HostState[]> {
-  const all = (prefix: string): ReturnType<typeof below> => below(store, prefix)
+  const all = (prefix: string): ReturnType<typeof readPrefix> => readPrefix(store, prefix)
   const [hosts, drained, placements] = await Promise.all([all(hostsPrefix), all(drainedPrefix), all(placedPrefix())])
   return hostsIn({ hosts, drained, placements })
 }
@@ -64,7 +64,7 @@ async function hostNamed(ports: DeployPorts, name: string): Promise<HostState> {
  * Marks the host as drained, so that it runs nothing until it is resumed. Returns the instances that were placed on it.
  * Throws `NotFound`.
  */
-export async function drain(ports: DeployPorts, name: string): Promise<readonly InstancePlace[]> {
+export async function drain(ports: DeployPorts, name: string): Promise<readonly InstanceId[]> {
   const { placed } = await hostNamed(ports, name)
   await ports.client.store.put(drainedPrefix + name, '')
   return placed
@@ -74,7 +74,7 @@ export async function drain(ports: DeployPorts, name: string): Promise<readonly 
  * Resolves when a drained host has no placements and its instances have stopped. Throws `Conflict` if it is resumed
  * first, and `NoRoom`.
  */
-export async function emptied(ports: DeployPorts, name: string, ran: readonly InstancePlace[]): Promise<void> {
+export async function waitUntilDrained(ports: DeployPorts, name: string, ran: readonly InstanceId[]): Promise<void> {
   const { store } = ports.client
   const namespaces = [...new Set(ran.map(({ namespace }) => namespace))]
   const prefixes = [hostsPrefix, drainedPrefix, placedPrefix(name), ...namespaces.map((one) => reportsPrefix(one))]
@@ -100,7 +100,7 @@ export async function emptied(ports: DeployPorts, name: string, ran: readonly In
  * Waits until the services of these instances are placed again or have failed. Returns a message for each service that
  * lacks instances.
  */
-export function withoutRoom(ports: DeployPorts, ran: readonly InstancePlace[]): Promise<readonly string[]> {
+export function unplacedServices(ports: DeployPorts, ran: readonly InstanceId[]): Promise<readonly string[]> {
   const services = new Map(ran.map((place) => [`${place.namespace}/${place.name}`, place]))
   const namespaces = [...new Set(ran.map(({ namespace }) => namespace))]
   const prefixes = [hostsPrefix, placedPrefix(), ...namespaces.map(progressPrefix)].map((prefix) => ({ prefix }))
@@ -130,15 +130,15 @@ export async function resume(ports: DeployPorts, name: string): Promise<void> {
 }
 
 /** Whether services are paused because the cluster was restored from a backup. */
-export async function standsStill({ client: { admin, store } }: DeployPorts): Promise<boolean> {
+export async function isPausedAfterRestore({ client: { admin, store } }: DeployPorts): Promise<boolean> {
   const [{ clusterId }, runsIn] = await Promise.all([admin.status(), store.get(runsInKey)])
   return !mayRunIn(clusterId, runsIn?.text())
 }
 
 /** Resumes services in a restored backup. Returns false if they were not paused. */
-export async function endStandstill(ports: DeployPorts): Promise<boolean> {
+export async function resumeAfterRestore(ports: DeployPorts): Promise<boolean> {
   const { admin, store } = ports.client
-  if (!(await standsStill(ports))) return false
+  if (!(await isPausedAfterRestore(ports))) return false
   await store.put(runsInKey, (await admin.status()).clusterId)
   return true
 }

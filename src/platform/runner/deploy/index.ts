@@ -2,16 +2,25 @@
  * The deployment operations of the CLI and the dashboard, implemented as reads and writes of keys. Nothing here needs
  * Node.
  */
-export { checkPlace } from './change.ts'
+export { checkServiceId } from './change.ts'
 export type { Change } from './change.ts'
-export { drain, emptied, endStandstill, hostsIn, readHosts, resume, standsStill, withoutRoom } from './hosts.ts'
+export {
+  drain,
+  waitUntilDrained,
+  resumeAfterRestore,
+  hostsIn,
+  readHosts,
+  resume,
+  isPausedAfterRestore,
+  unplacedServices,
+} from './hosts.ts'
 export type { HostState } from './hosts.ts'
 export { addNamespace, developerRole, readNamespaces, removeNamespace } from './namespaces.ts'
 export type { DeployPorts, UploadPorts } from './ports.ts'
 export { noSuchService, readReleases, readService, readServices, servicesIn, valueOf } from './reading.ts'
 export type { Instance, ServiceState } from './reading.ts'
 export { amend, deploy, remove } from './releases.ts'
-export type { Deployed } from './releases.ts'
-export { gone, settled } from './waiting.ts'
+export type { DeployResult } from './releases.ts'
+export { waitForRemoval, waitForRollout } from './waiting.ts'
 export { causeOf, conditionOf, readyOf, sourceText } from './words.ts'
 export type { Condition } from './words.ts'

@@ -4,8 +4,8 @@ import type { Access, PermissionInput } from '../../../api/index.ts'
 import { del, keys } from '../../../store/index.ts'
 import * as at from '../state/keys.ts'
 import type { DeployPorts } from './ports.ts'
-import { below } from './reading.ts'
-import { dropUnnamed } from './upload.ts'
+import { readPrefix } from './reading.ts'
+import { deleteUnusedSources } from './upload.ts'
 
 export const developerRole = (namespace: string): string => `${namespace}/developer`
 
@@ -52,7 +52,7 @@ export async function addNamespace({ client: { auth, store } }: DeployPorts, nam
 
 /** In the order of their names, the default one first. */
 export async function readNamespaces({ client }: DeployPorts): Promise<readonly string[]> {
-  return [...new Set([at.defaultNamespace, ...(await below(client.store, at.namespacesPrefix)).keys()])]
+  return [...new Set([at.defaultNamespace, ...(await readPrefix(client.store, at.namespacesPrefix)).keys()])]
 }
 
 /**
@@ -77,5 +77,5 @@ export async function removeNamespace({ client: { auth, store } }: DeployPorts, 
     (error: unknown) => (isNitroError(error, 'RoleNotFound') ? false : Promise.reject(error)),
   )
   if (results[0].deleted === 0 && !hadRole) throw new NitroError('NotFound', `there is no namespace ${namespace}`)
-  await dropUnnamed(store, namespace)
+  await deleteUnusedSources(store, namespace)
 }

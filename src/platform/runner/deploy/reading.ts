@@ -13,14 +13,14 @@ import {
   wantedKey,
   wantedPrefix,
 } from '../state/keys.ts'
-import type { InstancePlace, Progress, Release, Report, ServicePlace, Wanted } from '../state/model.ts'
+import type { InstanceId, Progress, Release, Report, ServiceId, DesiredState } from '../state/model.ts'
 import { readProgress, readRelease, readReport, readWanted } from '../state/values.ts'
 
-export type Instance = InstancePlace & Report
+export type Instance = InstanceId & Report
 
 /** The deployment state of one service. */
-export interface ServiceState extends ServicePlace {
-  readonly wanted: Wanted | undefined
+export interface ServiceState extends ServiceId {
+  readonly wanted: DesiredState | undefined
   /** The revision at which the desired state was written; 0 if there is none. */
   readonly revision: number
   /** May still refer to an earlier revision of the desired state. */
@@ -39,19 +39,23 @@ export function valueOf<T>(read: (bytes: Uint8Array) => T, entry: Entry | undefi
 }
 
 /** The entries below a prefix, by the rest of their keys. */
-export async function below(store: Store, prefix: string, options?: ReadOptions): Promise<ReadonlyMap<string, Entry>> {
+export async function readPrefix(
+  store: Store,
+  prefix: string,
+  options?: ReadOptions,
+): Promise<ReadonlyMap<string, Entry>> {
   const entries = new Map<string, Entry>()
   for await (const entry of store.entries({ prefix, ...options }))
     entries.set(entry.keyText().slice(prefix.length), entry)
   return entries
 }
 
-export async function readService(store: Store, service: ServicePlace, options?: ReadOptions): Promise<ServiceState> {
+export async function readService(store: Store, service: ServiceId, options?: ReadOptions): Promise<ServiceState> {
   // Read the progress first, so that the reports are at least as recent as it is.
   const progress = await store.get(progressKey(service), options)
   const [wanted, reports] = await Promise.all([
     store.get(wantedKey(service), options),
-    below(store, reportsPrefix(service.namespace, service.name), options),
+    readPrefix(store, reportsPrefix(service.namespace, service.name), options),
   ])
   return stateOf(service, wanted, progress, instancesOf(reports.values()))
 }
@@ -62,7 +66,7 @@ export async function readServices(
   namespace: string,
   options?: ReadOptions,
 ): Promise<readonly ServiceState[]> {
-  const all = (prefix: string): ReturnType<typeof below> => below(store, prefix, options)
+  const all = (prefix: string): ReturnType<typeof readPrefix> => readPrefix(store, prefix, options)
   const [wanted, progress, reports] = await Promise.all([
     all(wantedPrefix(namespace)),
     all(progressPrefix(namespace)),
@@ -82,7 +86,7 @@ export function servicesIn(
 }
 
 function stateOf(
-  { namespace, name }: ServicePlace,
+  { namespace, name }: ServiceId,
   wanted: Entry | undefined,
   progressEntry: Entry | undefined,
   instances: readonly Instance[],
@@ -112,17 +116,17 @@ function instancesOf(entries: Iterable<Entry>): readonly Instance[] {
 /** The releases that are kept, by their numbers, oldest first. */
 export async function readReleases(
   store: Store,
-  service: ServicePlace,
+  service: ServiceId,
   options?: ReadOptions,
 ): Promise<ReadonlyMap<number, Release | undefined>> {
-  const entries = [...(await below(store, releasesPrefix(service), options))].filter(([rest]) =>
+  const entries = [...(await readPrefix(store, releasesPrefix(service), options))].filter(([rest]) =>
     /^[1-9]\d{0,14}$/.test(rest),
   )
   const releases = entries.map(([rest, entry]) => [Number(rest), valueOf(readRelease, entry)] as const)
   return new Map(releases.sort(([a], [b]) => a - b))
 }
 
-export function noSuchService({ namespace, name }: ServicePlace): NitroError {
+export function noSuchService({ namespace, name }: ServiceId): NitroError {
   return new NitroError(
     'NotFound',
     `no service ${name} is run in the namespace ${namespace}; "nitrostate services" lists them`,

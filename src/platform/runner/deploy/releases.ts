@@ -14,34 +14,34 @@ import {
   wantedKey,
   wantedPrefix,
 } from '../state/keys.ts'
-import type { Release, ServicePlace, Wanted } from '../state/model.ts'
+import type { Release, ServiceId, DesiredState } from '../state/model.ts'
 import { bytesOf, readWanted, runLimits } from '../state/values.ts'
-import { checkPlace, isSameRecipe, recipeAfter, wantedAfter } from './change.ts'
-import type { Change, Recipe } from './change.ts'
+import { checkServiceId, isSameReleaseSpec, releaseSpecAfter, wantedAfter } from './change.ts'
+import type { Change, ReleaseSpec } from './change.ts'
 import type { DeployPorts, UploadPorts } from './ports.ts'
-import { below, noSuchService, readReleases, readService, valueOf } from './reading.ts'
+import { readPrefix, noSuchService, readReleases, readService, valueOf } from './reading.ts'
 import type { ServiceState } from './reading.ts'
-import { dropUnnamed, upload } from './upload.ts'
-import type { Packed, UploadOptions } from './upload.ts'
+import { deleteUnusedSources, upload } from './upload.ts'
+import type { SourceArchive, UploadOptions } from './upload.ts'
 
 export interface DeployOptions extends UploadOptions {
   /** The author to record in the release. */
   readonly by: string
   /** The archive to upload, if the change's source is a folder. */
-  readonly packed?: Packed | undefined
+  readonly packed?: SourceArchive | undefined
 }
 
 /** The result of a committed change. */
-export interface Deployed extends ServicePlace {
+export interface DeployResult extends ServiceId {
   readonly revision: number
-  readonly wanted: Wanted
+  readonly wanted: DesiredState
   readonly isNewRelease: boolean
   /** The other releases that had instances at the time. */
   readonly earlier: readonly number[]
 }
 
 interface Draft {
-  readonly deployed: Omit<Deployed, 'revision'>
+  readonly deployed: Omit<DeployResult, 'revision'>
   readonly conditions: readonly Condition[]
   readonly writes: readonly Op[]
 }
@@ -54,10 +54,10 @@ const attemptsMax = 20
  */
 export function deploy(
   ports: UploadPorts,
-  service: ServicePlace,
+  service: ServiceId,
   change: Change,
   options: DeployOptions,
-): Promise<Deployed> {
+): Promise<DeployResult> {
   const { packed, by } = options
   return amend(ports, service, change, by, packed && (() => upload(ports, service.namespace, packed, options)))
 }
@@ -68,15 +68,15 @@ export function deploy(
  */
 export async function amend(
   ports: DeployPorts,
-  service: ServicePlace,
+  service: ServiceId,
   change: Change,
   by: string,
   uploaded?: () => ReturnType<typeof upload>,
-): Promise<Deployed> {
+): Promise<DeployResult> {
   const { client, signal } = ports
-  checkPlace(service)
+  checkServiceId(service)
   // Validate before uploading.
-  let draft = await drafted(ports, service, change, by)
+  let draft = await draftChange(ports, service, change, by)
   const claim = await uploaded?.()
   try {
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
@@ -90,7 +90,7 @@ export async function amend(
         return { ...draft.deployed, revision }
       }
       await claim?.check()
-      draft = await drafted(ports, service, change, by)
+      draft = await draftChange(ports, service, change, by)
     }
     throw new NitroError('Conflict', `too many concurrent changes to ${service.name}`)
   } finally {
@@ -98,9 +98,9 @@ export async function amend(
   }
 }
 
-async function drafted(
+async function draftChange(
   { client, clock }: DeployPorts,
-  service: ServicePlace,
+  service: ServiceId,
   change: Change,
   by: string,
 ): Promise<Draft> {
@@ -122,13 +122,13 @@ async function drafted(
       `release ${change.to} of ${name} is not kept; there are ${[...releases.keys()].join(', ')}`,
     )
   }
-  const recipe = recipeAfter(before, change)
-  const isNewRelease = before === undefined || isReplaced(before, recipe, change, state)
+  const spec = releaseSpecAfter(before, change)
+  const isNewRelease = before === undefined || needsNewRelease(before, spec, change, state)
   const lastRemoved = Number(/^\d{1,14}$/.exec(removed?.text() ?? '')?.[0] ?? 0)
   const number = isNewRelease ? 1 + Math.max(basis, lastRemoved, ...releases.keys()) : basis
-  const wanted = wantedAfter(state.wanted, change, number, recipe.kind)
-  await checkRoom(store, state, wanted)
-  const release: Release = { ...recipe, by, at: Math.round(clock.wallMs()) }
+  const wanted = wantedAfter(state.wanted, change, number, spec.kind)
+  await checkNamespaceLimits(store, state, wanted)
+  const release: Release = { ...spec, by, at: Math.round(clock.wallMs()) }
   const old = [...releases.keys()].slice(0, 1 - runLimits.releasesKept).filter((one) => !isInUse(state, one))
   const made = [put(releaseKey(service, number), bytesOf(release)), ...old.map((one) => del(releaseKey(service, one)))]
   const earlier = [...new Set(state.instances.map((one) => one.release))].filter((one) => one !== number)
@@ -147,9 +147,9 @@ async function drafted(
  * Whether the change needs a new release. Redeploying the same code after a failure does, because the cause may have
  * been external, such as a package registry outage.
  */
-function isReplaced(before: Recipe, after: Recipe, change: Change, { progress }: ServiceState): boolean {
+function needsNewRelease(before: ReleaseSpec, after: ReleaseSpec, change: Change, { progress }: ServiceState): boolean {
   const hasFailed = progress?.failure !== undefined && progress.failure.code !== 'NoRoom'
-  return change.restart === true || !isSameRecipe(before, after) || (change.source !== undefined && hasFailed)
+  return change.restart === true || !isSameReleaseSpec(before, after) || (change.source !== undefined && hasFailed)
 }
 
 /** A release in use is retained even beyond the last five, so that its instances can be restarted. */
@@ -170,14 +170,14 @@ async function namespaceHolds(store: Store, namespace: string): Promise<readonly
  * Checks limits and domain conflicts within the namespace, because the user may not read others. The planner enforces
  * the cluster-wide instance limit.
  */
-async function checkRoom(
+async function checkNamespaceLimits(
   store: Store,
   { namespace, name, wanted: before }: ServiceState,
-  wanted: Wanted,
+  wanted: DesiredState,
 ): Promise<void> {
-  const countOf = (one: Wanted | undefined): number => (one?.running === true ? Number(one.instances) || 0 : 0)
+  const countOf = (one: DesiredState | undefined): number => (one?.running === true ? Number(one.instances) || 0 : 0)
   if (before !== undefined && countOf(wanted) <= countOf(before) && wanted.domain === before.domain) return
-  const entries = [...(await below(store, wantedPrefix(namespace)))].filter(([other]) => other !== name)
+  const entries = [...(await readPrefix(store, wantedPrefix(namespace)))].filter(([other]) => other !== name)
   const others = entries.map(([other, entry]) => [other, valueOf(readWanted, entry)] as const)
   const exceeded = (what: string, limit: number): NitroError =>
     new NitroError('LimitExceeded', `the namespace ${namespace} would have more than ${limit} ${what}`, {
@@ -195,7 +195,7 @@ async function checkRoom(
  * Deletes the desired state, the releases and their sources. Does not wait for the instances to stop. Throws
  * `NotFound`, `Conflict`.
  */
-export async function remove({ client: { store }, signal }: DeployPorts, service: ServicePlace): Promise<void> {
+export async function remove({ client: { store }, signal }: DeployPorts, service: ServiceId): Promise<void> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const wanted = await store.get(wantedKey(service), { signal })
     if (wanted === undefined) throw noSuchService(service)
@@ -217,7 +217,7 @@ export async function remove({ client: { store }, signal }: DeployPorts, service
  */
 async function tidy(store: Store, namespace: string): Promise<void> {
   try {
-    await dropUnnamed(store, namespace)
+    await deleteUnusedSources(store, namespace)
   } catch (error) {
     if (!isNitroError(error) || !error.retryable) throw error
   }

@@ -16,7 +16,7 @@ import type { DeployPorts, UploadPorts } from './ports.ts'
 import { valueOf } from './reading.ts'
 
 /** A folder as one compressed archive. */
-export interface Packed {
+export interface SourceArchive {
   readonly bytes: Uint8Array
   /** SHA-256 of the bytes, in hex. */
   readonly hash: string
@@ -44,7 +44,7 @@ const claimTtlMs = 60_000
 export async function upload(
   ports: UploadPorts,
   namespace: string,
-  { bytes, hash }: Packed,
+  { bytes, hash }: SourceArchive,
   { pieceBytes = pacing.pieceBytes, sent }: UploadOptions = {},
 ): Promise<Claim> {
   const { client, signal } = ports
@@ -58,7 +58,7 @@ export async function upload(
     for (let at = 0; at < bytes.length; at += pieceBytes) {
       const piece = pieceKey(namespace, hash, at / pieceBytes)
       if (!present.has(piece)) {
-        if (at > 0) await leaderOnTime(ports)
+        if (at > 0) await waitForLowLag(ports)
         await client.store.put(piece, bytes.subarray(at, at + pieceBytes), { signal })
       }
       sent?.(Math.min(bytes.length, at + pieceBytes))
@@ -78,7 +78,7 @@ export async function upload(
  * Waits until the connected node's event loop lag is low. Clients move to the leader, so that node is the leader unless
  * a proxy is in between.
  */
-async function leaderOnTime({ client, clock, scheduler, signal }: DeployPorts): Promise<void> {
+async function waitForLowLag({ client, clock, scheduler, signal }: DeployPorts): Promise<void> {
   const endMs = clock.monotonicMs() + pacing.patienceMs
   for (;;) {
     const { lateMs, name } = await client.admin.status({ signal })
@@ -109,7 +109,7 @@ export async function* piecesOf(
  * Deletes the sources of a namespace that no release references and no upload claims. After a conflict, a source is
  * left for the next call.
  */
-export async function dropUnnamed(store: Store, namespace: string): Promise<void> {
+export async function deleteUnusedSources(store: Store, namespace: string): Promise<void> {
   const releases = { prefix: allReleasesPrefix(namespace) }
   const { revision } = await store.range({ ...releases, countOnly: true })
   const prefix = sourcesPrefix(namespace)

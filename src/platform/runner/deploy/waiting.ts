@@ -2,11 +2,11 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { WatchOptions } from '../../../api/index.ts'
 import { hostsPrefix, progressKey, reportsPrefix, wantedKey } from '../state/keys.ts'
-import type { Failure, ServicePlace } from '../state/model.ts'
+import type { Failure, ServiceId } from '../state/model.ts'
 import type { DeployPorts } from './ports.ts'
 import { readService } from './reading.ts'
 import type { ServiceState } from './reading.ts'
-import type { Deployed } from './releases.ts'
+import type { DeployResult } from './releases.ts'
 
 /**
  * Calls `check` now and after each change of the keys, until it returns a value. Changes during a call cause one more
@@ -15,7 +15,7 @@ import type { Deployed } from './releases.ts'
 export async function until<T>(
   { client, signal }: DeployPorts,
   keys: readonly WatchOptions[],
-  look: () => Promise<T | undefined>,
+  check: () => Promise<T | undefined>,
 ): Promise<T> {
   const watches = keys.map((one) => client.store.watch({ ...one, signal }))
   let wake = (): void => {}
@@ -34,7 +34,7 @@ export async function until<T>(
     await Promise.all(watches.map(({ opened }) => opened))
     while (ended === undefined) {
       const changed = new Promise<void>((resolve) => (wake = resolve))
-      const answer = await look()
+      const answer = await check()
       if (answer !== undefined) return answer
       await changed
     }
@@ -49,9 +49,9 @@ export async function until<T>(
  * `BuildFailed`, `ReleaseFailed`, `NoRoom` (also if there is no runner), and `Conflict` if another user changes the
  * service first.
  */
-export function settled(
+export function waitForRollout(
   ports: DeployPorts,
-  deployed: Deployed,
+  deployed: DeployResult,
   seen?: (state: ServiceState) => Promise<void>,
 ): Promise<ServiceState> {
   const { store } = ports.client
@@ -74,7 +74,7 @@ export function settled(
 }
 
 /** Resolves when no runner reports an instance of a removed service any more. */
-export async function gone(ports: DeployPorts, service: ServicePlace): Promise<void> {
+export async function waitForRemoval(ports: DeployPorts, service: ServiceId): Promise<void> {
   const keys = [{ key: wantedKey(service) }, { prefix: reportsPrefix(service.namespace, service.name) }]
   await until(ports, keys, async () => {
     const { instances, revision } = await readService(ports.client.store, service)

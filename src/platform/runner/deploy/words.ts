@@ -1,5 +1,5 @@
 /** Summarizes a service's status, source and exit cause for display in the CLI and the dashboard. */
-import type { End, Source } from '../state/model.ts'
+import type { ExitStatus, Source } from '../state/model.ts'
 import type { ServiceState } from './reading.ts'
 
 /** `waiting` means that the planner has not processed the last change yet. */
@@ -35,6 +35,6 @@ export function sourceText(source: Source): string {
   return `${source.git}#${source.commit.slice(0, 12)}${source.path === '' ? '' : `:${source.path}`}`
 }
 
-export function causeOf({ code, signal }: End): string {
+export function causeOf({ code, signal }: ExitStatus): string {
   return signal ?? (code === null ? 'an unknown code' : `exit code ${code}`)
 }

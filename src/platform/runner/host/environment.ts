@@ -2,7 +2,7 @@
  * Builds the environment of a service's process. It inherits only a few of the runner's variables, because the others
  * may be private to the runner.
  */
-import type { InstancePlace, Placed, Release } from '../state/model.ts'
+import type { InstanceId, Placement, Release } from '../state/model.ts'
 
 /** The variable by which the processes of an instance are found. */
 export const tagVariable = 'NITROSTATE_APP_INSTANCE'
@@ -19,15 +19,15 @@ export interface AppHosts {
 }
 
 /** The value of {@link tagVariable}. Apps put its last part into their entries in the registry. */
-export function tagOf(machineId: string, { namespace, name, instance }: InstancePlace, startId: string): string {
+export function tagOf(machineId: string, { namespace, name, instance }: InstanceId, startId: string): string {
   return `${machineId}/${namespace}/${name}/${instance}/${startId}`
 }
 
-export interface Circumstances {
+export interface EnvironmentOptions {
   readonly own: Readonly<Record<string, string | undefined>>
   readonly prepared: Readonly<Record<string, string>>
   readonly kind: Release['kind']
-  readonly memoryMb: Placed['memoryMb']
+  readonly memoryMb: Placement['memoryMb']
   readonly apps: AppHosts
   readonly port: number
   readonly tag: string
@@ -41,7 +41,7 @@ export function environmentOf({
   apps,
   port,
   tag,
-}: Circumstances): Record<string, string> {
+}: EnvironmentOptions): Record<string, string> {
   const variables: Record<string, string> = {}
   for (const [name, value] of Object.entries(own))
     if (value !== undefined && inherited.test(name)) variables[name] = value

@@ -20,11 +20,11 @@ export async function followKeys(
   signal: AbortSignal,
   take: (changes: Changes, isAll: boolean) => void | Promise<void>,
 ): Promise<void> {
-  let isTold = false
+  let hasWarned = false
   while (!signal.aborted) {
     try {
       for await (const item of client.store.follow(range, { signal })) {
-        isTold = false
+        hasWarned = false
         if (item.type === 'state') {
           await take(
             item.entries.map((entry) => [entry.keyText(), entry.value] as const),
@@ -40,8 +40,8 @@ export async function followKeys(
       }
     } catch (error) {
       if (signal.aborted || isNitroError(error, 'Closed')) return
-      if (!isTold) logger.warn({ reason: messageOf(error) }, 'cannot follow the cluster; services go on as they are')
-      isTold = true
+      if (!hasWarned) logger.warn({ reason: messageOf(error) }, 'cannot follow the cluster; services go on as they are')
+      hasWarned = true
     }
     await pause(scheduler, retryMs, signal)
   }

@@ -5,27 +5,27 @@
  * leader has the recorded pid, start time and boot id, or has just been seen to exit. Remaining processes are found by
  * the tag in their environment.
  */
-import type { End } from '../state/model.ts'
+import type { ExitStatus } from '../state/model.ts'
 import { tagOf } from './environment.ts'
-import type { HostPorts, InstanceRecord, Mark, Processes, Started } from './ports.ts'
+import type { HostPorts, InstanceRecord, ProcessIdentity, Processes, StartedProcess } from './ports.ts'
 
 /** Whether exactly this process is still running. */
-export function lives(processes: Pick<Processes, 'markOf'>, mark: Mark): boolean {
+export function isRunning(processes: Pick<Processes, 'markOf'>, mark: ProcessIdentity): boolean {
   const now = processes.markOf(mark.pid)
   return now !== undefined && now.start === mark.start && now.boot === mark.boot
 }
 
-export class Group {
+export class ProcessGroup {
   readonly pid: number
   readonly isAdopted: boolean
   readonly isUnderLock: boolean
   private readonly ports: HostPorts
-  private readonly mark: Mark
+  private readonly mark: ProcessIdentity
   private readonly tag: string
-  private known: End | undefined
+  private known: ExitStatus | undefined
 
   /** Without `ended`, the group is adopted: only a parent process can learn the exit status. */
-  constructor(ports: HostPorts, record: InstanceRecord, ended?: Started['ended'], onEnd?: () => void) {
+  constructor(ports: HostPorts, record: InstanceRecord, ended?: StartedProcess['ended'], onEnd?: () => void) {
     this.ports = ports
     this.mark = record.mark
     this.pid = record.mark.pid
@@ -39,9 +39,9 @@ export class Group {
   }
 
   /** The leader's exit status; undefined while it runs. */
-  end(): End | undefined {
+  end(): ExitStatus | undefined {
     const { machine, clock } = this.ports
-    if (this.isAdopted && this.known === undefined && !lives(machine.processes, this.mark)) {
+    if (this.isAdopted && this.known === undefined && !isRunning(machine.processes, this.mark)) {
       this.known = { code: null, signal: null, at: clock.wallMs() }
     }
     return this.known
@@ -54,13 +54,13 @@ export class Group {
 
   askToEnd(): void {
     const { processes } = this.ports.machine
-    if (lives(processes, this.mark)) processes.askToEnd(this.pid, this.isUnderLock)
+    if (isRunning(processes, this.mark)) processes.askToEnd(this.pid, this.isUnderLock)
   }
 
   /** Kills the leader and all its descendants, including those that have left the group. */
   kill(): void {
     const { processes } = this.ports.machine
-    if (processes.markOf(this.pid) === undefined || lives(processes, this.mark)) processes.killGroup(this.pid)
+    if (processes.markOf(this.pid) === undefined || isRunning(processes, this.mark)) processes.killGroup(this.pid)
     for (const pid of this.left()) processes.kill(pid)
   }
 
@@ -70,7 +70,7 @@ export class Group {
 }
 
 /** Describes an exit status for the log. */
-export function endText({ code, signal }: End): string {
+export function endText({ code, signal }: ExitStatus): string {
   if (signal !== null) return `was ended by ${signal}`
   return code === null ? 'has ended; how is not known, since it was adopted' : `has ended with exit code ${code}`
 }

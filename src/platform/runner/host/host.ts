@@ -9,25 +9,25 @@ import { isNitroError, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
 import type { InstanceStats } from '../state/asking.ts'
 import { hostsPrefix, placedKey, reportKey } from '../state/keys.ts'
-import type { Host, InstancePlace, Placed, Report, ServicePlace } from '../state/model.ts'
+import type { Host, InstanceId, Placement, Report, ServiceId } from '../state/model.ts'
 import { tagOf } from './environment.ts'
 import type { AppHosts } from './environment.ts'
-import { Instance, inOrder } from './instance.ts'
-import type { Ending, Surroundings } from './instance.ts'
+import { Instance, gracefulStop } from './instance.ts'
+import type { StopTimeouts, InstanceContext } from './instance.ts'
 import { fetchRelease } from './launch.ts'
 import { Placements, onlyKey } from './placements.ts'
 import type { HostPorts, InstanceRecord, Usage } from './ports.ts'
-import { Presence } from './presence.ts'
+import { HostRegistration } from './presence.ts'
 import { Registry } from './registry.ts'
 import { followKeys, retryMs } from './follow-keys.ts'
 
 /** The intervals between memory checks, and between searches for stray processes. */
-const weighMs = 2_000
+const memoryCheckMs = 2_000
 const sweepMs = 60_000
 /**
  * Short timeouts for services that stop with their runner, because a user is waiting for a development cluster to exit.
  */
-const withRunner: Ending = { noticeMs: 0, graceMs: 3_000 }
+const quickStop: StopTimeouts = { noticeMs: 0, graceMs: 3_000 }
 
 export interface HostOptions extends HostPorts {
   readonly name: string
@@ -40,31 +40,31 @@ export interface RunningHost {
   /** Resolves when the host has registered. Rejects with `DuplicateName` or the cluster's error. */
   readonly entered: Promise<void>
   /** The last reports of the instances of a service. */
-  reports(service: ServicePlace): readonly { readonly instance: number; readonly report: Report }[]
-  stats(service: ServicePlace): readonly InstanceStats[]
+  reports(service: ServiceId): readonly { readonly instance: number; readonly report: Report }[]
+  stats(service: ServiceId): readonly InstanceStats[]
   /** Services keep running unless `endsServices` is set. */
   close(options?: { readonly endsServices?: boolean | undefined }): Promise<void>
 }
 
 /** Adopts the running processes, and then follows the host's placements until it is closed. */
 export function startHost(options: HostOptions): RunningHost {
-  return new OneHost(options)
+  return new HostSupervisor(options)
 }
 
-class OneHost implements RunningHost {
+class HostSupervisor implements RunningHost {
   readonly entered: Promise<void>
   private readonly ports: HostOptions
-  private readonly presence: Presence
+  private readonly registration: HostRegistration
   private readonly placements: Placements
-  private readonly around: Surroundings
+  private readonly instanceContext: InstanceContext
   /** By the keys of their placements. */
   private readonly instances = new Map<string, Instance>()
-  private readonly lives = new Set<Promise<void>>()
+  private readonly runs = new Set<Promise<void>>()
   /** For each instance, the timestamp of the placement against which its release was last checked. */
   private readonly checkedAt = new WeakMap<Instance, number>()
   private readonly stop = new AbortController()
   /** Whether this runner owns the host name; undefined until that is known. */
-  private isNamed: boolean | undefined
+  private ownsName: boolean | undefined
   private isTidy = false
   private isTidying = false
 
@@ -73,22 +73,22 @@ class OneHost implements RunningHost {
     const { signal } = this.stop
     let onEntered: (() => void) | undefined
     this.ports = options
-    this.placements = new Placements(options, () => this.settle())
-    this.presence = new Presence(options, {
+    this.placements = new Placements(options, () => this.reconcile())
+    this.registration = new HostRegistration(options, {
       name,
       host,
       named: (isOurs) => {
-        this.isNamed = isOurs
-        this.settle()
+        this.ownsName = isOurs
+        this.reconcile()
         onEntered?.()
       },
     })
-    this.around = {
+    this.instanceContext = {
       ports: options,
       registry: new Registry(options),
       apps,
       mayStart: () =>
-        this.isNamed === true && this.placements.mayStart && this.placements.all !== undefined && !this.isTidying,
+        this.ownsName === true && this.placements.mayStart && this.placements.all !== undefined && !this.isTidying,
       freePort: () => machine.probes.freePort(new Set([...this.instances.values()].map(({ port }) => port))),
       report: (place, report) => this.report(place, report),
     }
@@ -99,40 +99,40 @@ class OneHost implements RunningHost {
     }
     this.entered = new Promise((resolve, reject) => {
       onEntered = resolve
-      this.presence.keep().then(resolve, reject)
+      this.registration.run().then(resolve, reject)
     })
     this.sweep()
     void this.placements.follow(name, signal)
-    void followKeys(options, onlyKey(hostsPrefix + name), signal, () => this.presence.doubt())
-    void this.every(weighMs, () => this.weigh())
+    void followKeys(options, onlyKey(hostsPrefix + name), signal, () => this.registration.recheck())
+    void this.every(memoryCheckMs, () => this.checkMemory())
     void this.every(sweepMs, () => this.sweep())
   }
 
-  private add(place: InstancePlace, placed: Placed, record?: InstanceRecord): void {
+  private add(place: InstanceId, placed: Placement, record?: InstanceRecord): void {
     const key = placedKey(place)
-    const instance = new Instance(this.around, place, placed, record)
+    const instance = new Instance(this.instanceContext, place, placed, record)
     this.instances.set(key, instance)
     this.checkedAt.set(instance, placed.at)
-    const life = instance.run().then(() => {
-      this.lives.delete(life)
+    const run = instance.run().then(() => {
+      this.runs.delete(run)
       this.instances.delete(key)
       this.isTidy = false
-      this.settle()
+      this.reconcile()
     })
-    this.lives.add(life)
+    this.runs.add(run)
   }
 
   /**
    * Stops instances that are not placed here and starts those that are. A replacement with the same number starts only
    * after the old instance is gone.
    */
-  private settle(): void {
+  private reconcile(): void {
     this.count()
-    if (this.stop.signal.aborted || this.isNamed === undefined || this.placements.all === undefined) return
-    const all = this.isNamed ? this.placements.all : undefined
+    if (this.stop.signal.aborted || this.ownsName === undefined || this.placements.all === undefined) return
+    const all = this.ownsName ? this.placements.all : undefined
     for (const [key, instance] of this.instances) {
       const placed = all?.get(key)?.placed
-      if (placed === undefined || !isAlike(placed, instance.placed)) instance.end(inOrder)
+      if (placed === undefined || !isAlike(placed, instance.placed)) instance.end(gracefulStop)
       else if (this.checkedAt.get(instance) !== placed.at) void this.checkRelease(instance, placed.at)
     }
     for (const [key, { place, placed }] of all ?? []) if (!this.instances.has(key)) this.add(place, placed)
@@ -150,14 +150,14 @@ class OneHost implements RunningHost {
     while (instance.release !== undefined && !instance.isEnding && !signal.aborted) {
       try {
         const release = await fetchRelease(this.ports, instance.place, instance.placed.release, signal)
-        if (JSON.stringify(release) !== JSON.stringify(instance.release) && !signal.aborted) instance.end(inOrder)
+        if (JSON.stringify(release) !== JSON.stringify(instance.release) && !signal.aborted) instance.end(gracefulStop)
         break
       } catch (error) {
         if (isNitroError(error, 'BuildFailed')) break
         await pause(this.ports.scheduler, retryMs, signal)
       }
     }
-    if (!instance.isEnding && !signal.aborted && this.checkedAt.get(instance) === at) instance.standFor(at)
+    if (!instance.isEnding && !signal.aborted && this.checkedAt.get(instance) === at) instance.adoptPlacement(at)
   }
 
   /**
@@ -174,10 +174,10 @@ class OneHost implements RunningHost {
       logger.warn({ reason: messageOf(error) }, 'cannot delete releases that are no longer run')
     })
     this.isTidying = false
-    this.settle()
+    this.reconcile()
   }
 
-  private report(place: InstancePlace, report: Report | undefined): void {
+  private report(place: InstanceId, report: Report | undefined): void {
     const { logger } = this.ports
     const { namespace, instance } = place
     const { state = 'gone', pid } = report ?? {}
@@ -185,7 +185,7 @@ class OneHost implements RunningHost {
       { service: `${namespace}/${place.name}`, instance, instancePid: pid || undefined },
       `the instance is ${state}`,
     )
-    this.presence.report(reportKey(place), report)
+    this.registration.report(reportKey(place), report)
     this.count()
   }
 
@@ -223,10 +223,10 @@ class OneHost implements RunningHost {
     }
   }
 
-  private weigh(): void {
+  private checkMemory(): void {
     const limited = [...this.instances.values()].filter(({ placed }) => placed.memoryMb > 0)
     for (const [instance, { memoryMb }] of this.usageOf(limited)) {
-      if (memoryMb > instance.placed.memoryMb) instance.outgrew(memoryMb)
+      if (memoryMb > instance.placed.memoryMb) instance.restartForMemory(memoryMb)
     }
   }
 
@@ -240,29 +240,29 @@ class OneHost implements RunningHost {
     })
   }
 
-  private of({ namespace, name }: ServicePlace): readonly Instance[] {
+  private of({ namespace, name }: ServiceId): readonly Instance[] {
     return [...this.instances.values()].filter(({ place }) => place.namespace === namespace && place.name === name)
   }
 
-  reports(service: ServicePlace): ReturnType<RunningHost['reports']> {
+  reports(service: ServiceId): ReturnType<RunningHost['reports']> {
     return this.of(service).flatMap(({ place, report }) => (report ? { instance: place.instance, report } : []))
   }
 
-  stats(service: ServicePlace): readonly InstanceStats[] {
+  stats(service: ServiceId): readonly InstanceStats[] {
     return this.usageOf(this.of(service)).map(([{ place }, usage]) => ({ instance: place.instance, ...usage }))
   }
 
   async close({ endsServices = false }: { readonly endsServices?: boolean | undefined } = {}): Promise<void> {
     this.stop.abort()
     for (const instance of this.instances.values()) {
-      if (endsServices) instance.end(withRunner)
+      if (endsServices) instance.end(quickStop)
       else instance.leave()
     }
-    await Promise.all(this.lives)
-    await this.presence.close(endsServices)
+    await Promise.all(this.runs)
+    await this.registration.close(endsServices)
   }
 }
 
-function isAlike(one: Placed, other: Placed): boolean {
+function isAlike(one: Placement, other: Placement): boolean {
   return one.release === other.release && one.single === other.single && one.memoryMb === other.memoryMb
 }

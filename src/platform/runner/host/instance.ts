@@ -8,14 +8,14 @@
  * An instance has at most one process group: the next starts only after every process of the previous one has exited.
  */
 import { hex, isNitroError, messageOf } from '../../../../base/index.ts'
-import { Bell, pause } from '../../../waiting/index.ts'
-import type { End, InstancePlace, Placed, Release, Report } from '../state/model.ts'
+import { Wakeup, pause } from '../../../waiting/index.ts'
+import type { ExitStatus, InstanceId, Placement, Release, Report } from '../state/model.ts'
 import { tagOf, tagVariable } from './environment.ts'
 import type { AppHosts } from './environment.ts'
-import { Group, endText, lives } from './group.ts'
+import { ProcessGroup, endText, isRunning } from './group.ts'
 import { fetchRelease, launch } from './launch.ts'
 import type { HostPorts, InstanceLog, InstanceRecord } from './ports.ts'
-import type { Prepared } from './preparing.ts'
+import type { PreparedRelease } from './preparing.ts'
 import { Readiness } from './readiness.ts'
 import type { Registry } from './registry.ts'
 
@@ -27,14 +27,14 @@ const goodMs = 60_000
  * The polling intervals for a process that is starting or stopping, and for one that is adopted or waiting for its
  * lock.
  */
-const lookMs = 100
-const rareLookMs = 500
+const pollMs = 100
+const slowPollMs = 500
 /** If a start takes longer than this, the report includes the last log lines. */
 const slowMs = 30_000
 const startIdBytes = 6
 
 /** The timeouts for stopping a process. */
-export interface Ending {
+export interface StopTimeouts {
   /** The delay from the `ending` report to SIGTERM, which lets gateways stop sending requests to the port. */
   readonly noticeMs: number
   /** From SIGTERM to SIGKILL. */
@@ -42,30 +42,30 @@ export interface Ending {
 }
 
 /** The grace period exceeds the 10 s for which an app drains its calls. */
-export const inOrder: Ending = { noticeMs: 1_000, graceMs: 15_000 }
+export const gracefulStop: StopTimeouts = { noticeMs: 1_000, graceMs: 15_000 }
 /** Short, because a process that has exceeded its memory limit may keep growing. */
-const outgrown: Ending = { noticeMs: 0, graceMs: 2_000 }
+const memoryLimitStop: StopTimeouts = { noticeMs: 0, graceMs: 2_000 }
 
 /** The dependencies that the host provides to an instance. */
-export interface Surroundings {
+export interface InstanceContext {
   readonly ports: HostPorts
   readonly registry: Registry
   readonly apps: AppHosts
   /** Whether processes may be started. The host calls `wake` on waiting instances when this may have changed. */
   mayStart(): boolean
   freePort(): Promise<number>
-  report(place: InstancePlace, report: Report | undefined): void
+  report(place: InstanceId, report: Report | undefined): void
 }
 
 export class Instance {
-  readonly place: InstancePlace
-  readonly placed: Placed
+  readonly place: InstanceId
+  readonly placed: Placement
   /** Undefined until it was read. */
   release: Release | undefined
   /** The latest report, if any. */
   report: Report | undefined
   /** Undefined while there is no process. */
-  group: Group | undefined
+  group: ProcessGroup | undefined
   /** The value of `PORT`, from the moment it is chosen; 0 for none. */
   port = 0
   /**
@@ -73,25 +73,25 @@ export class Instance {
    * mistaken for a stray.
    */
   startId: string | undefined
-  private readonly around: Surroundings
+  private readonly context: InstanceContext
   private readonly log: InstanceLog
-  private readonly bell: Bell
+  private readonly bell: Wakeup
   private readonly stop = new AbortController()
   private record: InstanceRecord | undefined
   private placedAt: number
-  private ending: Ending | undefined
+  private ending: StopTimeouts | undefined
   private isLeft = false
-  private isOutgrown = false
+  private isOverMemory = false
   private restarts: number
-  private last: End | undefined
+  private last: ExitStatus | undefined
   /** The log lines of the last failure. They are reported until a process is ready. */
   private lines: readonly string[] | undefined
   private pauseMs = pauseMsMin
 
   /** With a record it adopts the process, if that still runs. */
-  constructor(around: Surroundings, place: InstancePlace, placed: Placed, record?: InstanceRecord) {
-    const { ports } = around
-    this.around = around
+  constructor(context: InstanceContext, place: InstanceId, placed: Placement, record?: InstanceRecord) {
+    const { ports } = context
+    this.context = context
     this.place = place
     this.placed = placed
     this.placedAt = placed.at
@@ -100,10 +100,10 @@ export class Instance {
     this.restarts = record?.restarts ?? 0
     this.last = record?.last
     this.log = ports.machine.openLog(place)
-    this.bell = new Bell(ports.scheduler)
+    this.bell = new Wakeup(ports.scheduler)
     if (record === undefined) return
-    if (lives(ports.machine.processes, record.mark)) {
-      this.group = new Group(ports, record)
+    if (isRunning(ports.machine.processes, record.mark)) {
+      this.group = new ProcessGroup(ports, record)
       this.port = record.port
       this.startId = record.startId
       this.log.say(`process ${record.mark.pid} was adopted`)
@@ -121,48 +121,48 @@ export class Instance {
   }
 
   /** Stops the process, after which `run` resolves. A later call can shorten the timeouts. */
-  end(ending: Ending): void {
+  end(ending: StopTimeouts): void {
     if (this.ending === undefined || ending.graceMs < this.ending.graceMs) this.ending = ending
     this.stop.abort()
-    this.bell.ring()
+    this.bell.notify()
   }
 
   /** Makes `run` resolve, and leaves the process running for the next runner to adopt. */
   leave(): void {
     this.isLeft = true
     this.stop.abort()
-    this.bell.ring()
+    this.bell.notify()
   }
 
   wake(): void {
-    this.bell.ring()
+    this.bell.notify()
   }
 
   /** Makes the reports refer to a later placement that has the same code. */
-  standFor(placedAt: number): void {
+  adoptPlacement(placedAt: number): void {
     this.placedAt = placedAt
-    if (this.report !== undefined) this.tell(this.report.state, this.report.address)
+    if (this.report !== undefined) this.reportState(this.report.state, this.report.address)
   }
 
   /** Restarts a process that has exceeded its memory limit. */
-  outgrew(memoryMb: number): void {
-    if (this.isOutgrown || this.isEnding) return
-    this.isOutgrown = true
+  restartForMemory(memoryMb: number): void {
+    if (this.isOverMemory || this.isEnding) return
+    this.isOverMemory = true
     this.log.say(
       `the process takes ${Math.ceil(memoryMb)} MiB and may take ${this.placed.memoryMb}, so it is restarted`,
     )
-    this.around.ports.metrics.add('nitrostate_runner_memory_restarts_total')
-    this.bell.ring()
+    this.context.ports.metrics.add('nitrostate_runner_memory_restarts_total')
+    this.bell.notify()
   }
 
   /** Never rejects. */
   async run(): Promise<void> {
-    const { machine, scheduler, logger } = this.around.ports
+    const { machine, scheduler, logger } = this.context.ports
     const { signal } = this.stop
     while (!this.isLeft && (this.group !== undefined || !signal.aborted)) {
       try {
-        if (this.group !== undefined && this.record !== undefined) await this.attend(this.group, this.record)
-        else if (this.around.mayStart()) await this.start()
+        if (this.group !== undefined && this.record !== undefined) await this.supervise(this.group, this.record)
+        else if (this.context.mayStart()) await this.start()
         else await this.bell.sleep()
       } catch (error) {
         logger.error({ ...this.place, reason: messageOf(error) }, 'cannot supervise an instance; retrying')
@@ -171,12 +171,12 @@ export class Instance {
     }
     this.log.close(!this.isLeft)
     if (this.isLeft) return
-    this.keep(() => machine.records.remove(this.place))
-    this.around.report(this.place, undefined)
+    this.tryRecordChange(() => machine.records.remove(this.place))
+    this.context.report(this.place, undefined)
   }
 
   private async start(): Promise<void> {
-    const { ports, apps } = this.around
+    const { ports, apps } = this.context
     const { place, placed } = this
     this.log.begin()
     const startId = hex(ports.random.bytes(startIdBytes))
@@ -184,14 +184,14 @@ export class Instance {
     const [release, prepared] = (await this.prepare(startId)) ?? []
     if (release === undefined || prepared === undefined) return
     try {
-      const port = release.kind === 'port' ? await this.around.freePort() : 0
+      const port = release.kind === 'port' ? await this.context.freePort() : 0
       this.port = port
-      if (this.stop.signal.aborted || !this.around.mayStart()) return
+      if (this.stop.signal.aborted || !this.context.mayStart()) return
       this.log.say(`starting release ${placed.release}`)
       const { ended, mark } = await launch(ports, { place, placed, release, prepared, apps, port, startId })
       const record = { place, placed, release, mark, startId, port, restarts: this.restarts, last: this.last }
-      this.group = new Group(ports, record, ended, this.bell.ring)
-      this.note(record)
+      this.group = new ProcessGroup(ports, record, ended, this.bell.notify)
+      this.saveRecord(record)
       ports.metrics.add('nitrostate_runner_starts_total')
     } catch (error) {
       this.log.say(`cannot start: ${messageOf(error)}`)
@@ -200,11 +200,11 @@ export class Instance {
   }
 
   /** Fetches and builds the release. After a failure, waits for the backoff and returns undefined. */
-  private async prepare(startId: string): Promise<readonly [Release, Prepared] | undefined> {
-    const { ports } = this.around
+  private async prepare(startId: string): Promise<readonly [Release, PreparedRelease] | undefined> {
+    const { ports } = this.context
     const { place, placed } = this
     const { signal } = this.stop
-    if (this.report === undefined) this.tell('installing')
+    if (this.report === undefined) this.reportState('installing')
     try {
       this.release ??= await fetchRelease(ports, place, placed.release, signal)
       const release = this.release
@@ -227,28 +227,28 @@ export class Instance {
   private async failed(state: Report['state']): Promise<void> {
     const { pauseMs } = this
     this.lines = this.log.lastLines()
-    this.tell(state)
+    this.reportState(state)
     this.pauseMs = Math.min(2 * pauseMs, pauseMsMax)
-    await pause(this.around.ports.scheduler, pauseMs, this.stop.signal)
+    await pause(this.context.ports.scheduler, pauseMs, this.stop.signal)
   }
 
   /** Supervises a process until its whole group has exited or the runner stops. */
-  private async attend(group: Group, record: InstanceRecord): Promise<void> {
-    const { clock, metrics } = this.around.ports
+  private async supervise(group: ProcessGroup, record: InstanceRecord): Promise<void> {
+    const { clock, metrics } = this.context.ports
     const sinceMs = clock.monotonicMs()
-    const isOn = (): boolean => !this.stop.signal.aborted && !this.isOutgrown && group.end() === undefined
+    const isOn = (): boolean => !this.stop.signal.aborted && !this.isOverMemory && group.end() === undefined
     const ready = record.ready ?? (await this.untilReady(group, record, isOn))
     if (ready !== undefined && isOn()) {
       this.lines = undefined
-      this.tell('ready', ready.address, ready.at)
+      this.reportState('ready', ready.address, ready.at)
     }
-    while (isOn()) await this.bell.sleep(group.isAdopted ? rareLookMs : undefined)
+    while (isOn()) await this.bell.sleep(group.isAdopted ? slowPollMs : undefined)
     await this.finish(group, ready?.address ?? '')
     const end = group.end()
     if (this.isLeft || end === undefined) return
     this.group = undefined
     this.startId = undefined
-    this.isOutgrown = false
+    this.isOverMemory = false
     this.last = end
     this.log.flush()
     this.log.say(`process ${group.pid} ${endText(end)}`)
@@ -260,29 +260,29 @@ export class Instance {
   }
 
   private async untilReady(
-    group: Group,
+    group: ProcessGroup,
     record: InstanceRecord,
     isOn: () => boolean,
   ): Promise<InstanceRecord['ready']> {
-    const { ports, registry } = this.around
-    const readiness = new Readiness(ports, registry, record, group, this.bell.ring)
+    const { ports, registry } = this.context
+    const readiness = new Readiness(ports, registry, record, group, this.bell.notify)
     let slowAtMs = ports.clock.monotonicMs() + slowMs
     try {
       while (isOn()) {
-        const stand = await readiness.look()
-        if (stand.state === 'ready') {
-          const ready = { at: ports.clock.wallMs(), address: stand.address }
-          this.note({ ...record, ready })
+        const status = await readiness.check()
+        if (status.state === 'ready') {
+          const ready = { at: ports.clock.wallMs(), address: status.address }
+          this.saveRecord({ ...record, ready })
           return ready
         }
-        const isSlow = stand.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
+        const isSlow = status.state === 'starting' && ports.clock.monotonicMs() >= slowAtMs
         if (isSlow) this.log.say(readiness.awaited())
         if (isSlow) {
           this.lines = this.log.lastLines()
           slowAtMs = Infinity
         }
-        if (isSlow || this.report?.state !== stand.state) this.tell(stand.state)
-        await this.bell.sleep(stand.state === 'waiting' ? rareLookMs : lookMs)
+        if (isSlow || this.report?.state !== status.state) this.reportState(status.state)
+        await this.bell.sleep(status.state === 'waiting' ? slowPollMs : pollMs)
       }
       return undefined
     } finally {
@@ -291,16 +291,16 @@ export class Instance {
   }
 
   /** Stops the group gracefully if its leader still runs, and then kills any remaining processes. */
-  private async finish(group: Group, address: string): Promise<void> {
-    const { clock } = this.around.ports
-    const how = (): Ending => (this.isOutgrown ? outgrown : (this.ending ?? inOrder))
+  private async finish(group: ProcessGroup, address: string): Promise<void> {
+    const { clock } = this.context.ports
+    const how = (): StopTimeouts => (this.isOverMemory ? memoryLimitStop : (this.ending ?? gracefulStop))
     const until = async (isDone: () => boolean, limitMs: () => number): Promise<void> => {
       const sinceMs = clock.monotonicMs()
-      while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(lookMs)
+      while (!this.isLeft && !isDone() && clock.monotonicMs() - sinceMs < limitMs()) await this.bell.sleep(pollMs)
     }
     const hasEnded = (): boolean => group.end() !== undefined
     if (!this.isLeft && !hasEnded()) {
-      this.tell(this.isEnding ? 'ending' : 'crashing', address)
+      this.reportState(this.isEnding ? 'ending' : 'crashing', address)
       if (this.port !== 0 && address !== '') await until(hasEnded, () => how().noticeMs)
       if (!this.isLeft) group.askToEnd()
       await until(
@@ -311,33 +311,33 @@ export class Instance {
     while (!this.isLeft) {
       group.kill()
       if (group.isGone()) return
-      await this.bell.sleep(lookMs)
+      await this.bell.sleep(pollMs)
     }
   }
 
-  private note(record: InstanceRecord): void {
+  private saveRecord(record: InstanceRecord): void {
     this.record = record
-    this.keep(() => this.around.ports.machine.records.write(record))
+    this.tryRecordChange(() => this.context.ports.machine.records.write(record))
   }
 
   /**
    * Only logs errors, because a full disk must not stop a service. The next runner restarts a process that has no
    * record instead of adopting it.
    */
-  private keep(change: () => void): void {
+  private tryRecordChange(change: () => void): void {
     try {
       change()
     } catch (error) {
-      this.around.ports.logger.error(
+      this.context.ports.logger.error(
         { ...this.place, reason: messageOf(error) },
         'cannot update the record of an instance',
       )
     }
   }
 
-  private tell(state: Report['state'], address = '', at?: number): void {
+  private reportState(state: Report['state'], address = '', at?: number): void {
     const { report: before, group, restarts, last, lines } = this
-    const since = at ?? (before?.state === state ? before.since : this.around.ports.clock.wallMs())
+    const since = at ?? (before?.state === state ? before.since : this.context.ports.clock.wallMs())
     this.report = {
       state,
       since,
@@ -350,6 +350,6 @@ export class Instance {
       last,
       lines,
     }
-    this.around.report(this.place, this.report)
+    this.context.report(this.place, this.report)
   }
 }

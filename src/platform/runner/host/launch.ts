@@ -1,24 +1,24 @@
 /** Reads the release of a placed service instance and launches its process. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import { releaseKey } from '../state/keys.ts'
-import type { InstancePlace, Placed, Release, ServicePlace } from '../state/model.ts'
+import type { InstanceId, Placement, Release, ServiceId } from '../state/model.ts'
 import { readRelease } from '../state/values.ts'
 import { environmentOf, tagOf } from './environment.ts'
 import type { AppHosts } from './environment.ts'
-import type { HostPorts, Started } from './ports.ts'
-import type { Prepared } from './preparing.ts'
+import type { HostPorts, StartedProcess } from './ports.ts'
+import type { PreparedRelease } from './preparing.ts'
 
 /**
  * The name of a single (singleton) service's lock. It is within the key range that the namespace's services may write.
  */
-export function singleLock({ namespace, name }: ServicePlace): string {
+export function singleLock({ namespace, name }: ServiceId): string {
   return `${namespace}/single/${name}`
 }
 
 /** Throws `BuildFailed` if the release is missing or malformed, and the store's errors. */
 export async function fetchRelease(
   { client }: HostPorts,
-  service: ServicePlace,
+  service: ServiceId,
   number: number,
   signal: AbortSignal,
 ): Promise<Release> {
@@ -32,17 +32,17 @@ export async function fetchRelease(
 }
 
 export interface Launch {
-  readonly place: InstancePlace
-  readonly placed: Placed
+  readonly place: InstanceId
+  readonly placed: Placement
   readonly release: Release
-  readonly prepared: Prepared
+  readonly prepared: PreparedRelease
   readonly apps: AppHosts
   readonly port: number
   readonly startId: string
 }
 
 /** Starts the process. Rejects if its command can't be run. */
-export function launch({ machine }: HostPorts, what: Launch): Promise<Started> {
+export function launch({ machine }: HostPorts, what: Launch): Promise<StartedProcess> {
   const { place, placed, release, prepared, apps, port, startId } = what
   const environment = environmentOf({
     own: machine.environment,

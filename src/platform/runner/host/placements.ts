@@ -3,7 +3,7 @@
  */
 import { messageOf, text } from '../../../../base/index.ts'
 import { mayRunIn, placedAt, placedPrefix, runsInKey } from '../state/keys.ts'
-import type { InstancePlace, Placed } from '../state/model.ts'
+import type { InstanceId, Placement } from '../state/model.ts'
 import { readPlaced } from '../state/values.ts'
 import type { HostPorts } from './ports.ts'
 import { followKeys } from './follow-keys.ts'
@@ -20,14 +20,14 @@ export const onlyKey = (key: string): { readonly start: string; readonly end: st
   end: `${key}\0`,
 })
 
-export interface Placement {
-  readonly place: InstancePlace
-  readonly placed: Placed
+export interface PlacementEntry {
+  readonly place: InstanceId
+  readonly placed: Placement
 }
 
 export class Placements {
   /** The placements by key. Undefined until the cluster has answered; until then, nothing is started or stopped. */
-  all: ReadonlyMap<string, Placement> | undefined
+  all: ReadonlyMap<string, PlacementEntry> | undefined
   /** False in a restored backup, and until that is known. */
   mayStart = false
   private readonly ports: HostPorts
@@ -44,7 +44,7 @@ export class Placements {
   }
 
   private followPlaced(host: string, signal: AbortSignal): Promise<void> {
-    const all = new Map<string, Placement>()
+    const all = new Map<string, PlacementEntry>()
     return followKeys(this.ports, { prefix: placedPrefix(host) }, signal, (changes, isAll) => {
       if (isAll) all.clear()
       for (const [key, value] of changes) {
@@ -57,7 +57,7 @@ export class Placements {
     })
   }
 
-  private read(key: string, value: Uint8Array): Placement | undefined {
+  private read(key: string, value: Uint8Array): PlacementEntry | undefined {
     const place = placedAt(key)
     let reason = 'it names no instance'
     try {

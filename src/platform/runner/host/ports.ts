@@ -4,19 +4,19 @@
  */
 import type { Clock, Logger, Metrics, Random, Scheduler } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
-import type { End, InstancePlace, Placed, Release } from '../state/model.ts'
+import type { ExitStatus, InstanceId, Placement, Release } from '../state/model.ts'
 import type { Preparer } from './preparing.ts'
 
 /** Identifies a process even if its pid is reused. */
-export interface Mark {
+export interface ProcessIdentity {
   readonly pid: number
   /** The start time, in the operating system's own format. */
   readonly start: string
   readonly boot: string
 }
 
-export interface Start {
-  readonly place: InstancePlace
+export interface SpawnOptions {
+  readonly place: InstanceId
   readonly command: readonly string[]
   readonly directory: string
   /** The complete environment; nothing else is inherited. */
@@ -27,14 +27,14 @@ export interface Start {
   readonly lock: string | undefined
 }
 
-export interface Started {
-  readonly mark: Mark
+export interface StartedProcess {
+  readonly mark: ProcessIdentity
   /** Resolves when the leader of the group has ended. */
-  readonly ended: Promise<Pick<End, 'code' | 'signal'>>
+  readonly ended: Promise<Pick<ExitStatus, 'code' | 'signal'>>
 }
 
 /** A process with the variable `NITROSTATE_APP_INSTANCE`, whichever runner has set it. */
-export interface Tagged {
+export interface TaggedProcess {
   readonly pid: number
   readonly tag: string
 }
@@ -47,10 +47,10 @@ export interface Usage {
 /** A group is identified by its leader's pid. Signals to processes that have exited are ignored. */
 export interface Processes {
   /** Starts the leader of a new group, which outlives the runner. Rejects if the command can't be run. */
-  start(start: Start): Promise<Started>
+  start(start: SpawnOptions): Promise<StartedProcess>
   /** Identifies the process that currently has this pid; undefined if there is none. */
-  markOf(pid: number): Mark | undefined
-  tagged(): readonly Tagged[]
+  markOf(pid: number): ProcessIdentity | undefined
+  tagged(): readonly TaggedProcess[]
   /** Whether a leader that waits for a lock has started its command. */
   holdsLock(group: number): boolean
   /** Sends SIGTERM to a group. A lock is held until its command has exited. */
@@ -63,10 +63,10 @@ export interface Processes {
 
 /** Everything that the next runner needs to adopt a process, or to restart it while the cluster is unavailable. */
 export interface InstanceRecord {
-  readonly place: InstancePlace
-  readonly placed: Placed
+  readonly place: InstanceId
+  readonly placed: Placement
   readonly release: Release
-  readonly mark: Mark
+  readonly mark: ProcessIdentity
   /** Names this start of the instance. */
   readonly startId: string
   /** The value of `PORT`; 0 for none. */
@@ -74,14 +74,14 @@ export interface InstanceRecord {
   /** Undefined until the process was ready. */
   readonly ready?: { readonly at: number; readonly address: string } | undefined
   readonly restarts: number
-  readonly last?: End | undefined
+  readonly last?: ExitStatus | undefined
 }
 
 /** Stores instance records across restarts of the runner. Writes are atomic. */
 export interface Records {
   all(): readonly InstanceRecord[]
   write(record: InstanceRecord): void
-  remove(place: InstancePlace): void
+  remove(place: InstanceId): void
 }
 
 /** Finds and probes the machine's loopback ports. */
@@ -119,7 +119,7 @@ export interface Machine {
   readonly processes: Processes
   readonly records: Records
   readonly probes: Probes
-  openLog(place: InstancePlace): InstanceLog
+  openLog(place: InstanceId): InstanceLog
 }
 
 export interface HostPorts {

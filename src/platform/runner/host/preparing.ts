@@ -1,10 +1,10 @@
 /**
  * The interface through which the runner prepares a release for starting: its code, packages, command and environment.
  */
-import type { InstancePlace, Release } from '../state/model.ts'
+import type { InstanceId, Release } from '../state/model.ts'
 
 export interface Preparation {
-  readonly place: InstancePlace
+  readonly place: InstanceId
   readonly number: number
   readonly release: Release
   readonly signal: AbortSignal
@@ -14,7 +14,7 @@ export interface Preparation {
   readonly say: (line: string) => void
 }
 
-export interface Prepared {
+export interface PreparedRelease {
   /** The directory with the code and its packages. */
   readonly directory: string
   readonly command: readonly string[]
@@ -27,7 +27,7 @@ export interface Preparer {
    * Called before each start. Cached code and packages are reused. Throws `BuildFailed` if the release cannot be built;
    * other errors are transient.
    */
-  prepare(preparation: Preparation): Promise<Prepared>
+  prepare(preparation: Preparation): Promise<PreparedRelease>
   /** Deletes the files of all releases that these instances do not use. */
   keepOnly(used: readonly Pick<Preparation, 'place' | 'number'>[]): Promise<void>
 }

@@ -7,7 +7,7 @@
  */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Session } from '../../../api/index.ts'
-import { Bell, pause } from '../../../waiting/index.ts'
+import { Wakeup, pause } from '../../../waiting/index.ts'
 import { valueOf } from '../deploy/reading.ts'
 import { hostsPrefix, mayRunIn, runsInKey } from '../state/keys.ts'
 import type { Host, Report } from '../state/model.ts'
@@ -23,32 +23,32 @@ const writesAtOnceMax = 64
 /** How long the last writes may take. */
 const leaveMs = 2_000
 
-export interface PresenceOptions {
+export interface HostRegistrationOptions {
   readonly name: string
   readonly host: Host
   /** Reports whether this runner or another one owns the host name. */
   readonly named: (isOurs: boolean) => void
 }
 
-export class Presence {
+export class HostRegistration {
   private readonly ports: HostPorts
-  private readonly options: PresenceOptions
+  private readonly options: HostRegistrationOptions
   private readonly reports = new Map<string, Report>()
   /** Keys whose value in the cluster may differ from the one in `reports`. */
   private readonly unwritten = new Set<string>()
   private readonly stop = new AbortController()
-  private readonly bell: Bell
+  private readonly bell: Wakeup
   private session: Session | undefined
-  private hasEntered = false
+  private hasRegistered = false
   private isInDoubt = false
   private isOut = false
   /** Since when another runner is known to have the name. */
   private takenSinceMs: number | undefined
 
-  constructor(ports: HostPorts, options: PresenceOptions) {
+  constructor(ports: HostPorts, options: HostRegistrationOptions) {
     this.ports = ports
     this.options = options
-    this.bell = new Bell(ports.scheduler)
+    this.bell = new Wakeup(ports.scheduler)
   }
 
   /** Undefined deletes the report. */
@@ -56,14 +56,14 @@ export class Presence {
     if (report === undefined) this.reports.delete(key)
     else this.reports.set(key, report)
     this.unwritten.add(key)
-    this.bell.ring()
+    this.bell.notify()
   }
 
   /**
    * Maintains the keys until `close`. Rejects if the first registration fails: with `DuplicateName` or the cluster's
    * error.
    */
-  async keep(): Promise<void> {
+  async run(): Promise<void> {
     const { signal } = this.stop
     while (!signal.aborted) {
       try {
@@ -72,7 +72,7 @@ export class Presence {
       } catch (error) {
         if (signal.aborted || isNitroError(error, 'Closed')) return
         if (isNitroError(error, 'LeaseNotFound')) await this.dropSession()
-        else if (!this.hasEntered && !this.passes(error)) throw error
+        else if (!this.hasRegistered && !this.isTransient(error)) throw error
         if (!this.isOut)
           this.ports.logger.warn(
             { reason: messageOf(error) },
@@ -84,7 +84,7 @@ export class Presence {
     }
   }
 
-  private passes(error: unknown): boolean {
+  private isTransient(error: unknown): boolean {
     if (!isNitroError(error, 'DuplicateName')) {
       return isNitroError(error) && (error.retryable || ['Timeout', 'LeaseLost', 'SessionEvicted'].includes(error.code))
     }
@@ -93,7 +93,7 @@ export class Presence {
 
   private async step(): Promise<void> {
     const { session } = this
-    if (session === undefined || session.leftMs === 0) return this.enter()
+    if (session === undefined || session.leftMs === 0) return this.register()
     if (this.isInDoubt) return this.checkKey(session)
     if (this.unwritten.size === 0) return this.bell.sleep()
     const keys = [...this.unwritten].slice(0, writesAtOnceMax)
@@ -114,7 +114,7 @@ export class Presence {
   }
 
   /** Claims the host name on a new lease. */
-  private async enter(): Promise<void> {
+  private async register(): Promise<void> {
     const { client, machine } = this.ports
     const { signal } = this.stop
     const { name, host, named } = this.options
@@ -136,9 +136,9 @@ export class Presence {
       await session[Symbol.asyncDispose]()
       throw error
     }
-    session.signal.addEventListener('abort', this.bell.ring)
+    session.signal.addEventListener('abort', this.bell.notify)
     this.session = session
-    this.hasEntered = true
+    this.hasRegistered = true
     this.takenSinceMs = undefined
     for (const one of this.reports.keys()) this.unwritten.add(one)
     named(true)
@@ -146,19 +146,19 @@ export class Presence {
 
   private isOurs({ runner }: Host): boolean {
     const { machine } = this.ports
-    return runner === machine.id || (runner !== undefined && runner === machine.formerId && !this.hasEntered)
+    return runner === machine.id || (runner !== undefined && runner === machine.formerId && !this.hasRegistered)
   }
 
   private async refusal({ address }: Host): Promise<NitroError> {
     const { clock, logger } = this.ports
     const { name, named } = this.options
-    if (this.takenSinceMs === undefined && !this.hasEntered && (await this.isRestored())) {
+    if (this.takenSinceMs === undefined && !this.hasRegistered && (await this.isRestored())) {
       // That runner's lease will expire. If it does not, the runner is alive and `run` gives up.
       this.isOut = true
       logger.info({ name }, 'the backup has a runner of this name; waiting until its lease has ended')
     }
     this.takenSinceMs ??= clock.monotonicMs()
-    if (this.hasEntered) named(false)
+    if (this.hasRegistered) named(false)
     const message = `the runner at ${address} is the host ${name}: give this one another --name, or stop that one`
     return new NitroError('DuplicateName', message, { details: { name } })
   }
@@ -171,9 +171,9 @@ export class Presence {
   }
 
   /** Called when the host's key has changed, because it may have been deleted or taken over. */
-  doubt(): void {
+  recheck(): void {
     this.isInDoubt = true
-    this.bell.ring()
+    this.bell.notify()
   }
 
   private async checkKey({ lease }: Session): Promise<void> {
@@ -196,7 +196,7 @@ export class Presence {
   /** With `isForGood`, deletes the keys at once. Otherwise they expire after the client is closed. */
   async close(isForGood: boolean): Promise<void> {
     this.stop.abort()
-    this.bell.ring()
+    this.bell.notify()
     if (isForGood) await this.dropSession()
   }
 }

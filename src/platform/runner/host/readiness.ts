@@ -2,37 +2,39 @@
  * The runner's readiness checks. An app is ready when it has registered; a `port` service when its port accepts
  * connections or its health path responds with 2xx; a worker when it has run for 3 s.
  */
-import { lives } from './group.ts'
-import type { Group } from './group.ts'
+import { isRunning } from './group.ts'
+import type { ProcessGroup } from './group.ts'
 import type { HostPorts, InstanceRecord } from './ports.ts'
 import type { Registry } from './registry.ts'
 
 const workerMs = 3_000
 
 /** `address` has the same meaning as in {@link Report}. */
-export type Stand = { readonly state: 'waiting' | 'starting' } | { readonly state: 'ready'; readonly address: string }
+export type ReadinessState =
+  | { readonly state: 'waiting' | 'starting' }
+  | { readonly state: 'ready'; readonly address: string }
 
 export class Readiness {
   private readonly ports: HostPorts
   private readonly record: InstanceRecord
-  private readonly group: Group
+  private readonly group: ProcessGroup
   private readonly stopLooking: (() => void) | undefined
   private registered: string | undefined
   /** Since when the command runs; undefined while it waits for its lock. */
   private runsSinceMs: number | undefined
 
-  constructor(ports: HostPorts, registry: Registry, record: InstanceRecord, group: Group, changed: () => void) {
+  constructor(ports: HostPorts, registry: Registry, record: InstanceRecord, group: ProcessGroup, changed: () => void) {
     this.ports = ports
     this.record = record
     this.group = group
     if (record.release.kind !== 'app') return
-    this.stopLooking = registry.look(record.place.namespace, record.startId, group.isAdopted, (address) => {
+    this.stopLooking = registry.waitFor(record.place.namespace, record.startId, group.isAdopted, (address) => {
       this.registered = address
       changed()
     })
   }
 
-  async look(): Promise<Stand> {
+  async check(): Promise<ReadinessState> {
     const { machine, clock } = this.ports
     const { isUnderLock, pid } = this.group
     if (this.runsSinceMs === undefined && isUnderLock && !machine.processes.holdsLock(pid)) return { state: 'waiting' }
@@ -46,7 +48,7 @@ export class Readiness {
     if (release.kind === 'port') return this.ports.machine.probes.answering(port, release.health)
     if (release.kind === 'app') return this.registered
     // Check the process itself: a runner that was suspended gets here before it receives the exit event.
-    return livedMs >= workerMs && lives(this.ports.machine.processes, this.record.mark) ? '' : undefined
+    return livedMs >= workerMs && isRunning(this.ports.machine.processes, this.record.mark) ? '' : undefined
   }
 
   /** Explains what a slow start is still waiting for, for the instance's log. */

@@ -6,27 +6,27 @@ import { decodeEntry, servicesPrefix } from '../../service/codec.ts'
 import type { HostPorts } from './ports.ts'
 import { followKeys } from './follow-keys.ts'
 
-type Found = (address: string) => void
+type OnRegistered = (address: string) => void
 
-interface Followed {
+interface NamespaceWatch {
   /** The callbacks by start id. */
-  readonly awaited: Map<string, Found>
+  readonly awaited: Map<string, OnRegistered>
   readonly stop: AbortController
 }
 
 /** A namespace is followed only while an app of it starts. */
 export class Registry {
   private readonly ports: HostPorts
-  private readonly namespaces = new Map<string, Followed>()
+  private readonly namespaces = new Map<string, NamespaceWatch>()
 
   constructor(ports: HostPorts) {
     this.ports = ports
   }
 
   /** Calls `found` when an entry with this start id exists. Returns a function that stops waiting. */
-  look(namespace: string, startId: string, isAdopted: boolean, found: Found): () => void {
+  waitFor(namespace: string, startId: string, isAdopted: boolean, found: OnRegistered): () => void {
     const before = this.namespaces.get(namespace)
-    const awaited = before?.awaited ?? new Map<string, Found>()
+    const awaited = before?.awaited ?? new Map<string, OnRegistered>()
     awaited.set(startId, found)
     // An adopted app may have registered before this call, so read the whole range again.
     if (before === undefined || isAdopted) {
@@ -40,7 +40,7 @@ export class Registry {
     }
   }
 
-  private follow(namespace: string, awaited: Map<string, Found>): void {
+  private follow(namespace: string, awaited: Map<string, OnRegistered>): void {
     const stop = new AbortController()
     this.namespaces.set(namespace, { awaited, stop })
     void followKeys(this.ports, { prefix: servicesPrefix(namespace) }, stop.signal, (changes) => {

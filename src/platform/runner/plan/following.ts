@@ -6,12 +6,12 @@ import { NitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Entry, Store } from '../../../api/index.ts'
 import { ownNamespace, progressPrefix, reportsPrefix, wantedPrefix } from '../state/keys.ts'
-import type { Picture } from './picture.ts'
+import type { ClusterView } from './picture.ts'
 
 /** A single range, so that hosts, placements and namespaces are always at the same revision. */
 export const ownPrefix = `\0n${ownNamespace}/`
 
-interface Followed {
+interface WatchedRange {
   readonly stop: AbortController
   readonly keys: Set<string>
   /** The revision up to which the view has this range; -1 while its state is being read. */
@@ -20,7 +20,7 @@ interface Followed {
   written: number
 }
 
-export interface FollowingPorts {
+export interface ViewWatcherPorts {
   readonly store: Pick<Store, 'follow'>
   readonly clock: Clock
   readonly onChange: () => void
@@ -28,13 +28,13 @@ export interface FollowingPorts {
   readonly onError: (error: unknown) => void
 }
 
-export class Following {
-  private readonly picture: Picture
-  private readonly ports: FollowingPorts
-  private readonly ranges = new Map<string, Followed>()
+export class ViewWatcher {
+  private readonly view: ClusterView
+  private readonly ports: ViewWatcherPorts
+  private readonly ranges = new Map<string, WatchedRange>()
 
-  constructor(picture: Picture, ports: FollowingPorts) {
-    this.picture = picture
+  constructor(view: ClusterView, ports: ViewWatcherPorts) {
+    this.view = view
     this.ports = ports
     this.begin(ownPrefix)
   }
@@ -45,7 +45,7 @@ export class Following {
    */
   catchUp(): boolean {
     const prefixes = new Set([ownPrefix])
-    for (const namespace of this.picture.namespaces) {
+    for (const namespace of this.view.namespaces) {
       for (const prefixOf of [wantedPrefix, progressPrefix, reportsPrefix]) prefixes.add(prefixOf(namespace))
     }
     for (const prefix of prefixes) if (!this.ranges.has(prefix)) this.begin(prefix)
@@ -76,7 +76,7 @@ export class Following {
     })
   }
 
-  private async follow(prefix: string, range: Followed): Promise<never> {
+  private async follow(prefix: string, range: WatchedRange): Promise<never> {
     const { signal } = range.stop
     for await (const item of this.ports.store.follow({ prefix }, { signal })) {
       signal.throwIfAborted()
@@ -93,9 +93,9 @@ export class Following {
     throw new NitroError('Closed', 'the client was closed')
   }
 
-  private set(range: Followed, key: string, entry: Entry | undefined): void {
+  private set(range: WatchedRange, key: string, entry: Entry | undefined): void {
     if (entry === undefined) range.keys.delete(key)
     else range.keys.add(key)
-    this.picture.set(key, entry, this.ports.clock.monotonicMs())
+    this.view.set(key, entry, this.ports.clock.monotonicMs())
   }
 }

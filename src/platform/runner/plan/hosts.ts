@@ -14,10 +14,10 @@
  *     c       256       0                 #1 (the fewest instances overall)
  *     d      1024       0, drained        nothing
  */
-import type { Wanted } from '../state/model.ts'
+import type { DesiredState } from '../state/model.ts'
 import { runLimits } from '../state/values.ts'
-import { patience } from './situation.ts'
-import type { KnownHost, Situation, Waits } from './situation.ts'
+import { plannerLimits } from './situation.ts'
+import type { KnownHost, PlanInput, Waits } from './situation.ts'
 
 /**
  * `away`: the runner's lease has expired, but the host may return soon. It keeps its instances and gets no new ones.
@@ -25,30 +25,30 @@ import type { KnownHost, Situation, Waits } from './situation.ts'
  */
 export type Presence = 'present' | 'away' | 'lost'
 
-export interface Seat extends KnownHost {
+export interface HostLoad extends KnownHost {
   readonly presence: Presence
   usedMb: number
   instances: number
 }
 
 /** The labels and memory that an instance requires of its host. */
-export type Need = Pick<Wanted, 'on' | 'memoryMb'>
+export type Requirements = Pick<DesiredState, 'on' | 'memoryMb'>
 
 const reasonsMax = 20
 const labelLengthMax = 100
 
 export class Hosts {
   /** Sorted by name. */
-  readonly all: readonly Seat[]
+  readonly all: readonly HostLoad[]
   /** Whether some host may return soon and add capacity. */
   readonly isAnyAway: boolean
-  private readonly present: readonly Seat[]
-  private readonly byName = new Map<string, Seat>()
+  private readonly present: readonly HostLoad[]
+  private readonly byName = new Map<string, HostLoad>()
   private instances = 0
 
-  constructor({ hosts, services }: Situation, waits: Waits) {
+  constructor({ hosts, services }: PlanInput, waits: Waits) {
     for (const known of hosts) {
-      const presence = known.host ? 'present' : waits.isOver(known.sinceMs, patience.lostMs) ? 'lost' : 'away'
+      const presence = known.host ? 'present' : waits.isOver(known.sinceMs, plannerLimits.lostMs) ? 'lost' : 'away'
       this.byName.set(known.name, { ...known, presence, usedMb: 0, instances: 0 })
     }
     this.all = [...this.byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -59,7 +59,7 @@ export class Hosts {
     }
   }
 
-  get(name: string): Seat | undefined {
+  get(name: string): HostLoad | undefined {
     return this.byName.get(name)
   }
 
@@ -69,10 +69,10 @@ export class Hosts {
   }
 
   take(name: string, memoryMb: number): void {
-    const seat = this.byName.get(name)
-    if (seat === undefined || seat.presence === 'lost') return
-    seat.usedMb += memoryMb
-    seat.instances++
+    const hostLoad = this.byName.get(name)
+    if (hostLoad === undefined || hostLoad.presence === 'lost') return
+    hostLoad.usedMb += memoryMb
+    hostLoad.instances++
     this.instances++
   }
 
@@ -80,11 +80,16 @@ export class Hosts {
    * Returns the eligible host with the lowest `penalty`, and among equals the one with the fewest instances. `freedMb`
    * is memory that will be free before the instance starts.
    */
-  choose(need: Need, crowd: (seat: Seat) => number, freedMb?: (seat: Seat) => number): Seat | undefined {
-    let best: Seat | undefined
-    for (const seat of this.present) {
-      if (!suits(seat, need) || !hasMemory(seat, need, freedMb?.(seat))) continue
-      if (best === undefined || (crowd(seat) - crowd(best) || seat.instances - best.instances) < 0) best = seat
+  choose(
+    need: Requirements,
+    penalty: (hostLoad: HostLoad) => number,
+    freedMb?: (hostLoad: HostLoad) => number,
+  ): HostLoad | undefined {
+    let best: HostLoad | undefined
+    for (const hostLoad of this.present) {
+      if (!suits(hostLoad, need) || !hasMemory(hostLoad, need, freedMb?.(hostLoad))) continue
+      if (best === undefined || (penalty(hostLoad) - penalty(best) || hostLoad.instances - best.instances) < 0)
+        best = hostLoad
     }
     return best
   }
@@ -93,34 +98,34 @@ export class Hosts {
    * Explains why these hosts are not eligible. The text avoids numbers that change with each placement, or the progress
    * would be rewritten every time.
    */
-  whyNot(need: Need, seats = this.all): string {
-    const reasons = seats.slice(0, reasonsMax).map((seat) => `${seat.name} ${whyNot(seat, need)}`)
-    if (seats.length > reasonsMax) reasons.push(`and ${seats.length - reasonsMax} more`)
+  whyNot(need: Requirements, hostLoads = this.all): string {
+    const reasons = hostLoads.slice(0, reasonsMax).map((hostLoad) => `${hostLoad.name} ${whyNot(hostLoad, need)}`)
+    if (hostLoads.length > reasonsMax) reasons.push(`and ${hostLoads.length - reasonsMax} more`)
     return reasons.length === 0 ? 'there is no host' : reasons.join('; ')
   }
 }
 
 /** Whether the host is not drained and has the required labels. A host that is away is assumed to still have them. */
-export function suits(seat: Seat, need: Need): boolean {
-  return !seat.drained && missingLabel(seat, need) === undefined
+export function suits(hostLoad: HostLoad, need: Requirements): boolean {
+  return !hostLoad.drained && missingLabel(hostLoad, need) === undefined
 }
 
-export function hasMemory({ host, usedMb }: Seat, { memoryMb }: Need, freedMb = 0): boolean {
+export function hasMemory({ host, usedMb }: HostLoad, { memoryMb }: Requirements, freedMb = 0): boolean {
   return host !== undefined && (memoryMb === 0 || usedMb - freedMb + memoryMb <= host.memoryMb)
 }
 
-function missingLabel({ host }: Seat, { on }: Need): string | undefined {
+function missingLabel({ host }: HostLoad, { on }: Requirements): string | undefined {
   if (host === undefined) return undefined
   for (const name in on) if (host.labels[name] !== on[name]) return `${name}=${on[name]}`
   return undefined
 }
 
-function whyNot(seat: Seat, need: Need): string {
-  if (seat.drained) return 'is drained'
-  if (seat.host === undefined) return 'is away'
-  const label = missingLabel(seat, need)
+function whyNot(hostLoad: HostLoad, need: Requirements): string {
+  if (hostLoad.drained) return 'is drained'
+  if (hostLoad.host === undefined) return 'is away'
+  const label = missingLabel(hostLoad, need)
   if (label !== undefined) return `lacks the label ${label.slice(0, labelLengthMax)}`
-  if (hasMemory(seat, need))
+  if (hasMemory(hostLoad, need))
     return `has room, but the cluster runs ${runLimits.instancesMax} instances, and may no more`
-  return `has less than ${need.memoryMb} of its ${seat.host.memoryMb} MiB free`
+  return `has less than ${need.memoryMb} of its ${hostLoad.host.memoryMb} MiB free`
 }

@@ -3,20 +3,20 @@
  * target. Memory is reserved on the hosts as instances are added. `plan.ts` has a worked example.
  */
 import { hasMemory, suits } from './hosts.ts'
-import type { Hosts, Seat } from './hosts.ts'
-import { countByHost, isReady, isSameForm, leastMissedFirst } from './roster.ts'
-import type { Member, Roster, Target } from './roster.ts'
+import type { Hosts, HostLoad } from './hosts.ts'
+import { countByHost, isReady, isSameSpec, inRemovalOrder } from './roster.ts'
+import type { PlacedInstance, Roster, Target } from './roster.ts'
 import type { KnownInstance } from './situation.ts'
 
 export interface Moves {
   readonly remove: readonly KnownInstance[]
   /** A host for each new instance. */
-  readonly add: readonly Seat[]
+  readonly add: readonly HostLoad[]
   /** Why a needed instance fits on no host. */
   readonly noRoom: string | undefined
 }
 
-export interface MoveFacts {
+export interface MoveInput {
   readonly roster: Roster
   readonly target: Target
   readonly hosts: Hosts
@@ -29,12 +29,12 @@ export interface MoveFacts {
   readonly isStuck: boolean
 }
 
-export function movesOf(facts: MoveFacts): Moves {
+export function movesOf(facts: MoveInput): Moves {
   const { roster, target, isExclusive, isStuck } = facts
   const { count } = target
   if (count === 0) return { remove: roster.useless, add: [], noRoom: undefined }
   const moves = isExclusive ? oldBeforeNew(facts) : count === 'each host' ? onEach(facts) : newBeforeOld(facts, count)
-  const evicted = isStuck || moves.noRoom !== undefined ? roster.old.filter(({ seat }) => seat.drained) : []
+  const evicted = isStuck || moves.noRoom !== undefined ? roster.old.filter(({ hostLoad }) => hostLoad.drained) : []
   return { ...moves, remove: [...new Set([...roster.useless, ...moves.remove, ...evicted])] }
 }
 
@@ -42,21 +42,21 @@ export function movesOf(facts: MoveFacts): Moves {
  * Rolling update: adds all missing instances at once, and then runs one extra instance at a time until no old one is
  * left.
  */
-function newBeforeOld({ roster, target, hosts }: MoveFacts, count: number): Moves {
+function newBeforeOld({ roster, target, hosts }: MoveInput, count: number): Moves {
   const [surplus, current] = split(roster.current, count)
   const ready = current.filter(isReady).length
   const [replaced, old] = split(roster.old, count - ready, current)
   const gap = Math.max(0, count - current.length - old.length)
   const isQuiet = ready === current.length && replaced.length + roster.useless.length + roster.leaving.length === 0
   const due = gap === 0 && old.length > 0 && isQuiet ? 1 : gap
-  const crowds = countByHost(current)
-  const add: Seat[] = []
+  const countsByHost = countByHost(current)
+  const add: HostLoad[] = []
   while (add.length < due && (gap === 0 || !hosts.isFull)) {
-    const seat = hosts.choose(target, ({ name }) => crowds.get(name) ?? 0)
-    if (seat === undefined) break
-    hosts.take(seat.name, target.memoryMb)
-    crowds.set(seat.name, (crowds.get(seat.name) ?? 0) + 1)
-    add.push(seat)
+    const hostLoad = hosts.choose(target, ({ name }) => countsByHost.get(name) ?? 0)
+    if (hostLoad === undefined) break
+    hosts.take(hostLoad.name, target.memoryMb)
+    countsByHost.set(hostLoad.name, (countsByHost.get(hostLoad.name) ?? 0) + 1)
+    add.push(hostLoad)
   }
   const [givenUp] = split(roster.lost, Math.max(0, gap - add.length))
   const what = gap === 0 ? 'a new instance beside the old ones' : `${gap - add.length} of ${count} instances`
@@ -68,54 +68,54 @@ function newBeforeOld({ roster, target, hosts }: MoveFacts, count: number): Move
  * For single services: stops the old instance only if the new one will fit, and places the new one after the old one
  * has stopped.
  */
-function oldBeforeNew({ roster, target, hosts }: MoveFacts): Moves {
+function oldBeforeNew({ roster, target, hosts }: MoveInput): Moves {
   const { old, lost, useless, leaving } = roster
   if (roster.current.length > 0) {
     return { remove: [...split(roster.current, 1)[0], ...old, ...lost], add: [], noRoom: undefined }
   }
   const ending = [...old, ...useless, ...leaving]
-  const crowds = countByHost(ending)
-  const freedMb = ({ name }: Seat): number =>
+  const countsByHost = countByHost(ending)
+  const freedMb = ({ name }: HostLoad): number =>
     [...old, ...useless].reduce((sum, { host, placed }) => sum + (host === name ? (placed?.memoryMb ?? 0) : 0), 0)
   // Prefer the old instance's host, which has the packages and perhaps the service's files.
-  const seat = hosts.choose(target, ({ name }) => (crowds.has(name) ? 0 : 1), freedMb)
-  if (seat === undefined || (hosts.isFull && ending.length === 0)) {
+  const hostLoad = hosts.choose(target, ({ name }) => (countsByHost.has(name) ? 0 : 1), freedMb)
+  if (hostLoad === undefined || (hosts.isFull && ending.length === 0)) {
     return { remove: [], add: [], noRoom: `no room for the instance: ${hosts.whyNot(target)}` }
   }
   // Reserve the memory even while waiting, so that no other service takes it.
-  if (old.length + useless.length === 0) hosts.take(seat.name, target.memoryMb)
-  return { remove: [...old, ...lost], add: ending.length === 0 ? [seat] : [], noRoom: undefined }
+  if (old.length + useless.length === 0) hosts.take(hostLoad.name, target.memoryMb)
+  return { remove: [...old, ...lost], add: ending.length === 0 ? [hostLoad] : [], noRoom: undefined }
 }
 
 /**
  * For `each host`: hosts without an instance get one at once. The others, one at a time, get a new instance alongside
  * the old one.
  */
-function onEach({ roster, target, hosts }: MoveFacts): Moves {
-  const current = new Map<string, Member>()
-  const remove: KnownInstance[] = roster.lost.filter(({ placed }) => !isSameForm(placed, target))
-  for (const member of leastMissedFirst(roster.current).toReversed()) {
+function onEach({ roster, target, hosts }: MoveInput): Moves {
+  const current = new Map<string, PlacedInstance>()
+  const remove: KnownInstance[] = roster.lost.filter(({ placed }) => !isSameSpec(placed, target))
+  for (const member of inRemovalOrder(roster.current).toReversed()) {
     if (!current.has(member.host)) current.set(member.host, member)
     // Only on present hosts: a new planner sees a lost host as merely away, and must make the same decision as its
     // predecessor.
-    else if (member.seat.presence === 'present') remove.push(member)
+    else if (member.hostLoad.presence === 'present') remove.push(member)
   }
-  const suited = hosts.all.filter((seat) => seat.presence === 'present' && suits(seat, target))
-  const isServed = ({ name }: Seat): boolean => current.get(name)?.state === 'ready'
+  const suited = hosts.all.filter((hostLoad) => hostLoad.presence === 'present' && suits(hostLoad, target))
+  const isServed = ({ name }: HostLoad): boolean => current.get(name)?.state === 'ready'
   const areAllServed = suited.length > 0 && suited.every(isServed)
-  const replaced = roster.old.filter(({ seat }) => seat.drained || isServed(seat) || areAllServed)
+  const replaced = roster.old.filter(({ hostLoad }) => hostLoad.drained || isServed(hostLoad) || areAllServed)
   const withOld = countByHost(roster.old)
   let mayReplace =
     [...current.values()].every(isReady) && replaced.length + roster.useless.length + roster.leaving.length === 0
-  const add: Seat[] = []
-  const tooSmall: Seat[] = []
-  for (const seat of suited) {
-    const hasOld = withOld.has(seat.name)
-    if (current.has(seat.name) || (hasOld && !mayReplace)) continue
-    if (!hasMemory(seat, target) || (hosts.isFull && !hasOld)) tooSmall.push(seat)
+  const add: HostLoad[] = []
+  const tooSmall: HostLoad[] = []
+  for (const hostLoad of suited) {
+    const hasOld = withOld.has(hostLoad.name)
+    if (current.has(hostLoad.name) || (hasOld && !mayReplace)) continue
+    if (!hasMemory(hostLoad, target) || (hosts.isFull && !hasOld)) tooSmall.push(hostLoad)
     else {
-      hosts.take(seat.name, target.memoryMb)
-      add.push(seat)
+      hosts.take(hostLoad.name, target.memoryMb)
+      add.push(hostLoad)
       if (hasOld) mayReplace = false
     }
   }
@@ -125,8 +125,12 @@ function onEach({ roster, target, hosts }: MoveFacts): Moves {
 }
 
 /** Returns the instances to remove, and at most `count` instances to keep. */
-function split(members: readonly Member[], count: number, others?: readonly Member[]): [Member[], readonly Member[]] {
+function split(
+  members: readonly PlacedInstance[],
+  count: number,
+  others?: readonly PlacedInstance[],
+): [PlacedInstance[], readonly PlacedInstance[]] {
   if (members.length <= count) return [[], members]
-  const sorted = leastMissedFirst(members, others)
+  const sorted = inRemovalOrder(members, others)
   return [sorted.splice(0, members.length - count), sorted]
 }

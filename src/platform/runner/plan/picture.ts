@@ -5,29 +5,29 @@
 import { isServiceName, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
 import * as keys from '../state/keys.ts'
-import type { InstancePlace, Report, ServicePlace } from '../state/model.ts'
+import type { InstanceId, Report, ServiceId } from '../state/model.ts'
 import { readHost, readPlaced, readProgress, readReport, readWanted } from '../state/values.ts'
 import { stateOf } from './situation.ts'
-import type { KnownHost, KnownInstance, KnownService, KnownWanted, Situation } from './situation.ts'
+import type { KnownHost, KnownInstance, KnownService, KnownDesiredState, PlanInput } from './situation.ts'
 
-type Changing<T> = { -readonly [Name in keyof T]: T[Name] }
+type Mutable<T> = { -readonly [Name in keyof T]: T[Name] }
 
-interface Service extends Changing<Omit<KnownService, 'instances'>> {
-  readonly instances: Map<string, Changing<KnownInstance>>
+interface Service extends Mutable<Omit<KnownService, 'instances'>> {
+  readonly instances: Map<string, Mutable<KnownInstance>>
 }
 
 /** The host names that are valid in a placement's key. */
 const hostName = /^[^/\uFFFD]{1,255}$/
 
-export class Picture {
+export class ClusterView {
   readonly namespaces = new Set([keys.defaultNamespace])
   /** The text of {@link keys.runsInKey}. */
   runsIn: string | undefined
   /** Counts the updates of that key: each change, and each full reload. */
-  runsInNews = 0
+  runsInUpdates = 0
   /** The keys of malformed placements. No host runs them, so they are deleted. */
   readonly junk = new Set<string>()
-  private readonly hosts = new Map<string, Changing<KnownHost>>()
+  private readonly hosts = new Map<string, Mutable<KnownHost>>()
   private readonly services = new Map<string, Service>()
 
   /** The planner's own host is expected, so that the first plan does not find the cluster without hosts. */
@@ -50,7 +50,7 @@ export class Picture {
   }
 
   /** Builds the input of a plan. Also drops services and hosts that have no keys left. */
-  situation(clusterId: string, ownHost: string): Situation {
+  planInput(clusterId: string, ownHost: string): PlanInput {
     const services: KnownService[] = []
     const used = new Set([ownHost])
     for (const [id, service] of this.services) {
@@ -70,7 +70,7 @@ export class Picture {
     if (place !== undefined) return this.setPlaced(key, place, entry, nowMs)
     if (key === keys.runsInKey) {
       this.runsIn = entry?.text()
-      this.runsInNews++
+      this.runsInUpdates++
       // Restart the hosts' timeouts: the runners of a restored cluster may only be starting now.
       for (const host of this.hosts.values()) host.sinceMs = nowMs
     }
@@ -90,7 +90,7 @@ export class Picture {
     }
   }
 
-  private setPlaced(key: string, place: InstancePlace, entry: Entry | undefined, nowMs: number): void {
+  private setPlaced(key: string, place: InstanceId, entry: Entry | undefined, nowMs: number): void {
     const placed = readable(readPlaced, entry)
     if (entry !== undefined && placed === undefined) this.junk.add(key)
     else this.junk.delete(key)
@@ -102,7 +102,7 @@ export class Picture {
     })
   }
 
-  private setReport(place: InstancePlace, report: Report | undefined, nowMs: number): void {
+  private setReport(place: InstanceId, report: Report | undefined, nowMs: number): void {
     this.change(place, nowMs, (known) => {
       if (known.placed !== undefined && (report === undefined || known.report?.state === 'ready')) {
         Object.assign(known, { sinceMs: nowMs, startedMs: undefined })
@@ -111,7 +111,7 @@ export class Picture {
     })
   }
 
-  private change(place: InstancePlace, nowMs: number, edit: (known: Changing<KnownInstance>) => void): void {
+  private change(place: InstanceId, nowMs: number, edit: (known: Mutable<KnownInstance>) => void): void {
     const { instances } = this.service(place)
     const { instance, host } = place
     const id = `${instance}/${host}`
@@ -132,7 +132,7 @@ export class Picture {
     else instances.set(id, known)
   }
 
-  private service({ namespace, name }: ServicePlace): Service {
+  private service({ namespace, name }: ServiceId): Service {
     const id = `${namespace}/${name}`
     const known = this.services.get(id)
     const service = known ?? { namespace, name, wanted: undefined, progress: undefined, instances: new Map() }
@@ -140,7 +140,7 @@ export class Picture {
     return service
   }
 
-  private host(name: string, nowMs: number): Changing<KnownHost> {
+  private host(name: string, nowMs: number): Mutable<KnownHost> {
     const known = this.hosts.get(name) ?? { name, host: undefined, drained: false, sinceMs: nowMs }
     this.hosts.set(name, known)
     return known
@@ -159,7 +159,7 @@ function readable<T>(read: (bytes: Uint8Array) => T, entry: Entry | undefined): 
   }
 }
 
-function wantedOf({ value, modRevision: revision, createRevision }: Entry): KnownWanted {
+function wantedOf({ value, modRevision: revision, createRevision }: Entry): KnownDesiredState {
   try {
     return { value: readWanted(value), revision, createRevision }
   } catch (error) {

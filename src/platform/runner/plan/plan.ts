@@ -26,13 +26,13 @@
  *
  * In both cases, at least two instances are ready throughout, and at most three exist.
  */
-import type { Failure, Progress, Wanted } from '../state/model.ts'
+import type { Failure, Progress, DesiredState } from '../state/model.ts'
 import { Hosts } from './hosts.ts'
 import { movesOf } from './moves.ts'
-import { isReady, isSameForm, rosterOf } from './roster.ts'
-import type { Form, Roster, Target } from './roster.ts'
+import { isReady, isSameSpec, rosterOf } from './roster.ts'
+import type { InstanceSpec, Roster, Target } from './roster.ts'
 import { Waits } from './situation.ts'
-import type { KnownInstance, KnownService, KnownWanted, Now, Plan, Situation, Step } from './situation.ts'
+import type { KnownInstance, KnownService, KnownDesiredState, Now, Plan, PlanInput, Step } from './situation.ts'
 import { failureOf } from './verdict.ts'
 
 interface Round {
@@ -48,7 +48,7 @@ interface Decision {
   readonly add?: Step['add']
   readonly state: Progress['state']
   readonly failure?: Failure | undefined
-  readonly good: Form | undefined
+  readonly good: InstanceSpec | undefined
 }
 
 const held = 'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
@@ -56,12 +56,12 @@ const held = 'this cluster is a restored backup, and starts nothing until "nitro
 /**
  * Returns the next steps. The cost grows with the number of instances, plus the number of hosts for each new placement.
  */
-export function plan(situation: Situation, now: Now): Plan {
+export function plan(input: PlanInput, now: Now): Plan {
   const waits = new Waits(now.monotonicMs)
-  const round = { hosts: new Hosts(situation, waits), waits, wallMs: now.wallMs, isHeld: situation.isHeld }
+  const round = { hosts: new Hosts(input, waits), waits, wallMs: now.wallMs, isHeld: input.isHeld }
   // When capacity is short, services that have run before get it first.
   const hasRun = ({ progress }: KnownService): boolean => (progress?.good ?? 0) > 0
-  const services = [...situation.services.filter(hasRun), ...situation.services.filter((one) => !hasRun(one))]
+  const services = [...input.services.filter(hasRun), ...input.services.filter((one) => !hasRun(one))]
   const steps = services
     .map((service) => stepOf(service, round))
     .filter(({ progress, remove, add }) => progress !== undefined || remove.length + add.length > 0)
@@ -82,12 +82,12 @@ function stepOf(service: KnownService, round: Round): Step {
   const goodAs = good && { single: good.single, memoryMb: good.memoryMb }
   const isAsBefore = before?.revision === revision && before.state === state
   const since = isAsBefore ? before.since : round.wallMs
-  const isSaid = isAsBefore && before.failure?.message === failure?.message && isKept(good, goodOf(before))
-  const progress = isSaid ? undefined : { revision, state, good: good?.release ?? 0, goodAs, since, failure }
+  const isUnchanged = isAsBefore && before.failure?.message === failure?.message && isKept(good, goodOf(before))
+  const progress = isUnchanged ? undefined : { revision, state, good: good?.release ?? 0, goodAs, since, failure }
   return { namespace, name, revision, progress, remove: places(remove), add }
 }
 
-function decide(service: KnownService, wanted: KnownWanted, round: Round): Decision {
+function decide(service: KnownService, wanted: KnownDesiredState, round: Round): Decision {
   const { value } = wanted
   const good = goodOf(service.progress)
   const answer = service.progress?.revision === wanted.revision ? service.progress : undefined
@@ -95,51 +95,56 @@ function decide(service: KnownService, wanted: KnownWanted, round: Round): Decis
   if (typeof value === 'string') {
     return { state: 'failed', good, failure: { code: 'ReleaseFailed', message: value, lines: [] } }
   }
-  const asked = targetOf(value, value)
-  if (round.isHeld && asked.count !== 0) {
+  const desired = targetOf(value, value)
+  if (round.isHeld && desired.count !== 0) {
     const remove = service.instances.filter(({ placed, host }) => placed && round.hosts.get(host)?.drained)
     return { ...(answer ?? { state: 'failed', failure: noRoom(held) }), good, remove }
   }
   const facts = { ...round, wanted, good }
-  const isOnTrial = !isSameForm(asked, good)
-  const judge = (roster: Roster, isNew: boolean): Failure | undefined =>
+  const isProvisional = !isSameSpec(desired, good)
+  const findFailure = (roster: Roster, isNew: boolean): Failure | undefined =>
     roster.current.map((one) => failureOf(one, isNew || one.revision > wanted.revision, round.waits)).find(Boolean)
-  const roster = rosterOf(service.instances, { ...facts, target: asked })
+  const roster = rosterOf(service.instances, { ...facts, target: desired })
   const earlier = answer?.failure?.code === 'NoRoom' ? undefined : answer?.failure
-  const fresh = judge(roster, isOnTrial)
+  const fresh = findFailure(roster, isProvisional)
   const failure = earlier ?? fresh
   // The rollback target is single if either the good or the desired spec is.
   const fallback = good && { ...good, single: good.single || value.single }
-  if (failure === undefined || fallback === undefined || isSameForm(asked, fallback)) {
-    const course = approach(service, { ...facts, target: asked, roster, isStuck: fresh !== undefined })
-    const isProven = good === undefined ? roster.current.some(isReady) : course.isThrough
-    const told = (roster.current.every(isReady) ? undefined : failure) ?? course.failure
+  if (failure === undefined || fallback === undefined || isSameSpec(desired, fallback)) {
+    const rollout = rolloutStep(service, { ...facts, target: desired, roster, isStuck: fresh !== undefined })
+    const isProven = good === undefined ? roster.current.some(isReady) : rollout.isThrough
+    const reported = (roster.current.every(isReady) ? undefined : failure) ?? rollout.failure
     // Once done, the rollout stays done: later restarts are the runner's responsibility.
-    const isDone = course.isSettled || answer?.state === 'done'
-    const state = told === undefined ? (isDone ? 'done' : 'moving') : 'failed'
-    return { ...course, state, failure: told, good: isProven ? asked : good }
+    const isDone = rollout.isSettled || answer?.state === 'done'
+    const state = reported === undefined ? (isDone ? 'done' : 'moving') : 'failed'
+    return { ...rollout, state, failure: reported, good: isProven ? desired : good }
   }
   const target = targetOf(value, fallback)
   const back = rosterOf(service.instances, { ...facts, target })
-  const course = approach(service, { ...facts, target, roster: back, isStuck: judge(back, false) !== undefined })
-  return { ...course, state: 'failed', failure, good }
+  const rollout = rolloutStep(service, {
+    ...facts,
+    target,
+    roster: back,
+    isStuck: findFailure(back, false) !== undefined,
+  })
+  return { ...rollout, state: 'failed', failure, good }
 }
 
-interface Course extends Required<Pick<Decision, 'remove' | 'add' | 'failure'>> {
+interface Rollout extends Required<Pick<Decision, 'remove' | 'add' | 'failure'>> {
   /** True if only instances of the target spec remain after this step, and they are ready. */
   readonly isThrough: boolean
   /** Nothing is left to do, or to wait for. */
   readonly isSettled: boolean
 }
 
-interface CourseFacts extends Round {
+interface RolloutInput extends Round {
   readonly target: Target
   readonly roster: Roster
-  readonly good: Form | undefined
+  readonly good: InstanceSpec | undefined
   readonly isStuck: boolean
 }
 
-function approach(service: KnownService, facts: CourseFacts): Course {
+function rolloutStep(service: KnownService, facts: RolloutInput): Rollout {
   const { target, roster, good, hosts } = facts
   const { current, old, lost, leaving } = roster
   // A stopping instance has no placement that shows whether it is single, so use the good spec.
@@ -151,18 +156,24 @@ function approach(service: KnownService, facts: CourseFacts): Course {
   const placed = { release, single, memoryMb, at: facts.wallMs }
   const numbers = freeNumbers(service.instances, lost, moves.remove)
   const { namespace, name } = service
-  const add = moves.add.map((seat) => ({ namespace, name, instance: numbers.next().value, host: seat.name, placed }))
+  const add = moves.add.map((hostLoad) => ({
+    namespace,
+    name,
+    instance: numbers.next().value,
+    host: hostLoad.name,
+    placed,
+  }))
   const removed = new Set(moves.remove)
   const isSound = add.length === 0 && current.every(isReady) && old.every((one) => removed.has(one))
   const isEnding = removed.size + leaving.length > 0
   const isShort = moves.noRoom !== undefined
   // If capacity may appear soon, do not report a new `NoRoom` failure, but keep an existing one.
   const wasShort = service.progress?.failure?.code === 'NoRoom'
-  const isTold = wasShort || !(hosts.isAnyAway || isEnding)
+  const shouldReport = wasShort || !(hosts.isAnyAway || isEnding)
   return {
     remove: moves.remove,
     add,
-    failure: moves.noRoom !== undefined && isTold ? noRoom(moves.noRoom) : undefined,
+    failure: moves.noRoom !== undefined && shouldReport ? noRoom(moves.noRoom) : undefined,
     isThrough: isSound && current.length > 0,
     isSettled: isSound && !isEnding && !isShort,
   }
@@ -183,19 +194,19 @@ function* freeNumbers(
   for (let number = 1; ; number++) if (!taken.has(number)) yield number
 }
 
-function targetOf({ running, instances, on }: Wanted, { release, single, memoryMb }: Form): Target {
+function targetOf({ running, instances, on }: DesiredState, { release, single, memoryMb }: InstanceSpec): Target {
   const count = !running || instances === 0 ? 0 : single ? 1 : instances
   return { release, single, memoryMb, on, count }
 }
 
-function goodOf(progress: Progress | undefined): Form | undefined {
+function goodOf(progress: Progress | undefined): InstanceSpec | undefined {
   if (progress === undefined || progress.good === 0) return undefined
   const { single = false, memoryMb = 0 } = progress.goodAs ?? {}
   return { release: progress.good, single, memoryMb }
 }
 
 /** Whether the stored good spec is unchanged. Release 0 can be desired, but cannot be recorded as good. */
-const isKept = (good: Form | undefined, before: Form | undefined): boolean =>
-  good === undefined || good.release === 0 ? before === undefined : isSameForm(good, before)
+const isKept = (good: InstanceSpec | undefined, before: InstanceSpec | undefined): boolean =>
+  good === undefined || good.release === 0 ? before === undefined : isSameSpec(good, before)
 
 const noRoom = (message: string): Failure => ({ code: 'NoRoom', message, lines: [] })

@@ -8,10 +8,10 @@ import { isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { Leader } from '../../../api/index.ts'
 import type { Client } from '../../../client/index.ts'
-import { Bell, pause } from '../../../waiting/index.ts'
+import { Wakeup, pause } from '../../../waiting/index.ts'
 import { plannerElection } from '../state/keys.ts'
-import { Following } from './following.ts'
-import { Picture } from './picture.ts'
+import { ViewWatcher } from './following.ts'
+import { ClusterView } from './picture.ts'
 import { plan } from './plan.ts'
 import type { Step } from './situation.ts'
 import { claim, partsOf, removal, write } from './writing.ts'
@@ -71,16 +71,16 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
   const end = (): void => term.abort(ends.find(({ aborted }) => aborted)?.reason)
   for (const one of ends) one.addEventListener('abort', end)
   if (ends.some(({ aborted }) => aborted)) end()
-  const changes = new Bell(scheduler)
-  const picture = new Picture(host, clock.monotonicMs())
+  const changes = new Wakeup(scheduler)
+  const view = new ClusterView(host, clock.monotonicMs())
   const { store } = client
-  const following = new Following(picture, {
+  const watcher = new ViewWatcher(view, {
     store,
     clock,
-    onChange: () => changes.ring(),
+    onChange: () => changes.notify(),
     onError: (error) => term.abort(error),
   })
-  const pen = { store, leader, signal, wrote: following.wrote.bind(following) }
+  const writeContext = { store, leader, signal, wrote: watcher.wrote.bind(watcher) }
   try {
     let clusterId = ''
     let askedAt = -1
@@ -89,36 +89,36 @@ async function lead(leader: Leader, options: PlannerOptions): Promise<never> {
       await pause(scheduler, restMs, signal)
       // Read the cluster id again: a backup includes the planner's lease, so a term can continue in a restored cluster
       // with a different id.
-      while (askedAt !== picture.runsInNews) {
-        askedAt = picture.runsInNews
+      while (askedAt !== view.runsInUpdates) {
+        askedAt = view.runsInUpdates
         clusterId = (await client.admin.status({ signal })).clusterId
       }
       signal.throwIfAborted()
-      changes.forget()
+      changes.reset()
       againAtMs = Infinity
-      if (!following.catchUp()) continue
+      if (!watcher.catchUp()) continue
       const now = { monotonicMs: clock.monotonicMs(), wallMs: Math.round(clock.wallMs()) }
-      const situation = picture.situation(clusterId, host)
-      const planned = plan(situation, now)
+      const input = view.planInput(clusterId, host)
+      const planned = plan(input, now)
       againAtMs = planned.againAtMs
       restMs = Math.min(retryMs, Math.max(gatherMs, (clock.monotonicMs() - now.monotonicMs) * restFactor))
-      const failed = situation.services.filter(({ progress }) => progress?.state === 'failed')
+      const failed = input.services.filter(({ progress }) => progress?.state === 'failed')
       metrics.set('nitrostate_runner_services_failed', failed.length)
       const steps = planned.steps.map((step) => ({
         step,
-        parts: partsOf(step, picture.namespaces.has(step.namespace)),
+        parts: partsOf(step, view.namespaces.has(step.namespace)),
       }))
-      const chores = [...(picture.runsIn === undefined ? [claim(clusterId)] : []), ...[...picture.junk].map(removal)]
-      const written = await write([...chores, ...steps.flatMap(({ parts }) => parts)], pen)
-      for (const { step, parts } of steps) if (parts.every((part) => written.has(part))) tell(step, logger, metrics)
+      const chores = [...(view.runsIn === undefined ? [claim(clusterId)] : []), ...[...view.junk].map(removal)]
+      const written = await write([...chores, ...steps.flatMap(({ parts }) => parts)], writeContext)
+      for (const { step, parts } of steps) if (parts.every((part) => written.has(part))) logStep(step, logger, metrics)
     }
   } finally {
-    following.close()
+    watcher.close()
     for (const one of ends) one.removeEventListener('abort', end)
   }
 }
 
-function tell({ namespace, name, add, remove, progress }: Step, logger: Logger, metrics: Metrics): void {
+function logStep({ namespace, name, add, remove, progress }: Step, logger: Logger, metrics: Metrics): void {
   const service = `${namespace}/${name}`
   const hostsOf = (places: Step['remove']): string[] => [...new Set(places.map(({ host }) => host))]
   metrics.add('nitrostate_runner_placements_total', add.length)

@@ -5,10 +5,10 @@
  * stored values are never used for timeouts: they come from other machines, and time passed while the cluster was down.
  * So a new planner restarts every timeout.
  */
-import type { Host, InstancePlace, Placed, Progress, Report, ServicePlace, Wanted } from '../state/model.ts'
+import type { Host, InstanceId, Placement, Progress, Report, ServiceId, DesiredState } from '../state/model.ts'
 
 /** The planner's timeouts and its restart limit. */
-export const patience = {
+export const plannerLimits = {
   /** From the end of a host's lease until its instances start elsewhere. */
   lostMs: 15_000,
   /** From the first start of an instance until it must be ready. */
@@ -34,7 +34,7 @@ export interface KnownHost {
 export interface KnownInstance {
   readonly instance: number
   readonly host: string
-  readonly placed: Placed | undefined
+  readonly placed: Placement | undefined
   /** The revision at which it was placed. */
   readonly revision: number
   readonly report: Report | undefined
@@ -53,21 +53,21 @@ export function stateOf({ placed, report }: Pick<KnownInstance, 'placed' | 'repo
   return (report.placedAt ?? placed.at) === placed.at ? report.state : undefined
 }
 
-export interface KnownWanted {
+export interface KnownDesiredState {
   /** The desired state, or an error message if it is malformed. */
-  readonly value: Wanted | string
+  readonly value: DesiredState | string
   readonly revision: number
   /** Placements and progress that are older than this belong to a removed service of the same name. */
   readonly createRevision: number
 }
 
-export interface KnownService extends ServicePlace {
-  readonly wanted: KnownWanted | undefined
+export interface KnownService extends ServiceId {
+  readonly wanted: KnownDesiredState | undefined
   readonly progress: Progress | undefined
   readonly instances: readonly KnownInstance[]
 }
 
-export interface Situation {
+export interface PlanInput {
   /** Includes every host that has a placement. */
   readonly hosts: readonly KnownHost[]
   readonly services: readonly KnownService[]
@@ -82,13 +82,13 @@ export interface Now {
 }
 
 /** The writes for one service. */
-export interface Step extends ServicePlace {
+export interface Step extends ServiceId {
   /** The revision of the desired state that this step is based on; 0 if there is none. */
   readonly revision: number
   /** Undefined leaves the progress as it is, null deletes it. */
   readonly progress: Progress | null | undefined
-  readonly remove: readonly InstancePlace[]
-  readonly add: readonly (InstancePlace & { readonly placed: Placed })[]
+  readonly remove: readonly InstanceId[]
+  readonly add: readonly (InstanceId & { readonly placed: Placement })[]
 }
 
 export interface Plan {

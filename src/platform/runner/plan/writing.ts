@@ -57,7 +57,7 @@ export const claim = (clusterId: string): Part => ({
 
 export const removal = (junk: string): Part => ({ conditions: [], changes: [{ prefix: ownPrefix, key: junk }] })
 
-export interface Pen {
+export interface WriteContext {
   readonly store: Pick<Store, 'txn'>
   readonly leader: Leader
   readonly signal: AbortSignal
@@ -66,7 +66,10 @@ export interface Pen {
 }
 
 /** Resolves with the parts that were written. Throws `LockLost` if another runner leads, and what a transaction throws. */
-export async function write(parts: readonly Part[], { store, leader, signal, wrote }: Pen): Promise<Set<Part>> {
+export async function write(
+  parts: readonly Part[],
+  { store, leader, signal, wrote }: WriteContext,
+): Promise<Set<Part>> {
   const written = new Set<Part>()
   for (const batch of batchesOf(parts)) {
     const nested = batch.map(({ conditions, changes }) =>

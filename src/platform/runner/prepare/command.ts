@@ -6,7 +6,7 @@ import { delimiter, join, resolve } from 'node:path'
 import { NitroError } from '../../../../base/index.ts'
 import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
 
-const usual = [
+const defaultEntryFiles = [
   'service',
   'server',
   'index',
@@ -53,7 +53,7 @@ async function ownCommand(directory: string): Promise<readonly string[]> {
   const { bin, main } = manifest
   const programs = typeof bin === 'string' ? [bin] : Object.values(objectOf(bin))
   const named = [...(programs.length === 1 ? programs : []), main].filter((one) => typeof one === 'string')
-  const files = [...named.flatMap((one) => [one, `${one}.js`]), ...usual]
+  const files = [...named.flatMap((one) => [one, `${one}.js`]), ...defaultEntryFiles]
   const file = files.find((one) => statSync(join(directory, one), { throwIfNoEntry: false })?.isFile() === true)
   if (file !== undefined) return ['node', file.startsWith('-') ? `./${file}` : file]
   const remedy =

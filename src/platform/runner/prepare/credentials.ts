@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { withMembers } from '../../../client/members.ts'
-import { connect, keepIdentity } from '../../../client/environment/index.ts'
+import { connect, ensureIdentity } from '../../../client/environment/index.ts'
 import { createApp } from '../../service/index.ts'
 import type { Preparation } from '../host/preparing.ts'
-import type { ServicePlace } from '../state/model.ts'
-import { Turns } from './turns.ts'
+import type { ServiceId } from '../state/model.ts'
+import { KeyedSemaphore } from './turns.ts'
 
 const reference = 'config:'
 /** How long a start waits for the cluster to confirm an existing identity. */
@@ -22,7 +22,7 @@ export class Credentials {
   private readonly given: readonly string[]
   private endpoints: readonly string[]
   private readonly directory: string
-  private readonly turns = new Turns(1)
+  private readonly turns = new KeyedSemaphore(1)
 
   constructor(client: Client, endpoints: readonly string[], directory: string) {
     this.client = client
@@ -63,11 +63,11 @@ export class Credentials {
     const file = fileOf(place)
     const path = join(this.directory, file)
     const service = `${place.namespace}/${place.name}`
-    return this.turns.take(file, signal, async () => {
+    return this.turns.run(file, signal, async () => {
       const isThere = existsSync(path)
       if (!isThere && !(await this.hasAuthority(signal))) return undefined
       try {
-        await keepIdentity(this.client, service, path, isThere ? { signal, timeoutMs: askMs } : { signal })
+        await ensureIdentity(this.client, service, path, isThere ? { signal, timeoutMs: askMs } : { signal })
         return path
       } catch (error) {
         if (!isNitroError(error, 'PermissionDenied')) throw error
@@ -120,7 +120,7 @@ export class Credentials {
   }
 
   /** Deletes the identities of all other services. */
-  keepOnly(services: readonly ServicePlace[]): void {
+  keepOnly(services: readonly ServiceId[]): void {
     const kept = new Set(services.map(fileOf))
     for (const file of existsSync(this.directory) ? readdirSync(this.directory) : []) {
       // A file that is being renewed has a longer name.
@@ -129,7 +129,7 @@ export class Credentials {
   }
 }
 
-function fileOf({ namespace, name }: ServicePlace): string {
+function fileOf({ namespace, name }: ServiceId): string {
   return `${namespace}_${name}.json`
 }
 

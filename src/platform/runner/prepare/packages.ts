@@ -12,7 +12,7 @@ import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
 import type { JsonObject } from '../sources/manifest.ts'
 import { runTool } from '../sources/tools.ts'
 import type { ToolOptions } from '../sources/tools.ts'
-import type { Shelf } from './shelf.ts'
+import type { DirectoryCache } from './shelf.ts'
 
 export interface Installation {
   readonly directory: string
@@ -32,7 +32,7 @@ const installScripts = ['preinstall', 'install', 'postinstall'] as const
 export const platform: string = [process.platform, process.arch, process.versions.modules].join(' ')
 
 /** Derives a cache key from these inputs. */
-export function nameFor(...parts: readonly unknown[]): string {
+export function cacheKey(...parts: readonly unknown[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 24)
 }
 
@@ -40,7 +40,7 @@ export function nameFor(...parts: readonly unknown[]): string {
  * Returns the cache key of the installed packages; empty if they are not cached. Throws `BuildFailed`,
  * `InvalidArgument`.
  */
-export async function install(shelf: Shelf, installation: Installation): Promise<string> {
+export async function install(cache: DirectoryCache, installation: Installation): Promise<string> {
   const { directory, isPublished, say } = installation
   const found = await readObject(directory, 'package.json')
   // Shadow a package.json in a parent directory, which Node would otherwise use. If there is none, add none: Node then
@@ -49,7 +49,7 @@ export async function install(shelf: Shelf, installation: Installation): Promise
   const isBuilt = !isPublished && scriptOf(found ?? {}, 'build') !== undefined
   if (!isPublished) await rm(join(directory, modules), { recursive: true, force: true })
   const name =
-    found === undefined ? '' : await installPackages(shelf, installation, forNpm(found, isPublished), isBuilt)
+    found === undefined ? '' : await installPackages(cache, installation, forNpm(found, isPublished), isBuilt)
   await linkOwnPackage(directory)
   if (isBuilt) {
     say('npm run build')
@@ -64,7 +64,7 @@ function hasManifestAbove(directory: string): boolean {
 }
 
 async function installPackages(
-  shelf: Shelf,
+  cache: DirectoryCache,
   installation: Installation,
   manifest: JsonObject,
   isBuilt: boolean,
@@ -89,7 +89,7 @@ async function installPackages(
   if (usesFiles || (isPublished && existsSync(join(directory, modules)))) return run().then(() => '')
   const settings = await readFile(join(directory, '.npmrc'), 'utf8').catch(() => '')
   const packages = lock && { ...lock, name: '', version: '', packages: { ...objectOf(lock['packages']), '': {} } }
-  const name = nameFor(
+  const name = cacheKey(
     platform,
     args,
     packages,
@@ -101,7 +101,7 @@ async function installPackages(
     await mkdir(join(directory, modules), { recursive: true })
     await linkTree(join(directory, modules), join(kept, modules), signal)
   }
-  await shelf.with(name, signal, make, async (kept) => {
+  await cache.with(name, signal, make, async (kept) => {
     if (existsSync(join(directory, modules))) return
     say('takes the packages that are installed already')
     await linkTree(join(kept, modules), join(directory, modules), signal)

@@ -12,14 +12,14 @@ import { uptime } from 'node:os'
 import { join, resolve } from 'node:path'
 import { NitroError, isNitroError, isServiceName } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
-import type { Preparation, Prepared, Preparer } from '../host/preparing.ts'
+import type { Preparation, PreparedRelease, Preparer } from '../host/preparing.ts'
 import { searchPath } from '../sources/tools.ts'
 import { commandIn } from './command.ts'
 import { Credentials } from './credentials.ts'
 import { fetchSource } from './fetch.ts'
-import { install, linkOwnPackage, nameFor, platform } from './packages.ts'
-import { Shelf } from './shelf.ts'
-import { Turns } from './turns.ts'
+import { install, linkOwnPackage, cacheKey, platform } from './packages.ts'
+import { DirectoryCache } from './shelf.ts'
+import { KeyedSemaphore } from './turns.ts'
 
 export interface PreparerOptions {
   /** The runner's own client. */
@@ -52,21 +52,21 @@ export function createPreparer(options: PreparerOptions): Preparer {
 class DiskPreparer implements Preparer {
   private readonly client: Client
   private readonly releases: string
-  private readonly code: Shelf
-  private readonly packages: Shelf
+  private readonly code: DirectoryCache
+  private readonly packages: DirectoryCache
   private readonly credentials: Credentials
-  private readonly builds = new Turns(buildsAtOnce)
-  private readonly underWay = new Set<Preparation>()
+  private readonly builds = new KeyedSemaphore(buildsAtOnce)
+  private readonly inProgress = new Set<Preparation>()
 
   constructor({ client, endpoints, directory: given }: PreparerOptions) {
     const directory = resolve(given)
     const later = (task: () => Promise<void>): void => void setTimeout(() => void task(), writtenAfterMs).unref()
-    const shelves = { boot: thisBoot(), later }
+    const cacheOptions = { boot: thisBoot(), later }
     this.client = client
     this.releases = join(directory, 'releases')
     this.makeDirectory()
-    this.code = new Shelf(join(directory, 'code'), shelves)
-    this.packages = new Shelf(join(directory, 'packages'), shelves)
+    this.code = new DirectoryCache(join(directory, 'code'), cacheOptions)
+    this.packages = new DirectoryCache(join(directory, 'packages'), cacheOptions)
     this.credentials = new Credentials(client, endpoints, join(directory, 'identities'))
   }
 
@@ -75,8 +75,8 @@ class DiskPreparer implements Preparer {
     mkdirSync(this.releases, { recursive: true, mode: 0o700 })
   }
 
-  async prepare(preparation: Preparation): Promise<Prepared> {
-    this.underWay.add(preparation)
+  async prepare(preparation: Preparation): Promise<PreparedRelease> {
+    this.inProgress.add(preparation)
     try {
       const directory = await this.built(preparation)
       const path = preparation.release.env['PATH'] ?? searchPath(join(directory, 'node_modules', '.bin'))
@@ -91,7 +91,7 @@ class DiskPreparer implements Preparer {
         ? new NitroError('BuildFailed', error.message, { cause: error })
         : error
     } finally {
-      this.underWay.delete(preparation)
+      this.inProgress.delete(preparation)
     }
   }
 
@@ -99,11 +99,11 @@ class DiskPreparer implements Preparer {
     const { place, release, signal, say, marks } = preparation
     const service = `${place.namespace}/${place.name}`
     if (!isServiceName(service)) throw new NitroError('BuildFailed', `"${service}" is no name of a service`)
-    const name = nameFor(platform, service, release.source)
+    const name = cacheKey(platform, service, release.source)
     this.makeDirectory()
     writeFileSync(join(this.releases, `${fileOf(preparation)}.${name}`), '')
     const make = (made: string): Promise<void> =>
-      this.builds.take('', signal, async () => {
+      this.builds.run('', signal, async () => {
         const directory = join(made, place.name)
         await fetchSource(this.client.store, preparation, directory, join(made, '.fetching'))
         const packages = await install(this.packages, {
@@ -122,7 +122,7 @@ class DiskPreparer implements Preparer {
   }
 
   async keepOnly(given: readonly Use[]): Promise<void> {
-    const used = [...given, ...this.underWay]
+    const used = [...given, ...this.inProgress]
     const files = new Set(used.map(fileOf))
     const code = new Set<string>()
     this.makeDirectory()

@@ -10,7 +10,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { mkdir, open, readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { Turns } from './turns.ts'
+import { KeyedSemaphore } from './turns.ts'
 
 interface Label {
   readonly directory: string
@@ -18,7 +18,7 @@ interface Label {
   readonly boot?: string | undefined
 }
 
-export interface ShelfOptions {
+export interface DirectoryCacheOptions {
   /** Identifies the current boot of the machine. */
   readonly boot: string
   /** Runs a task after the operating system has had time to write new files to disk. */
@@ -27,13 +27,13 @@ export interface ShelfOptions {
 
 const ending = '.json'
 
-export class Shelf {
+export class DirectoryCache {
   private readonly root: string
-  private readonly options: ShelfOptions
-  private readonly turns = new Turns(1)
+  private readonly options: DirectoryCacheOptions
+  private readonly turns = new KeyedSemaphore(1)
   private readonly settling = new Set<string>()
 
-  constructor(root: string, options: ShelfOptions) {
+  constructor(root: string, options: DirectoryCacheOptions) {
     this.root = root
     this.options = options
     mkdirSync(root, { recursive: true })
@@ -46,7 +46,7 @@ export class Shelf {
     make: (directory: string) => Promise<void>,
     use: (directory: string) => Promise<T>,
   ): Promise<T> {
-    return this.turns.take(name, signal, async () => use(this.found(name) ?? (await this.made(name, make))))
+    return this.turns.run(name, signal, async () => use(this.found(name) ?? (await this.made(name, make))))
   }
 
   private async made(name: string, make: (directory: string) => Promise<void>): Promise<string> {
@@ -59,7 +59,7 @@ export class Shelf {
       await remove(path)
       throw error
     }
-    this.settle(name, path)
+    this.syncLater(name, path)
     return path
   }
 
@@ -74,7 +74,7 @@ export class Shelf {
       return undefined
     }
     if (!existsSync(path) || (label.boot ?? this.options.boot) !== this.options.boot) return undefined
-    if (label.boot !== undefined) this.settle(name, path)
+    if (label.boot !== undefined) this.syncLater(name, path)
     return path
   }
 
@@ -84,7 +84,7 @@ export class Shelf {
     renameSync(`${path}-new`, path)
   }
 
-  private settle(name: string, path: string): void {
+  private syncLater(name: string, path: string): void {
     if (this.settling.has(path)) return
     this.settling.add(path)
     this.options.later(async () => {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { sizeText } from '../deploy/sizes.ts'
-import type { Packed } from '../deploy/upload.ts'
+import type { SourceArchive } from '../deploy/upload.ts'
 import type { Source } from '../state/model.ts'
 import { listFolder, pack } from './folder.ts'
 import { fetchGit } from './git.ts'
@@ -18,7 +18,7 @@ import type { ToolOptions } from './tools.ts'
 export interface Code {
   readonly source: Source
   /** The archive to upload, if the source is a folder. */
-  readonly packed?: Packed | undefined
+  readonly packed?: SourceArchive | undefined
   /** A description for display, as in `4 files, 1.4 kB`. */
   readonly summary: string
   /** The name of the package, or else of the folder or repository. */
@@ -28,7 +28,7 @@ export interface Code {
   close(): Promise<void>
 }
 
-type Pinned = Omit<Code, 'directory' | 'close'>
+type PinnedCode = Omit<Code, 'directory' | 'close'>
 
 /** Whether this names a folder of this machine, rather than a repository or a package. */
 export async function isFolder(typed: string): Promise<boolean> {
@@ -74,7 +74,7 @@ async function folderCode(directory: string): Promise<Code> {
   }
 }
 
-async function pinnerOf(typed: string): Promise<(into: string, options: ToolOptions) => Promise<Pinned>> {
+async function pinnerOf(typed: string): Promise<(into: string, options: ToolOptions) => Promise<PinnedCode>> {
   if (typed.startsWith('npm:')) return (into, options) => pinPackage(typed.slice('npm:'.length), into, options)
   if (/^(?:\w+:\/\/|[\w.-]+@[\w.-]+:)/.test(typed)) return (into, options) => pinCommit(typed, into, options)
   const isFile = (await stat(typed).catch(() => undefined)) !== undefined
@@ -84,7 +84,7 @@ async function pinnerOf(typed: string): Promise<(into: string, options: ToolOpti
   throw new NitroError('InvalidArgument', message)
 }
 
-async function pinCommit(typed: string, into: string, options: ToolOptions): Promise<Pinned> {
+async function pinCommit(typed: string, into: string, options: ToolOptions): Promise<PinnedCode> {
   const [, git = '', ref = '', folder = ''] = /^([^#]*)(?:#([^:]*)(?::(.*))?)?$/s.exec(typed) ?? []
   const path = folder.replace(/\/+$/, '')
   const commit = await fetchGit({ git, ref: ref || 'HEAD', path }, into, options)
@@ -92,7 +92,7 @@ async function pinCommit(typed: string, into: string, options: ToolOptions): Pro
   return { source: { git, commit, path }, summary: `commit ${commit.slice(0, 12)}`, name: await nameIn(into, last) }
 }
 
-async function pinPackage(spec: string, into: string, options: ToolOptions): Promise<Pinned> {
+async function pinPackage(spec: string, into: string, options: ToolOptions): Promise<PinnedCode> {
   const integrity = await fetchPackage({ spec }, into, options)
   const { name } = packageOf(spec)
   const npm = `${name}@${String((await readObject(into, 'package.json'))?.['version'])}`

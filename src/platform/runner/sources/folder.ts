@@ -10,7 +10,7 @@ import { Readable, pipeline } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import { sizeText } from '../deploy/sizes.ts'
-import type { Packed } from '../deploy/upload.ts'
+import type { SourceArchive } from '../deploy/upload.ts'
 import { runLimits } from '../state/values.ts'
 import { isIgnored, rulesWithin } from './ignore.ts'
 import type { IgnoreFile } from './ignore.ts'
@@ -91,7 +91,7 @@ async function entryOf(root: string, path: string, rules: readonly IgnoreFile[])
 }
 
 /** Throws `RequestTooLarge` as soon as the limit is passed, and `InvalidArgument` for a file that changes meanwhile or can't be read. */
-export async function pack(listing: Listing, { folderBytesMax }: Limits = runLimits): Promise<Packed> {
+export async function pack(listing: Listing, { folderBytesMax }: Limits = runLimits): Promise<SourceArchive> {
   const chunks: Buffer[] = []
   let length = 0
   try {

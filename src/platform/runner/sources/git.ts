@@ -9,7 +9,7 @@ import { runTool } from './tools.ts'
 import type { ToolOptions } from './tools.ts'
 import { unpack } from './unpack.ts'
 
-export interface GitPlace {
+export interface GitLocation {
   readonly git: string
   /** A tag, a branch or a commit. */
   readonly ref: string
@@ -24,7 +24,7 @@ const addresses = [
 ]
 
 /** Throws `InvalidArgument`. */
-function check({ git, ref, path }: GitPlace): void {
+function check({ git, ref, path }: GitLocation): void {
   const refuse = (message: string): never => {
     throw new NitroError('InvalidArgument', message)
   }
@@ -40,7 +40,7 @@ function check({ git, ref, path }: GitPlace): void {
  * Extracts the files of a commit into `into`, and returns the commit id. `options.directory` must be an empty working
  * directory. Throws `InvalidArgument`, `BuildFailed`.
  */
-export async function fetchGit(place: GitPlace, into: string, options: ToolOptions): Promise<string> {
+export async function fetchGit(place: GitLocation, into: string, options: ToolOptions): Promise<string> {
   check(place)
   const { directory, signal } = options
   const git = (...args: readonly string[]): Promise<string> => runTool('git', args, options)

@@ -3,13 +3,13 @@
  * `nitro/runner`, at the address in each host's key.
  */
 import { NitroError } from '../../../../base/index.ts'
-import type { ServicePlace } from './model.ts'
+import type { ServiceId } from './model.ts'
 
 /**
  * The input of `logs`, which streams batches of {@link LogLine}, oldest first. An empty batch marks the end of the
  * existing lines.
  */
-export interface LogsQuestion extends ServicePlace {
+export interface LogsQuery extends ServiceId {
   readonly instance?: number | undefined
   /** Begins with this many of the newest lines of each instance. */
   readonly tail: number
@@ -39,7 +39,7 @@ export interface InstanceStats {
 export const runnerService = 'runner'
 
 /** The error for a user who may not read a service's logs and stats. */
-export function noReader(user: string, { namespace, name }: ServicePlace): NitroError {
+export function logsDenied(user: string, { namespace, name }: ServiceId): NitroError {
   const message = `${user || 'nobody'} may not read the logs of ${namespace}/${name}; the role ${namespace}/developer may`
   return new NitroError('PermissionDenied', message, { details: { user } })
 }

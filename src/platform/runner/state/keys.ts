@@ -2,7 +2,7 @@
  * The key layout of the deployment state: desired states, releases, sources, placements, reports and hosts. Names that
  * end in `Prefix` give the prefix of a key range.
  */
-import type { InstancePlace, ServicePlace } from './model.ts'
+import type { InstanceId, ServiceId } from './model.ts'
 
 /** The namespace of the product's own services. */
 export const ownNamespace = 'nitro'
@@ -13,11 +13,11 @@ const of = (namespace: string): string => `\0n${namespace}/`
 const own = of(ownNamespace)
 
 export const wantedPrefix = (namespace: string): string => `${of(namespace)}apps/`
-export const wantedKey = ({ namespace, name }: ServicePlace): string => wantedPrefix(namespace) + name
+export const wantedKey = ({ namespace, name }: ServiceId): string => wantedPrefix(namespace) + name
 
 export const allReleasesPrefix = (namespace: string): string => `${of(namespace)}releases/`
-export const releasesPrefix = ({ namespace, name }: ServicePlace): string => `${allReleasesPrefix(namespace)}${name}/`
-export const releaseKey = (service: ServicePlace, release: number): string => releasesPrefix(service) + release
+export const releasesPrefix = ({ namespace, name }: ServiceId): string => `${allReleasesPrefix(namespace)}${name}/`
+export const releaseKey = (service: ServiceId, release: number): string => releasesPrefix(service) + release
 
 export const sourcesPrefix = (namespace: string): string => `${of(namespace)}source/`
 export const sourcePrefix = (namespace: string, hash: string): string => `${sourcesPrefix(namespace)}${hash}/`
@@ -32,19 +32,19 @@ export const removedPrefix = (namespace: string): string => `${of(namespace)}rem
  * Stores the last release number of a removed service. Numbering continues from there, so that a host that was offline
  * does not mistake its old code for a new release.
  */
-export const removedKey = ({ namespace, name }: ServicePlace): string => removedPrefix(namespace) + name
+export const removedKey = ({ namespace, name }: ServiceId): string => removedPrefix(namespace) + name
 
 export const progressPrefix = (namespace: string): string => `${of(namespace)}progress/`
-export const progressKey = ({ namespace, name }: ServicePlace): string => progressPrefix(namespace) + name
+export const progressKey = ({ namespace, name }: ServiceId): string => progressPrefix(namespace) + name
 
 export const reportsPrefix = (namespace: string, name?: string): string =>
   `${of(namespace)}reports/${name === undefined ? '' : `${name}/`}`
 /** Includes the host, because a lost host can return while the same instance number runs elsewhere. */
-export const reportKey = ({ namespace, name, instance, host }: InstancePlace): string =>
+export const reportKey = ({ namespace, name, instance, host }: InstanceId): string =>
   `${reportsPrefix(namespace, name)}${instance}/${host}`
 
 /** Holds no value. Read permission on this key grants access to the service's log. */
-export const logsKey = ({ namespace, name }: ServicePlace): string => `${of(namespace)}logs/${name}`
+export const logsKey = ({ namespace, name }: ServiceId): string => `${of(namespace)}logs/${name}`
 
 /** A key for each namespace besides the default one, so that the planner need not look through all keys. */
 export const namespacesPrefix = `${own}namespaces/`
@@ -59,18 +59,18 @@ export const mayRunIn = (clusterId: string, runsIn: string | undefined): boolean
 export const plannerElection = `${own}planner`
 
 export const placedPrefix = (host?: string): string => `${own}placed/${host === undefined ? '' : `${host}/`}`
-export const placedKey = ({ namespace, name, instance, host }: InstancePlace): string =>
+export const placedKey = ({ namespace, name, instance, host }: InstanceId): string =>
   `${placedPrefix(host)}${namespace}/${name}/${instance}`
 
 /** The instance that a key of {@link placedKey} names; undefined for other keys. */
-export function placedAt(key: string): InstancePlace | undefined {
+export function placedAt(key: string): InstanceId | undefined {
   const [, host = '', namespace = '', name = '', instance] =
     /^\0nnitro\/placed\/([^/]+)\/([^/]+)\/([^/]+)\/([1-9]\d{0,8})$/.exec(key) ?? []
   return instance === undefined ? undefined : { namespace, name, instance: Number(instance), host }
 }
 
 /** The instance that a key of {@link reportKey} names; undefined for other keys. */
-export function reportedAt(key: string): InstancePlace | undefined {
+export function reportedAt(key: string): InstanceId | undefined {
   const [, namespace = '', name = '', instance, host = ''] =
     /^\0n([^/]+)\/reports\/([^/]+)\/([1-9]\d{0,8})\/([^/]+)$/.exec(key) ?? []
   return instance === undefined ? undefined : { namespace, name, instance: Number(instance), host }

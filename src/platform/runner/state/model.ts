@@ -4,7 +4,7 @@
  */
 
 /** Identifies a service. */
-export interface ServicePlace {
+export interface ServiceId {
   readonly namespace: string
   readonly name: string
 }
@@ -13,13 +13,13 @@ export interface ServicePlace {
  * Identifies one instance on one host. Numbers begin at 1. An instance never changes its release, so an update creates
  * instances with other numbers.
  */
-export interface InstancePlace extends ServicePlace {
+export interface InstanceId extends ServiceId {
   readonly instance: number
   readonly host: string
 }
 
 /** The desired state of a service. Only users change it. */
-export interface Wanted {
+export interface DesiredState {
   readonly release: number
   readonly instances: number | 'each host'
   readonly running: boolean
@@ -67,7 +67,7 @@ export interface Host {
 }
 
 /** Assigns an instance to a host. Only the planner writes it. */
-export interface Placed {
+export interface Placement {
   readonly release: number
   readonly single: boolean
   readonly memoryMb: number
@@ -75,7 +75,7 @@ export interface Placed {
 }
 
 /** How a process exited. `code` and `signal` are both null for an adopted process, whose exit status is unknown. */
-export interface End {
+export interface ExitStatus {
   readonly code: number | null
   readonly signal: string | null
   readonly at: number
@@ -101,7 +101,7 @@ export interface Report {
   readonly address: string
   readonly restarts: number
   readonly adopted: boolean
-  readonly last?: End | undefined
+  readonly last?: ExitStatus | undefined
   /** While something keeps the instance from being ready: the last lines of output, 2 KiB at most. */
   readonly lines?: readonly string[] | undefined
 }
@@ -116,7 +116,7 @@ export interface Progress {
   /**
    * The settings with which the good release ran. Changing them can fail like a release, and is then rolled back too.
    */
-  readonly goodAs?: Pick<Placed, 'single' | 'memoryMb'> | undefined
+  readonly goodAs?: Pick<Placement, 'single' | 'memoryMb'> | undefined
   readonly since: number
   /** In the state `failed`, the error that waiting clients receive. */
   readonly failure?: Failure | undefined

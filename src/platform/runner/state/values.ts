@@ -3,7 +3,7 @@
  * readers validate each value. Unknown properties are ignored, for compatibility with later versions.
  */
 import { NitroError, utf8 } from '../../../../base/index.ts'
-import type { Host, Placed, Progress, Release, Report, Wanted } from './model.ts'
+import type { Host, Placement, Progress, Release, Report, DesiredState } from './model.ts'
 
 /** Limits on deployed services. */
 export const runLimits = {
@@ -70,7 +70,7 @@ function reader<T>(what: string, shape: Readonly<Record<keyof T, Check>>): (byte
   }
 }
 
-export const readWanted = reader<Wanted>('what is wanted', {
+export const readWanted = reader<DesiredState>('what is wanted', {
   release: count,
   running: truth,
   single: truth,
@@ -102,7 +102,12 @@ export const readHost = reader<Host>('the host', {
   runner: optional(text),
 })
 
-export const readPlaced = reader<Placed>('the placement', { release: count, single: truth, memoryMb: count, at: time })
+export const readPlaced = reader<Placement>('the placement', {
+  release: count,
+  single: truth,
+  memoryMb: count,
+  at: time,
+})
 
 export const readReport = reader<Report>('the report', {
   state: oneOf('installing', 'unbuilt', 'waiting', 'starting', 'ready', 'crashing', 'ending'),
@@ -126,6 +131,6 @@ export const readProgress = reader<Progress>('the progress', {
   failure: optional(shaped({ code: oneOf('BuildFailed', 'ReleaseFailed', 'NoRoom'), message: text, lines: texts })),
 })
 
-export function bytesOf(value: Wanted | Release | Host | Placed | Report | Progress): Uint8Array {
+export function bytesOf(value: DesiredState | Release | Host | Placement | Report | Progress): Uint8Array {
   return utf8(JSON.stringify(value))
 }

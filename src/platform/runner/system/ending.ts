@@ -4,10 +4,10 @@
  */
 import type { Scheduler } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import { lives } from '../host/group.ts'
+import { isRunning } from '../host/group.ts'
 import type { InstanceRecord, Machine } from '../host/ports.ts'
 
-const lookMs = 100
+const pollMs = 100
 
 /** Sends SIGTERM, and after `graceMs` SIGKILL. Resolves with the instances that ran, when they have ended. */
 export async function endServices(
@@ -15,14 +15,14 @@ export async function endServices(
   scheduler: Scheduler,
   graceMs = 15_000,
 ): Promise<readonly InstanceRecord[]> {
-  const ran = records.all().filter(({ mark }) => lives(processes, mark))
-  const leaders = (): readonly number[] => ran.flatMap(({ mark }) => (lives(processes, mark) ? mark.pid : []))
+  const ran = records.all().filter(({ mark }) => isRunning(processes, mark))
+  const leaders = (): readonly number[] => ran.flatMap(({ mark }) => (isRunning(processes, mark) ? mark.pid : []))
   // Also finds processes that have left their group or have no record.
   const tagged = (): readonly number[] =>
     processes.tagged().flatMap(({ pid, tag }) => (tag.startsWith(`${id}/`) ? pid : []))
   const ended = async (): Promise<void> => {
-    for (let ms = 0; ms < graceMs && leaders().length + tagged().length > 0; ms += lookMs)
-      await pause(scheduler, lookMs)
+    for (let ms = 0; ms < graceMs && leaders().length + tagged().length > 0; ms += pollMs)
+      await pause(scheduler, pollMs)
   }
   for (const { mark, placed } of ran) processes.askToEnd(mark.pid, placed.single)
   await ended()

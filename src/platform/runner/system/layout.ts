@@ -10,14 +10,14 @@
  */
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ServicePlace } from '../state/model.ts'
+import type { ServiceId } from '../state/model.ts'
 
 /** An instance of this host. */
-export interface Local extends ServicePlace {
+export interface LocalInstanceId extends ServiceId {
   readonly instance: number
 }
 
-export const stemOf = ({ namespace, name, instance }: Local): string => `${namespace}.${name}.${instance}`
+export const stemOf = ({ namespace, name, instance }: LocalInstanceId): string => `${namespace}.${name}.${instance}`
 
 export class Layout {
   readonly runners: string
@@ -42,33 +42,33 @@ export class Layout {
     for (const folder of [this.runners, this.instances, this.home]) mkdirSync(folder, { recursive: true, mode: 0o700 })
   }
 
-  record(place: Local): string {
+  record(place: LocalInstanceId): string {
     return join(this.instances, `${stemOf(place)}.json`)
   }
 
-  raw(place: Local, stream: 'out' | 'err'): string {
+  raw(place: LocalInstanceId, stream: 'out' | 'err'): string {
     return join(this.instances, `${stemOf(place)}.${stream}`)
   }
 
   /** Returns the instances that have a file with this extension. */
-  having(ending: 'json' | 'out'): readonly Local[] {
+  having(ending: 'json' | 'out'): readonly LocalInstanceId[] {
     return namesIn(this.instances).flatMap((file) => {
       const [, namespace = '', name = '', instance, last] = /^([^.]+)\.([^.]+)\.(\d+)\.(\w+)$/.exec(file) ?? []
       return last === ending ? { namespace, name, instance: Number(instance) } : []
     })
   }
 
-  logsOf({ namespace, name }: ServicePlace): string {
+  logsOf({ namespace, name }: ServiceId): string {
     return join(this.logs, namespace, name)
   }
 
   /** Age 0 is the current file; higher ages are rotated files. */
-  log(place: Local, age: number): string {
+  log(place: LocalInstanceId, age: number): string {
     return join(this.logsOf(place), `${place.instance}${age === 0 ? '' : `.${age}`}.jsonl`)
   }
 
   /** The numbers of the instances of a service that have a log. */
-  logged(service: ServicePlace): readonly number[] {
+  logged(service: ServiceId): readonly number[] {
     const numbers = namesIn(this.logsOf(service)).flatMap((file) => /^(\d+)(?:\.\d+)?\.jsonl$/.exec(file)?.[1] ?? [])
     return [...new Set(numbers)].map(Number)
   }

@@ -7,7 +7,7 @@
  * and its children stop even without a runner.
  */
 import { spawnSync } from 'node:child_process'
-import type { Start } from '../host/ports.ts'
+import type { SpawnOptions } from '../host/ports.ts'
 
 /** Carries the service's NODE_OPTIONS, which must not apply to the `lock` process. */
 const heldOptions = 'NITROSTATE_HELD_OPTIONS'
@@ -32,10 +32,10 @@ function guard(hasSignal: boolean): string {
  * command that runs the CLI.
  */
 export function underLock(
-  { place, command, environment }: Start,
+  { place, command, environment }: SpawnOptions,
   lock: string,
   { nitrostate, hasSignal }: { readonly nitrostate: readonly string[]; readonly hasSignal: boolean },
-): Pick<Start, 'command' | 'environment'> {
+): Pick<SpawnOptions, 'command' | 'environment'> {
   const { NODE_OPTIONS = '', ...others } = environment
   const flag = (name: string, value: string | undefined): readonly string[] => (value ? [`--${name}=${value}`] : [])
   return {

@@ -3,7 +3,7 @@
  * `LogCopy` resumes where the log ends.
  */
 import type { Clock } from '../../../../base/index.ts'
-import type { Layout, Local } from './layout.ts'
+import type { Layout, LocalInstanceId } from './layout.ts'
 import { LogFile } from './log-file.ts'
 import type { LogLimits, StoredLine } from './log-format.ts'
 import { RawOutput } from './raw-output.ts'
@@ -33,7 +33,7 @@ export class LogCopy {
   /** How many lines were written since {@link begin}. */
   private fresh = Infinity
 
-  constructor(place: Local, options: CopyOptions) {
+  constructor(place: LocalInstanceId, options: CopyOptions) {
     const { layout, limits, punch } = options
     this.options = options
     layout.make()

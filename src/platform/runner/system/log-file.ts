@@ -1,20 +1,20 @@
 /** Appends to the log files of one service instance, rotates them, and drops the oldest. */
 import { appendFileSync, closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, renameSync } from 'node:fs'
 import { ifThere } from './layout.ts'
-import type { Layout, Local } from './layout.ts'
+import type { Layout, LocalInstanceId } from './layout.ts'
 import { linesBackwards, storedLine } from './log-format.ts'
 import type { LogLimits, StoredLine } from './log-format.ts'
 
 export class LogFile {
   private readonly layout: Layout
-  private readonly place: Local
+  private readonly place: LocalInstanceId
   private readonly limits: LogLimits
   /** The descriptor; undefined while no file is open. */
   private file: number | undefined
   /** The size of the complete lines. A partial line from a crash or a full disk is truncated before the next write. */
   private size = 0
 
-  constructor(layout: Layout, place: Local, limits: LogLimits) {
+  constructor(layout: Layout, place: LocalInstanceId, limits: LogLimits) {
     this.layout = layout
     this.place = place
     this.limits = limits

@@ -6,9 +6,9 @@
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import type { Scheduler } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import type { LogLine, LogsQuestion } from '../state/asking.ts'
+import type { LogLine, LogsQuery } from '../state/asking.ts'
 import { ifThere } from './layout.ts'
-import type { Layout, Local } from './layout.ts'
+import type { Layout, LocalInstanceId } from './layout.ts'
 import { linesBackwards, newline, readAt, storedLine } from './log-format.ts'
 import type { LogLimits } from './log-format.ts'
 
@@ -29,20 +29,20 @@ const turnLinesMax = 2_000
 class Cursor {
   /** The time of the newest line that `seek` has found. */
   newestAt = 0
-  private readonly place: Local
+  private readonly place: LocalInstanceId
   private readonly options: ReadingOptions
   private file: number | undefined
   private position = 0
   /** Lines that were read but not consumed, the oldest last. */
   private held: LogLine[] = []
 
-  constructor(place: Local, options: ReadingOptions) {
+  constructor(place: LocalInstanceId, options: ReadingOptions) {
     this.place = place
     this.options = options
   }
 
   /** Moves to the first line that `tail` and `since` select. */
-  async seek({ tail, since = 0 }: Pick<LogsQuestion, 'tail' | 'since'>, signal: AbortSignal): Promise<void> {
+  async seek({ tail, since = 0 }: Pick<LogsQuery, 'tail' | 'since'>, signal: AbortSignal): Promise<void> {
     const { limits, scheduler } = this.options
     let count = 0
     for (let age = this.present()[0]; age !== undefined && this.enter(age); age = this.neighbour(1)) {
@@ -138,7 +138,7 @@ class Cursor {
 
 /** Yields batches of lines, merged by time. An empty batch marks the end of the lines that existed before the query. */
 export async function* readLogs(
-  question: LogsQuestion,
+  question: LogsQuery,
   options: ReadingOptions,
   signal: AbortSignal,
 ): AsyncGenerator<readonly LogLine[], void> {

@@ -7,14 +7,14 @@ import { join } from 'node:path'
 import { messageOf } from '../../../../base/index.ts'
 import type { Logger, Scheduler, Timer } from '../../../../base/index.ts'
 import type { InstanceLog } from '../host/ports.ts'
-import type { ServicePlace } from '../state/model.ts'
+import type { ServiceId } from '../state/model.ts'
 import { namesIn, stemOf } from './layout.ts'
-import type { Local } from './layout.ts'
+import type { LocalInstanceId } from './layout.ts'
 import { LogCopy, lastLineLengthMax } from './log-copy.ts'
 import type { CopyOptions } from './log-copy.ts'
 
 /** The interval between polls for new output. */
-const lookMs = 100
+const pollMs = 100
 /** At most this many blocks of pending output are copied before a message of the runner is appended. */
 const catchUpStepsMax = 32
 /** Retention: how many stopped instances per service keep their logs, and for how long. */
@@ -27,8 +27,8 @@ export interface LogsOptions extends CopyOptions {
   readonly logger: Logger
 }
 
-interface Open {
-  readonly place: Local
+interface OpenLog {
+  readonly place: LocalInstanceId
   /** Undefined after a failure. */
   copy: LogCopy | undefined
   isFailing: boolean
@@ -38,32 +38,33 @@ interface Open {
 
 export class Logs {
   private readonly options: LogsOptions
-  private readonly opened = new Map<string, Open>()
-  private looking: Timer | undefined
+  private readonly opened = new Map<string, OpenLog>()
+  private pollTimer: Timer | undefined
   private pruning: Timer
 
   constructor(options: LogsOptions) {
     this.options = options
     // By then, the adopted instances have opened their logs and stray processes are gone.
-    this.pruning = options.scheduler.after(10 * lookMs, () => this.pruneAll())
+    this.pruning = options.scheduler.after(10 * pollMs, () => this.pruneAll())
   }
 
-  open(place: Local): InstanceLog {
+  open(place: LocalInstanceId): InstanceLog {
     const key = stemOf(place)
     const open = this.opened.get(key) ?? { place, copy: undefined, isFailing: false, isEnded: false }
     open.isEnded = false
     this.opened.set(key, open)
-    this.looking ??= this.options.scheduler.after(lookMs, () => this.look())
+    this.pollTimer ??= this.options.scheduler.after(pollMs, () => this.poll())
     /** The runner's last message, if it could not be written. It may describe that very disk error. */
-    let unsaid: string | undefined
+    let unwritten: string | undefined
     return {
       say: (line) => {
         this.use(open, (copy) => caughtUp(copy).say(line))
-        unsaid = open.copy === undefined ? line.slice(0, lastLineLengthMax) : undefined
+        unwritten = open.copy === undefined ? line.slice(0, lastLineLengthMax) : undefined
       },
       flush: () => this.use(open, (copy) => copy.endLines()),
       begin: () => this.begin(open),
-      lastLines: () => (unsaid === undefined ? (this.use(open, (copy) => caughtUp(copy).lastLines()) ?? []) : [unsaid]),
+      lastLines: () =>
+        unwritten === undefined ? (this.use(open, (copy) => caughtUp(copy).lastLines()) ?? []) : [unwritten],
       close: (isForGood) => {
         open.isEnded = isForGood
       },
@@ -73,7 +74,7 @@ export class Logs {
   /**
    * Reopens the files if they have been deleted, because the next process will write to new files of the same names.
    */
-  private begin(open: Open): void {
+  private begin(open: OpenLog): void {
     const { layout } = this.options
     const paths = [layout.raw(open.place, 'out'), layout.raw(open.place, 'err'), layout.log(open.place, 0)]
     if (open.copy !== undefined && !paths.every((path) => existsSync(path))) {
@@ -83,7 +84,7 @@ export class Logs {
     this.use(open, (copy) => caughtUp(copy).begin())
   }
 
-  private use<T>(open: Open, use: (copy: LogCopy) => T): T | undefined {
+  private use<T>(open: OpenLog, use: (copy: LogCopy) => T): T | undefined {
     try {
       open.copy ??= new LogCopy(open.place, this.options)
       return use(open.copy)
@@ -97,7 +98,7 @@ export class Logs {
     }
   }
 
-  private look(): void {
+  private poll(): void {
     let isBusy = false
     for (const [key, open] of this.opened) {
       const hadMore = this.use(open, (copy) => copy.step())
@@ -111,8 +112,8 @@ export class Logs {
       })
       this.tryTo(() => this.prune(open.place))
     }
-    this.looking =
-      this.opened.size === 0 ? undefined : this.options.scheduler.after(isBusy ? 0 : lookMs, () => this.look())
+    this.pollTimer =
+      this.opened.size === 0 ? undefined : this.options.scheduler.after(isBusy ? 0 : pollMs, () => this.poll())
   }
 
   private pruneAll(): void {
@@ -130,7 +131,7 @@ export class Logs {
     })
   }
 
-  private prune({ namespace, name }: ServicePlace): void {
+  private prune({ namespace, name }: ServiceId): void {
     const { layout, limits, clock } = this.options
     const ages = Array.from({ length: limits.filesMax }, (_, age) => age)
     const ended = layout
@@ -162,7 +163,7 @@ export class Logs {
   /** Output that has not been copied yet is left for the next runner. */
   close(): void {
     this.pruning.cancel()
-    this.looking?.cancel()
+    this.pollTimer?.cancel()
     for (const open of this.opened.values()) open.copy?.close(false)
     this.opened.clear()
   }

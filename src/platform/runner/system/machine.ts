@@ -8,8 +8,8 @@ import { hostname, totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Scheduler } from '../../../../base/index.ts'
-import type { Machine, Mark } from '../host/ports.ts'
-import type { LogLine, LogsQuestion } from '../state/asking.ts'
+import type { Machine, ProcessIdentity } from '../host/ports.ts'
+import type { LogLine, LogsQuery } from '../state/asking.ts'
 import { Layout, ifThere, namesIn } from './layout.ts'
 import { logLimits } from './log-format.ts'
 import { readLogs } from './log-reading.ts'
@@ -36,7 +36,7 @@ export interface SystemMachine extends Machine {
   readonly node: string
   /** The memory of the machine, or the limit of its container. */
   readonly memoryMb: number
-  readLogs(question: LogsQuestion, signal: AbortSignal): AsyncIterable<readonly LogLine[]>
+  readLogs(question: LogsQuery, signal: AbortSignal): AsyncIterable<readonly LogLine[]>
   /** Unlocks the directory for the next runner. */
   close(): void
 }
@@ -92,7 +92,7 @@ function open({ directory, nitrostate, clock, scheduler, logger }: MachineOption
  * Each runner first writes a file that names its process, and then looks for those of others. Of two that start together at least one sees
  * the other. Returns the path of the file.
  */
-function takeDirectory({ runners }: Layout, markOf: (pid: number) => Mark | undefined): string {
+function takeDirectory({ runners }: Layout, markOf: (pid: number) => ProcessIdentity | undefined): string {
   const claimOf = (pid: number): string => {
     const { start = '', boot = '' } = markOf(pid) ?? {}
     return `${pid}.${digest(start, boot)}`

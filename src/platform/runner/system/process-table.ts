@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { tagVariable } from '../host/environment.ts'
-import type { Tagged } from '../host/ports.ts'
+import type { TaggedProcess } from '../host/ports.ts'
 
 export interface ProcessRow {
   readonly pid: number
@@ -22,7 +22,7 @@ export interface ProcessTable {
   rows(): readonly ProcessRow[]
   hasChild(pid: number): boolean
   /** Finds only this system user's processes, because the environment of others is unreadable. */
-  tagged(): readonly Tagged[]
+  tagged(): readonly TaggedProcess[]
 }
 
 export function processTable(): ProcessTable {

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { NitroError, messageOf } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
-import type { Mark, Processes, Start, Started, Tagged, Usage } from '../host/ports.ts'
+import type { ProcessIdentity, Processes, SpawnOptions, StartedProcess, TaggedProcess, Usage } from '../host/ports.ts'
 import type { Layout } from './layout.ts'
 import { hasParentSignal, underLock } from './locking.ts'
 import type { ProcessRow, ProcessTable } from './process-table.ts'
@@ -28,7 +28,7 @@ export class SystemProcesses implements Processes {
     this.table = options.table
   }
 
-  async start(start: Start): Promise<Started> {
+  async start(start: SpawnOptions): Promise<StartedProcess> {
     const child = this.spawn(start)
     const { pid } = child
     if (pid === undefined) {
@@ -37,14 +37,14 @@ export class SystemProcesses implements Processes {
       throw new NitroError('InvalidArgument', `${child.spawnfile}: ${why}`, { cause: error })
     }
     child.unref()
-    const ended: Started['ended'] = new Promise((resolve) => {
+    const ended: StartedProcess['ended'] = new Promise((resolve) => {
       child.once('exit', (code, signal) => resolve({ code, signal }))
     })
     // The child cannot be reaped before this turn ends, so its pid has not been reused.
     return { mark: { pid, start: this.table.row(pid)?.start ?? '', boot: this.table.boot }, ended }
   }
 
-  private spawn(start: Start): ChildProcess {
+  private spawn(start: SpawnOptions): ChildProcess {
     const { command, environment } = start.lock === undefined ? start : this.underLock(start, start.lock)
     const [file = '', ...args] = command
     const files: number[] = []
@@ -57,7 +57,7 @@ export class SystemProcesses implements Processes {
     }
   }
 
-  private underLock(start: Start, lock: string): Pick<Start, 'command' | 'environment'> {
+  private underLock(start: SpawnOptions, lock: string): Pick<SpawnOptions, 'command' | 'environment'> {
     const { nitrostate, logger } = this.options
     if (this.hasSignal === undefined) {
       this.hasSignal = hasParentSignal()
@@ -67,12 +67,12 @@ export class SystemProcesses implements Processes {
     return underLock(start, lock, { nitrostate, hasSignal: this.hasSignal })
   }
 
-  markOf(pid: number): Mark | undefined {
+  markOf(pid: number): ProcessIdentity | undefined {
     const row = this.table.row(pid)
     return row === undefined || row.isZombie ? undefined : { pid, start: row.start, boot: this.table.boot }
   }
 
-  tagged(): readonly Tagged[] {
+  tagged(): readonly TaggedProcess[] {
     return this.table.tagged().filter(({ pid }) => pid !== process.pid)
   }
 

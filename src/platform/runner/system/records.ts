@@ -7,10 +7,10 @@ import { NitroError, messageOf, utf8 } from '../../../../base/index.ts'
 import type { Logger } from '../../../../base/index.ts'
 import type { InstanceRecord, Records } from '../host/ports.ts'
 import { readPlaced, readRelease } from '../state/values.ts'
-import type { Layout, Local } from './layout.ts'
+import type { Layout, LocalInstanceId } from './layout.ts'
 
 export function fileRecords(layout: Layout, logger: Logger): Records {
-  const remove = (place: Local): void => rmSync(layout.record(place), { force: true })
+  const remove = (place: LocalInstanceId): void => rmSync(layout.record(place), { force: true })
   return {
     all: () =>
       layout.having('json').flatMap((place) => {
@@ -45,7 +45,7 @@ function textOf(path: string): string {
   }
 }
 
-function recordOf(place: Local, text: string): InstanceRecord {
+function recordOf(place: LocalInstanceId, text: string): InstanceRecord {
   const record = JSON.parse(text) as InstanceRecord
   const { mark, port, restarts, startId } = record
   readPlaced(utf8(JSON.stringify(record.placed)))

@@ -3,12 +3,12 @@
  * order.
  */
 import { messageOf, stackOf } from '../../../../base/index.ts'
-import type { Logger, Metrics, SharedTurns } from '../../../../base/index.ts'
-import { within } from '../ambient.ts'
+import type { Logger, Metrics, TurnBudget } from '../../../../base/index.ts'
+import { withParentCall } from '../ambient.ts'
 import type { Around, Context } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
-import { passAround } from '../serve/around.ts'
-import type { Notice } from './notice.ts'
+import { interceptHandler } from '../serve/around.ts'
+import type { MessageContext } from './notice.ts'
 
 /** A subscription registered by an app. Names are canonical, and `queue` is empty if there is none. */
 export interface Subscription {
@@ -27,24 +27,24 @@ export interface InboxLimits {
 export interface InboxPorts {
   readonly logger: Logger
   readonly metrics: Metrics | undefined
-  readonly around: readonly Around[]
+  readonly interceptors: readonly Around[]
   /** A time budget shared by all inboxes of the app, so that synchronous handlers don't starve the event loop. */
-  readonly turns: SharedTurns
+  readonly turns: TurnBudget
   readonly limits: InboxLimits
   /** Called when the inbox is empty and its handler has finished. */
   readonly idle: () => void
 }
 
-interface Waiting {
+interface PendingMessage {
   readonly message: unknown
   readonly bytes: number
-  readonly notice: Notice
+  readonly context: MessageContext
 }
 
 export class Inbox {
   readonly subscription: Subscription
   private readonly ports: InboxPorts
-  private readonly waiting: Waiting[] = []
+  private readonly waiting: PendingMessage[] = []
   private bytes = 0
   private isWorking = false
 
@@ -58,11 +58,11 @@ export class Inbox {
   }
 
   /** Enqueues a message, or returns false if the inbox is full. Never runs the handler synchronously. */
-  take(message: unknown, bytes: number, notice: Notice): boolean {
+  enqueue(message: unknown, bytes: number, context: MessageContext): boolean {
     const { messagesMax, bytesMax } = this.ports.limits
     const { length } = this.waiting
     if (length >= messagesMax || (length > 0 && this.bytes + bytes > bytesMax)) return false
-    this.waiting.push({ message, bytes, notice })
+    this.waiting.push({ message, bytes, context })
     this.bytes += bytes
     if (!this.isWorking) void this.work()
     return true
@@ -92,18 +92,21 @@ export class Inbox {
     if (!turns.hasTime) await new Promise<void>((resolve) => turns.later(resolve))
   }
 
-  private async handle({ message, notice }: Waiting): Promise<void> {
-    const { logger, metrics, around } = this.ports
+  private async handle({ message, context }: PendingMessage): Promise<void> {
+    const { logger, metrics, interceptors } = this.ports
     const { topic, queue, handler } = this.subscription
     try {
-      const handle = (): unknown => handler(message, notice)
-      const { service, endpoint, headers } = notice
+      const handle = (): unknown => handler(message, context)
+      const { service, endpoint, headers } = context
       const passing = { service, endpoint, input: message, headers: new Map(headers) }
-      await within(notice, around.length === 0 ? handle : () => passAround(around, passing, handle))
+      await withParentCall(
+        context,
+        interceptors.length === 0 ? handle : () => interceptHandler(interceptors, passing, handle),
+      )
     } catch (error) {
       metrics?.add('nitrostate_service_messages_failed_total')
       // During shutdown, most errors are just handlers reacting to the abort.
-      const level = notice.signal.aborted ? 'debug' : 'error'
+      const level = context.signal.aborted ? 'debug' : 'error'
       const fields = { topic, ...(queue === '' ? {} : { queue }), reason: messageOf(error), stack: stackOf(error) }
       logger[level](fields, 'the handler of a topic failed')
     }

@@ -2,13 +2,13 @@
  * The handler context for a topic message. Calls made by the handler inherit their deadline, signal and trace from it.
  */
 import type { StoreTxn } from '../../../api/index.ts'
-import type { Ambient } from '../ambient.ts'
+import type { ParentCall } from '../ambient.ts'
 import type { Context } from '../api.ts'
 import type { BeginTxn } from '../serve/late-store.ts'
 import { topicsService } from './topic.ts'
 
 /** State shared by all topic handlers of an app. They have no deadline until the app shuts down. */
-export interface Patience {
+export interface HandlerScope {
   readonly signal: AbortSignal
   /** By the monotonic clock; Infinity for never. */
   readonly deadlineMs: number
@@ -19,32 +19,32 @@ export interface Patience {
 /**
  * The `Context` of one message. It keeps no reference to the call that delivered it, which may retain a large buffer.
  */
-export class Notice implements Context, Ambient {
+export class MessageContext implements Context, ParentCall {
   readonly service = topicsService
   readonly endpoint: string
   readonly user: string | undefined
   readonly headers: ReadonlyMap<string, string>
   /** Ignored, because topic handlers send no response. */
   readonly replyHeaders = new Map<string, string>()
-  readonly #patience: Patience
+  readonly #scope: HandlerScope
 
-  constructor(topic: string, { user, headers }: Pick<Context, 'user' | 'headers'>, patience: Patience) {
+  constructor(topic: string, { user, headers }: Pick<Context, 'user' | 'headers'>, scope: HandlerScope) {
     this.endpoint = topic
     this.user = user
     this.headers = headers
-    this.#patience = patience
+    this.#scope = scope
   }
 
   get signal(): AbortSignal {
-    return this.#patience.signal
+    return this.#scope.signal
   }
 
   get deadlineMs(): number {
-    return this.#patience.deadlineMs
+    return this.#scope.deadlineMs
   }
 
   get remainingMs(): number {
-    return Math.max(0, this.deadlineMs - this.#patience.nowMs())
+    return Math.max(0, this.deadlineMs - this.#scope.nowMs())
   }
 
   get traceparent(): string | undefined {
@@ -53,6 +53,6 @@ export class Notice implements Context, Ambient {
 
   /** A getter instead of a method, so that handlers can destructure it. */
   get txn(): () => StoreTxn {
-    return () => this.#patience.beginTxn()
+    return () => this.#scope.beginTxn()
   }
 }

@@ -9,11 +9,11 @@ import type { Instance } from '../discovery/discovery.ts'
 import { queuesOf } from './topic.ts'
 
 /** An instance that can receive messages. */
-interface Reachable {
+interface Recipient {
   readonly instance: Instance
 }
 
-export interface Sending<R extends Reachable> {
+export interface FanOut<R extends Recipient> {
   /** All instances that subscribe to any topic. */
   readonly to: readonly R[]
   readonly topic: string
@@ -21,15 +21,15 @@ export interface Sending<R extends Reachable> {
    * Delivers the message to one queue of an instance, or to its subscriptions without a queue. Called at most once per
    * pair.
    */
-  readonly tell: (to: R, queue: string) => Promise<Delivery>
+  readonly deliver: (to: R, queue: string) => Promise<Delivery>
   /** Returns a random integer in [0, bound). */
-  readonly draw: (bound: number) => number
+  readonly randomBelow: (bound: number) => number
 }
 
 const lost: Delivery = { delivered: 0, failed: 1 }
 
 /** Errors that concern the sender, not a single subscription. */
-const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const senderErrors: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...([
     'PermissionDenied',
     'UserEmpty',
@@ -44,24 +44,24 @@ const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
  * Resolves when all recipients have responded. Rejects if nothing was delivered and the sender is not allowed to
  * broadcast.
  */
-export async function sendToAll<R extends Reachable>(sending: Sending<R>): Promise<Delivery> {
-  const { to, topic, tell, draw } = sending
+export async function sendToAll<R extends Recipient>(fanOut: FanOut<R>): Promise<Delivery> {
+  const { to, topic, deliver, randomBelow } = fanOut
   let refusal: unknown
   /** Returns undefined if the message was definitely not delivered. */
   const attempt = async (one: R, queue: string): Promise<Delivery | undefined> => {
     try {
-      const delivery = await tell(one, queue)
+      const delivery = await deliver(one, queue)
       return delivery.delivered > 0 || queue === '' ? delivery : undefined
     } catch (error) {
       if (!isNitroError(error)) throw error
-      if (refusals.has(error.code)) refusal ??= error
+      if (senderErrors.has(error.code)) refusal ??= error
       return error.executed === 'no' ? undefined : lost
     }
   }
   /** Tries the members in random order until one may have accepted the message. */
   const toOne = async (members: R[], queue: string): Promise<Delivery> => {
     while (members.length > 0) {
-      const [member] = members.splice(draw(members.length), 1)
+      const [member] = members.splice(randomBelow(members.length), 1)
       const delivery = await attempt(member as R, queue)
       if (delivery !== undefined) return delivery
     }

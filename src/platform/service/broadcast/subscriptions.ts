@@ -2,18 +2,18 @@
  * The receiving side of broadcasts. It puts incoming messages into the inboxes of an app's subscriptions, and reports
  * to the sender how many accepted them.
  */
-import { NitroError, SharedTurns, checkObject, messageOf } from '../../../../base/index.ts'
+import { NitroError, TurnBudget, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics, Scheduler } from '../../../../base/index.ts'
 import type { Engine } from '../../../api/index.ts'
 import type { Around, Context, Delivery, Handler, Handlers } from '../api.ts'
-import { check, inputRefused } from '../definition/check.ts'
+import { check, invalidInput } from '../definition/check.ts'
 import { messageBytesOf } from '../serve/context.ts'
-import { beginsLate } from '../serve/late-store.ts'
+import { lazyTxnFactory } from '../serve/late-store.ts'
 import { Inbox } from './inbox.ts'
 import type { InboxLimits, Subscription } from './inbox.ts'
-import { Notice } from './notice.ts'
-import type { Patience } from './notice.ts'
-import { queueHeader, queueName, toldOf, topicOf } from './topic.ts'
+import { MessageContext } from './notice.ts'
+import type { HandlerScope } from './notice.ts'
+import { queueHeader, queueName, subscriptionMetadata, topicOf } from './topic.ts'
 import type { Topic } from './topic.ts'
 
 const defaultLimits: InboxLimits = { messagesMax: 1_000, bytesMax: 16 << 20 }
@@ -37,7 +37,7 @@ export interface SubscriptionsOptions {
   readonly scheduler: Scheduler
   readonly logger: Logger
   readonly metrics: Metrics | undefined
-  readonly around: readonly Around[]
+  readonly interceptors: readonly Around[]
   /** Where `context.txn()` is committed. */
   readonly engine: () => Promise<Engine>
   readonly limits?: InboxLimits | undefined
@@ -47,32 +47,32 @@ export class Subscriptions {
   private readonly options: SubscriptionsOptions
   private readonly inboxes: readonly Inbox[]
   private readonly ending = new AbortController()
-  private readonly patience: Patience
+  private readonly scope: HandlerScope
   private deadlineMs = Infinity
   /** The round-robin counter for queues that have several members in this app. */
-  private turn = 0
+  private rotation = 0
   private whenIdle: (() => void) | undefined
 
   constructor(subscriptions: readonly Subscription[], options: SubscriptionsOptions) {
-    const { clock, scheduler, logger, metrics, around, engine, limits = defaultLimits } = options
-    const turns = new SharedTurns({ clock, scheduler })
-    const idle = (): void => this.tellIdle()
+    const { clock, scheduler, logger, metrics, interceptors, engine, limits = defaultLimits } = options
+    const turns = new TurnBudget({ clock, scheduler })
+    const idle = (): void => this.notifyIfIdle()
     this.options = options
-    this.inboxes = subscriptions.map((one) => new Inbox(one, { logger, metrics, around, turns, limits, idle }))
+    this.inboxes = subscriptions.map((one) => new Inbox(one, { logger, metrics, interceptors, turns, limits, idle }))
     const deadline = (): number => this.deadlineMs
-    this.patience = {
+    this.scope = {
       signal: this.ending.signal,
       get deadlineMs() {
         return deadline()
       },
       nowMs: () => clock.monotonicMs(),
-      beginTxn: beginsLate(engine, clock, scheduler),
+      beginTxn: lazyTxnFactory(engine, clock, scheduler),
     }
   }
 
   /** The registry metadata that lists this app's topics and queues. */
-  get told(): Readonly<Record<string, string>> {
-    return toldOf(this.inboxes.map(({ subscription }) => subscription))
+  get metadata(): Readonly<Record<string, string>> {
+    return subscriptionMetadata(this.inboxes.map(({ subscription }) => subscription))
   }
 
   /** A handler for each topic. It answers with a {@link Delivery}. */
@@ -85,7 +85,7 @@ export class Subscriptions {
   private async take(topic: string, message: unknown, context: Context): Promise<Delivery> {
     const wanted = context.headers.get(queueHeader)
     const bytes = messageBytesOf(context)
-    const notice = new Notice(topic, context, this.patience)
+    const messageContext = new MessageContext(topic, context, this.scope)
     const groups = new Map<string | Inbox, Inbox[]>()
     for (const inbox of this.inboxes) {
       const { subscription } = inbox
@@ -93,20 +93,25 @@ export class Subscriptions {
       const group = subscription.queue || inbox
       groups.set(group, [...(groups.get(group) ?? []), inbox])
     }
-    const offers = [...groups.values()].map((members) => this.offer(members, message, bytes, notice))
+    const offers = [...groups.values()].map((members) => this.offer(members, message, bytes, messageContext))
     const delivered = (await Promise.all(offers)).filter((isTaken) => isTaken).length
     return { delivered, failed: offers.length - delivered }
   }
 
   /** Gives a message to one of several members of a queue, or to the only subscription without one. */
-  private async offer(members: readonly Inbox[], message: unknown, bytes: number, notice: Notice): Promise<boolean> {
-    const first = members.length === 1 ? 0 : this.turn++
+  private async offer(
+    members: readonly Inbox[],
+    message: unknown,
+    bytes: number,
+    messageContext: MessageContext,
+  ): Promise<boolean> {
+    const first = members.length === 1 ? 0 : this.rotation++
     for (let at = 0; at < members.length; at++) {
       const inbox = members[(first + at) % members.length] as Inbox
       const { topic, schema } = inbox.subscription
       try {
-        const value = schema === undefined ? message : await check(schema, message, inputRefused)
-        if (inbox.take(value, bytes, notice)) return true
+        const value = schema === undefined ? message : await check(schema, message, invalidInput)
+        if (inbox.enqueue(value, bytes, messageContext)) return true
       } catch (error) {
         this.options.logger.warn(
           { topic, reason: messageOf(error) },
@@ -121,11 +126,11 @@ export class Subscriptions {
    * Resolves when all accepted messages have been handled. After `graceMs`, aborts the handlers and drops pending
    * messages.
    */
-  drain(patienceMs: number): Promise<void> {
+  drain(graceMs: number): Promise<void> {
     const { clock, scheduler, logger } = this.options
-    this.deadlineMs = clock.monotonicMs() + patienceMs
+    this.deadlineMs = clock.monotonicMs() + graceMs
     return new Promise((resolve) => {
-      const timer = scheduler.after(patienceMs, () => {
+      const timer = scheduler.after(graceMs, () => {
         const dropped = this.inboxes.reduce((sum, inbox) => sum + inbox.clear(), 0)
         if (dropped > 0) logger.warn({ messages: dropped }, 'the app ends before it has handled all messages')
         this.ending.abort()
@@ -136,11 +141,11 @@ export class Subscriptions {
         timer.cancel()
         resolve()
       }
-      this.tellIdle()
+      this.notifyIfIdle()
     })
   }
 
-  private tellIdle(): void {
+  private notifyIfIdle(): void {
     if (this.whenIdle !== undefined && this.inboxes.every(({ isIdle }) => isIdle)) this.whenIdle()
   }
 }

@@ -72,7 +72,7 @@ export function queueName(typed: unknown): string {
 }
 
 /** The metadata of an instance with these subscriptions: the queues of each topic. */
-export function toldOf(
+export function subscriptionMetadata(
   subscriptions: Iterable<{ readonly topic: string; readonly queue: string }>,
 ): Readonly<Record<string, string>> {
   const queues = new Map<string, Set<string>>()
@@ -85,6 +85,6 @@ export function toldOf(
 
 /** The queues by which an instance has subscribed to a topic; an empty name stands for subscriptions without one. */
 export function queuesOf({ metadata }: Pick<Instance, 'metadata'>, topic: string): readonly string[] {
-  const told = Object.hasOwn(metadata, topic) ? metadata[topic] : undefined
-  return (told ?? '').split(' ').flatMap((name) => (name === '' ? [] : [name === everyone ? '' : name]))
+  const queues = Object.hasOwn(metadata, topic) ? metadata[topic] : undefined
+  return (queues ?? '').split(' ').flatMap((name) => (name === '' ? [] : [name === everyone ? '' : name]))
 }

@@ -10,7 +10,7 @@ export interface Abortable {
  * The calls attached to one signal. Usually there is only one, so it is kept outside the set: a Set reallocates its
  * table each time it is filled and emptied.
  */
-interface Joined {
+interface AttachedCalls {
   one: Abortable | undefined
   others: Set<Abortable> | undefined
 }
@@ -19,34 +19,34 @@ interface Joined {
  * Shares one listener among all calls of a signal. Adding a listener costs more than making a call, and signals are
  * long-lived.
  */
-export class Aborts {
-  private readonly callsOf = new WeakMap<AbortSignal, Joined>()
+export class AbortListeners {
+  private readonly callsOf = new WeakMap<AbortSignal, AttachedCalls>()
 
   /** Attaches a call to a signal that has not aborted yet. */
   join(signal: AbortSignal, call: Abortable): void {
-    const joined = this.callsOf.get(signal) ?? this.listen(signal)
-    if (joined.one === undefined) joined.one = call
-    else if (joined.one !== call) {
-      joined.others ??= new Set()
-      joined.others.add(call)
+    const attached = this.callsOf.get(signal) ?? this.listen(signal)
+    if (attached.one === undefined) attached.one = call
+    else if (attached.one !== call) {
+      attached.others ??= new Set()
+      attached.others.add(call)
     }
   }
 
-  private listen(signal: AbortSignal): Joined {
-    const joined: Joined = { one: undefined, others: undefined }
-    this.callsOf.set(signal, joined)
+  private listen(signal: AbortSignal): AttachedCalls {
+    const attached: AttachedCalls = { one: undefined, others: undefined }
+    this.callsOf.set(signal, attached)
     const end = (): void => {
-      joined.one?.stopped(signal.reason)
-      for (const other of joined.others ?? []) other.stopped(signal.reason)
+      attached.one?.stopped(signal.reason)
+      for (const other of attached.others ?? []) other.stopped(signal.reason)
     }
     signal.addEventListener('abort', end, { once: true })
-    return joined
+    return attached
   }
 
   /** Detaches a finished call. */
   leave(signal: AbortSignal, call: Abortable): void {
-    const joined = this.callsOf.get(signal)
-    if (joined?.one === call) joined.one = undefined
-    else joined?.others?.delete(call)
+    const attached = this.callsOf.get(signal)
+    if (attached?.one === call) attached.one = undefined
+    else attached?.others?.delete(call)
   }
 }

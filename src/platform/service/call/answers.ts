@@ -4,7 +4,7 @@ import type { Codec } from '../codecs/codec.ts'
 import type { Route } from './directory.ts'
 
 /** Decodes a response. Errors have `executed: 'yes'`, because the handler has already run. */
-export function decodeAnswer(codec: Codec, message: Uint8Array, route: Route): unknown {
+export function decodeResponse(codec: Codec, message: Uint8Array, route: Route): unknown {
   try {
     return codec.decode(message, route.output)
   } catch (thrown) {
@@ -24,11 +24,11 @@ interface Item<T> {
   readonly bytes: number
 }
 
-const over = { done: true, value: undefined } as const
+const endOfIteration = { done: true, value: undefined } as const
 
 /** Matches streamed responses with pending reads. It reports each consumed response, for flow control. */
-export class AnswerQueue<T> {
-  private readonly taken: (bytes: number) => void
+export class ResponseQueue<T> {
+  private readonly onConsumed: (bytes: number) => void
   private items: Item<T>[] = []
   private next = 0
   private readers: Reader<T>[] = []
@@ -36,8 +36,8 @@ export class AnswerQueue<T> {
   /** The error to throw after the last item has been read. */
   private error: { readonly thrown: unknown } | undefined
 
-  constructor(taken: (bytes: number) => void) {
-    this.taken = taken
+  constructor(onConsumed: (bytes: number) => void) {
+    this.onConsumed = onConsumed
   }
 
   add(value: T, bytes: number): void {
@@ -46,13 +46,13 @@ export class AnswerQueue<T> {
       this.items.push({ value, bytes })
       return
     }
-    this.taken(bytes)
+    this.onConsumed(bytes)
     reader.resolve({ done: false, value })
   }
 
   end(): void {
     this.isEnded = true
-    for (const { resolve } of this.readers) resolve(over)
+    for (const { resolve } of this.readers) resolve(endOfIteration)
     this.readers = []
   }
 
@@ -80,13 +80,13 @@ export class AnswerQueue<T> {
         this.items.splice(0, this.next)
         this.next = 0
       }
-      this.taken(item.bytes)
+      this.onConsumed(item.bytes)
       return Promise.resolve({ done: false, value: item.value })
     }
     const { error } = this
     this.error = undefined
     if (error !== undefined) return Promise.reject(error.thrown)
-    if (this.isEnded) return Promise.resolve(over)
+    if (this.isEnded) return Promise.resolve(endOfIteration)
     return new Promise((resolve, reject) => this.readers.push({ resolve, reject }))
   }
 }

@@ -8,7 +8,7 @@ import type { Callee, Callees } from './callees.ts'
  * An instance's average latency decays to a quarter after this idle time, so that a slow instance is eventually tried
  * again.
  */
-const forgetMs = 1_000
+const latencyDecayMs = 1_000
 
 /** Latency differences below this are noise, and would send most calls to one of two equal instances. */
 const noticeableMs = 1
@@ -19,7 +19,7 @@ const noticeableMs = 1
 const silentMs = 20_000
 
 /** A xorshift generator (G. Marsaglia, 2003). The system's generator would cost more than picking an instance does. */
-export class Draws {
+export class FastRandom {
   private state: number
 
   constructor(random: Random) {
@@ -38,11 +38,11 @@ export class Draws {
 }
 
 /** Power of two choices: samples two instances and picks the one with the lower (calls in flight + 1) * latency. */
-export function byLoad(from: readonly Callee[], draws: Draws, nowMs: number): Callee | undefined {
+export function byLoad(from: readonly Callee[], random: FastRandom, nowMs: number): Callee | undefined {
   const { length } = from
   if (length < 2) return from[0]
-  const first = draws.below(length)
-  const second = (first + 1 + draws.below(length - 1)) % length
+  const first = random.below(length)
+  const second = (first + 1 + random.below(length - 1)) % length
   const one = from[first] as Callee
   const other = from[second] as Callee
   const oneMs = latencyOf(one, nowMs)
@@ -53,14 +53,14 @@ export function byLoad(from: readonly Callee[], draws: Draws, nowMs: number): Ca
   return oneCost <= otherCost ? one : other
 }
 
-function latencyOf({ latencyMs, calls, endedMs, askedMs }: Callee, nowMs: number): number {
+function latencyOf({ latencyMs, calls, endedMs, waitingSinceMs: askedMs }: Callee, nowMs: number): number {
   if (calls > 0) {
     // An instance that has been silent for longer than usual may be hung. Count the silence as latency, or one caller
     // after another would get stuck on it.
     const silenceMs = askedMs === 0 ? 0 : nowMs - askedMs
     return silenceMs < silentMs ? Math.max(latencyMs, silenceMs) : latencyMs
   }
-  const worth = forgetMs / (forgetMs + nowMs - endedMs)
+  const worth = latencyDecayMs / (latencyDecayMs + nowMs - endedMs)
   return latencyMs * worth * worth
 }
 
@@ -72,13 +72,13 @@ export function choose(
   from: readonly Callee[],
   balance: CallOptions['balance'],
   callees: Callees,
-  draws: Draws,
+  random: FastRandom,
   nowMs: number,
 ): Callee | undefined {
   if (from.length === 0) return undefined
-  if (balance === undefined || balance === 'load') return byLoad(from, draws, nowMs)
-  if (balance === 'random') return from[draws.below(from.length)]
-  if (balance === 'roundRobin') return from[callees.turn++ % from.length]
+  if (balance === undefined || balance === 'load') return byLoad(from, random, nowMs)
+  if (balance === 'random') return from[random.below(from.length)]
+  if (balance === 'roundRobin') return from[callees.rotation++ % from.length]
   if (typeof balance !== 'function') {
     const message = `balance is ${JSON.stringify(balance)}; it must be load, roundRobin, random or a function`
     throw new NitroError('InvalidArgument', message)

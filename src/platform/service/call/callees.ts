@@ -5,7 +5,7 @@
  * instance list changes, a connection opens or closes, an instance is ejected, or `reviewAtMs` has passed.
  */
 import type { Instance } from '../discovery/discovery.ts'
-import type { Connection, ConnectionOwner, Connections } from './connection.ts'
+import type { Channel, ChannelOwner, ChannelPool } from './connection.ts'
 
 /**
  * After this many consecutive failures an instance is ejected, for a period that doubles if it keeps failing. All calls
@@ -19,22 +19,22 @@ const ejectMsMax = 60_000
  * The retry budget earns one retry per five calls, up to a maximum. It also refills over time to a small minimum, for
  * infrequent callers.
  */
-const repeatsPerCall = 0.2
-const repeatsMax = 1_000
-const repeatsFloor = 10
-const repeatsPerMs = 0.001
+const retriesPerCall = 0.2
+const retryBudgetMax = 1_000
+const retryBudgetMin = 10
+const retriesPerMs = 0.001
 
 /** The weight of a new sample in the average latency, which grows with the time since the last one: half after 0.1 s. */
 const sampleWeight = 0.1
 const sampleMs = 100
 
 /** The first responses of a process are not sampled. They are always slow, because its code is not compiled yet. */
-const coldAnswers = 10
+const warmUpResponses = 10
 
 /** One instance. */
 export class Callee {
   readonly instance: Instance
-  readonly connection: Connection
+  readonly channel: Channel
   /** The number of calls in flight. */
   calls = 0
   /** The moving average; 0 before there is one. */
@@ -43,7 +43,7 @@ export class Callee {
   /** When the last call ended. */
   endedMs = 0
   /** When the first call since the last response was sent. 0 if there is no such call. */
-  askedMs = 0
+  waitingSinceMs = 0
   /** Failures in a row. */
   failures = 0
   ejections = 0
@@ -51,17 +51,17 @@ export class Callee {
   /** The channel's `losses` when a lost connection was last counted as a failure. */
   private loss = -1
 
-  constructor(instance: Instance, connection: Connection) {
+  constructor(instance: Instance, channel: Channel) {
     this.instance = instance
-    this.connection = connection
+    this.channel = channel
   }
 
   /** Records a response, which may be an error from the handler. */
   answered(latencyMs: number, nowMs: number): void {
-    if (this.answers < coldAnswers) this.answers++
+    if (this.answers < warmUpResponses) this.answers++
     else this.average(latencyMs, nowMs - this.endedMs)
     this.endedMs = nowMs
-    this.askedMs = 0
+    this.waitingSinceMs = 0
     this.failures = 0
     this.ejections = 0
   }
@@ -73,7 +73,7 @@ export class Callee {
 
   /** Returns true once per lost connection, so that all of its calls count as one failure. */
   isNewLoss(): boolean {
-    const { losses } = this.connection
+    const { losses } = this.channel
     if (this.loss === losses) return false
     this.loss = losses
     return true
@@ -81,21 +81,21 @@ export class Callee {
 }
 
 /** The instances of one service. */
-export class Callees implements ConnectionOwner {
+export class Callees implements ChannelOwner {
   /** All instances that are listed. */
   all: readonly Callee[] = []
   usable: readonly Callee[] = []
   /** The round-robin counter. */
-  turn = 0
+  rotation = 0
   /** Is called when another instance may be usable. */
   onChange: () => void = () => undefined
   private reviewAtMs = 0
-  private repeats = repeatsFloor
-  private repeatedMs = 0
-  private readonly connections: Connections
+  private retryBudget = retryBudgetMin
+  private lastRetryMs = 0
+  private readonly channels: ChannelPool
 
-  constructor(connections: Connections) {
-    this.connections = connections
+  constructor(channels: ChannelPool) {
+    this.channels = channels
   }
 
   /** Replaces the instance list, keeping the statistics of the instances that remain. */
@@ -103,15 +103,15 @@ export class Callees implements ConnectionOwner {
     const present = new Map(this.all.map((callee) => [callee.instance.id, callee]))
     this.all = instances.map((instance) => {
       const known = present.get(instance.id)
-      if (known !== undefined && isSamePlace(known.instance, instance)) return known
-      const connection = this.connections.to(instance)
+      if (known !== undefined && isSameDestination(known.instance, instance)) return known
+      const channel = this.channels.to(instance)
       // A new process has this address, so the reconnect backoff of its predecessor does not apply.
-      connection.againMs = 0
-      return new Callee(instance, connection)
+      channel.redialAtMs = 0
+      return new Callee(instance, channel)
     })
-    const connections = new Set(this.all.map(({ connection }) => connection))
-    for (const { connection } of present.values()) if (!connections.has(connection)) connection.owners.delete(this)
-    for (const connection of connections) connection.owners.add(this)
+    const channels = new Set(this.all.map(({ channel }) => channel))
+    for (const { channel } of present.values()) if (!channels.has(channel)) channel.owners.delete(this)
+    for (const channel of channels) channel.owners.add(this)
     this.connectionChanged()
   }
 
@@ -130,10 +130,10 @@ export class Callees implements ConnectionOwner {
     let atMs = Infinity
     const usable: Callee[] = []
     for (const callee of this.all) {
-      const { connection, ejectedUntilMs } = callee
-      if (connection.isOut) {
-        if (nowMs >= connection.againMs) connection.dial()
-        else atMs = Math.min(atMs, connection.againMs)
+      const { channel, ejectedUntilMs } = callee
+      if (channel.isDown) {
+        if (nowMs >= channel.redialAtMs) channel.dial()
+        else atMs = Math.min(atMs, channel.redialAtMs)
       } else if (ejectedUntilMs > nowMs) atMs = Math.min(atMs, ejectedUntilMs)
       else usable.push(callee)
     }
@@ -154,27 +154,27 @@ export class Callees implements ConnectionOwner {
   }
 
   /** Records a new call, which adds a fifth of a retry to the budget. */
-  begun(): void {
-    if (this.repeats < repeatsMax) this.repeats += repeatsPerCall
+  callStarted(): void {
+    if (this.retryBudget < retryBudgetMax) this.retryBudget += retriesPerCall
   }
 
   /** Takes one retry from the budget. Returns false if the budget is exhausted. */
-  mayRepeat(nowMs: number): boolean {
-    const saved = (nowMs - this.repeatedMs) * repeatsPerMs
-    if (this.repeats < repeatsFloor) this.repeats = Math.min(repeatsFloor, this.repeats + saved)
-    this.repeatedMs = nowMs
-    if (this.repeats < 1) return false
-    this.repeats--
+  takeRetry(nowMs: number): boolean {
+    const saved = (nowMs - this.lastRetryMs) * retriesPerMs
+    if (this.retryBudget < retryBudgetMin) this.retryBudget = Math.min(retryBudgetMin, this.retryBudget + saved)
+    this.lastRetryMs = nowMs
+    if (this.retryBudget < 1) return false
+    this.retryBudget--
     return true
   }
 
   close(): void {
-    for (const { connection } of this.all) connection.owners.delete(this)
+    for (const { channel } of this.all) channel.owners.delete(this)
     this.usable = []
     this.all = this.usable
   }
 }
 
-function isSamePlace(one: Instance, other: Instance): boolean {
+function isSameDestination(one: Instance, other: Instance): boolean {
   return one.address === other.address && one.user === other.user
 }

@@ -6,10 +6,10 @@ import type { Definition, Endpoints } from '../definition/contract.ts'
 import type { ClientOf } from '../definition/inference.ts'
 import type { Description } from '../definition/describe.ts'
 import type { Instance, Instances, ServiceSummary, Source } from '../discovery/discovery.ts'
-import type { Line } from '../wire/line.ts'
+import type { RpcConnection } from '../wire/line.ts'
 import type { ForwardedAnswer, ForwardedCall } from './forward.ts'
 
-export interface CallingOptions {
+export interface CallerOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly random: Random
@@ -17,13 +17,13 @@ export interface CallingOptions {
   readonly timeoutMs: number
   /** Codecs in addition to the built-in ones. */
   readonly codecs: readonly Codec[]
-  readonly around: readonly Around[]
+  readonly interceptors: readonly Around[]
   readonly logger: Logger
   readonly metrics: Metrics | undefined
   /** Returns the discovery source. Not used before the first call. */
   readonly source: () => Promise<Source>
   /** Connects to an instance. If `user` is set, the instance must present that user's certificate. */
-  readonly dial: (to: Pick<Instance, 'address' | 'user'>, options: DialingOptions) => Promise<Line>
+  readonly dial: (to: Pick<Instance, 'address' | 'user'>, options: DialingOptions) => Promise<RpcConnection>
 }
 
 export interface DialingOptions {
@@ -32,7 +32,7 @@ export interface DialingOptions {
 }
 
 /** Makes the outgoing calls of one app. */
-export interface Calling {
+export interface Caller {
   call(service: string, endpoint: string, input: unknown, options: CallOptions): Promise<unknown>
   callMany(service: string, endpoint: string, input: unknown, options: CallOptions): AsyncIterable<unknown>
   client<E extends Endpoints>(definition: Definition<E>, options: CallOptions): ClientOf<E>

@@ -7,17 +7,23 @@ import { endpointName, serviceName } from '../definition/names.ts'
 import { isMany } from './parcels.ts'
 
 /** The call defaults that a service definition sets for one endpoint. */
-export interface EndpointTerms {
+export interface EndpointDefaults {
   readonly timeoutMs: number | undefined
   /** The call may run twice. */
-  readonly isRepeatable: boolean
+  readonly isIdempotent: boolean
 }
 
 /** Makes calls with the defaults of their endpoint. */
-export interface TermedCalls {
-  ask(terms: EndpointTerms, service: string, endpoint: string, input: unknown, options: CallOptions): Promise<unknown>
-  askMany(
-    terms: EndpointTerms,
+export interface EndpointInvoker {
+  invoke(
+    defaults: EndpointDefaults,
+    service: string,
+    endpoint: string,
+    input: unknown,
+    options: CallOptions,
+  ): Promise<unknown>
+  invokeStreaming(
+    defaults: EndpointDefaults,
     service: string,
     endpoint: string,
     input: unknown,
@@ -29,7 +35,7 @@ type EndpointFunction = (input: unknown, options?: CallOptions) => unknown
 
 /** Makes one function for each endpoint. Throws `InvalidArgument` for wrong names. */
 export function clientOf<E extends Endpoints>(
-  calls: TermedCalls,
+  calls: EndpointInvoker,
   definition: Definition<E>,
   options: CallOptions,
 ): ClientOf<E> {
@@ -44,14 +50,14 @@ export function clientOf<E extends Endpoints>(
 }
 
 function functionOf(
-  calls: TermedCalls,
+  calls: EndpointInvoker,
   service: string,
   name: string,
   endpoint: Endpoint,
   standard: CallOptions,
 ): EndpointFunction {
   const { timeoutMs, input, output, reads, idempotent } = endpoint
-  const terms: EndpointTerms = { timeoutMs, isRepeatable: reads === true || idempotent === true }
+  const defaults: EndpointDefaults = { timeoutMs, isIdempotent: reads === true || idempotent === true }
   const takesMany = input !== undefined && 'many' in input
   const optionsOf = (options: CallOptions | undefined): CallOptions => {
     if (!options) return standard
@@ -66,11 +72,11 @@ function functionOf(
   if (output !== undefined && 'many' in output) {
     return (given, options) => {
       check(given)
-      return calls.askMany(terms, service, name, given, optionsOf(options))
+      return calls.invokeStreaming(defaults, service, name, given, optionsOf(options))
     }
   }
   return async (given, options) => {
     check(given)
-    return calls.ask(terms, service, name, given, optionsOf(options))
+    return calls.invoke(defaults, service, name, given, optionsOf(options))
   }
 }

@@ -5,8 +5,8 @@
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Instance } from '../discovery/discovery.ts'
-import type { Line } from '../wire/line.ts'
-import type { CallingOptions } from './calling.ts'
+import type { RpcConnection } from '../wire/line.ts'
+import type { CallerOptions } from './calling.ts'
 
 /** How long one dial may take. */
 const dialMs = 3_000
@@ -25,65 +25,65 @@ const idleMs = 30_000
  * How long calls wait when all instances are draining. The registry reports replacements slightly later, and an
  * instance may restart at the same address.
  */
-export const leavingMs = 2_000
+export const replacementWaitMs = 2_000
 
 /** A call that waits for a channel to connect. */
-export interface LineWaiter {
+export interface ConnectionWaiter {
   connected(): void
   notConnected(error: NitroError): void
 }
 
 /** Is notified when a channel connects or disconnects. */
-export interface ConnectionOwner {
+export interface ChannelOwner {
   connectionChanged(): void
 }
 
-interface ConnectionPorts extends Pick<CallingOptions, 'clock' | 'dial'> {
+interface ChannelPorts extends Pick<CallerOptions, 'clock' | 'dial'> {
   readonly signal: AbortSignal
 }
 
 /** Maintains the connection to one address. */
-export class Connection {
-  line: Line | undefined
+export class Channel {
+  connection: RpcConnection | undefined
   /** The last connection broke or could not be established. Calls prefer other instances until a dial succeeds. */
-  isOut = false
+  isDown = false
   /** The instance has announced that it is draining. */
-  isLeaving = false
+  isDraining = false
   /** When to dial again. */
-  againMs = 0
+  redialAtMs = 0
   /** The number of calls in flight. */
   calls = 0
   usedMs = 0
   /** The number of connections lost so far. */
   losses = 0
-  readonly owners = new Set<ConnectionOwner>()
+  readonly owners = new Set<ChannelOwner>()
   private readonly to: Pick<Instance, 'address' | 'user'>
-  private readonly ports: ConnectionPorts
-  private waiters: LineWaiter[] = []
+  private readonly ports: ChannelPorts
+  private waiters: ConnectionWaiter[] = []
   private isDialling = false
   private pauseMs = 0
   private leftMs = 0
   private renewals = 0
 
-  constructor(to: Pick<Instance, 'address' | 'user'>, ports: ConnectionPorts) {
+  constructor(to: Pick<Instance, 'address' | 'user'>, ports: ChannelPorts) {
     this.to = to
     this.ports = ports
   }
 
   /** Dials if needed, and notifies the waiter of the outcome. Never does so synchronously. */
-  wait(waiter: LineWaiter): void {
+  wait(waiter: ConnectionWaiter): void {
     this.waiters.push(waiter)
     this.dial()
   }
 
   /** Opens a connection, unless one is open or being opened. */
   dial(): void {
-    if (this.isDialling || this.line !== undefined) return
+    if (this.isDialling || this.connection !== undefined) return
     this.isDialling = true
     const { renewals } = this
     this.open().then(
-      (line) => {
-        this.take(line)
+      (connection) => {
+        this.take(connection)
         if (renewals !== this.renewals) this.retire()
       },
       (error: unknown) => this.refused(notRun(asNitroError(error))),
@@ -91,24 +91,24 @@ export class Connection {
   }
 
   /** An async function, so that errors of every kind become rejections. */
-  private async open(): Promise<Line> {
+  private async open(): Promise<RpcConnection> {
     const { dial, signal } = this.ports
     return dial(this.to, { timeoutMs: dialMs, signal })
   }
 
-  private take(line: Line): void {
-    if (this.ports.signal.aborted) return line.close()
-    if (line.isClosed || line.isDraining) {
-      if (line.isDraining) this.leave()
+  private take(connection: RpcConnection): void {
+    if (this.ports.signal.aborted) return connection.close()
+    if (connection.isClosed || connection.isDraining) {
+      if (connection.isDraining) this.markDraining()
       return this.refused(new NitroError('Unavailable', `${this.to.address} takes no calls`))
     }
     this.isDialling = false
-    this.isOut = false
-    this.isLeaving = false
+    this.isDown = false
+    this.isDraining = false
     this.pauseMs = 0
-    this.line = line
+    this.connection = connection
     this.usedMs = this.ports.clock.monotonicMs()
-    line.whenLeaving(() => this.lost(line))
+    connection.whenLeaving(() => this.lost(connection))
     this.changed()
     for (const waiter of this.takeWaiters()) waiter.connected()
   }
@@ -124,36 +124,36 @@ export class Connection {
 
   /** Lets the current connection finish its calls. The next call opens a new one. */
   private retire(): void {
-    const { line } = this
-    this.line = undefined
-    line?.retire()
+    const { connection } = this
+    this.connection = undefined
+    connection?.retire()
   }
 
   private refused(error: NitroError): void {
     this.isDialling = false
-    if (this.ports.clock.monotonicMs() - this.leftMs > leavingMs) this.isLeaving = false
+    if (this.ports.clock.monotonicMs() - this.leftMs > replacementWaitMs) this.isDraining = false
     this.pauseMs = Math.min(Math.max(pauseMsMin, this.pauseMs * 2), pauseMsMax)
-    this.out(this.pauseMs)
+    this.markDown(this.pauseMs)
     for (const waiter of this.takeWaiters()) waiter.notConnected(error)
   }
 
-  private lost(line: Line): void {
-    if (this.line !== line) return
-    this.line = undefined
+  private lost(connection: RpcConnection): void {
+    if (this.connection !== connection) return
+    this.connection = undefined
     this.losses++
-    if (line.isDraining) this.leave()
+    if (connection.isDraining) this.markDraining()
     // A connection can break while its instance is healthy, so the first reconnect is immediate.
-    this.out(this.isLeaving ? drainPauseMs : 0)
+    this.markDown(this.isDraining ? drainPauseMs : 0)
   }
 
-  private leave(): void {
-    this.isLeaving = true
+  private markDraining(): void {
+    this.isDraining = true
     this.leftMs = this.ports.clock.monotonicMs()
   }
 
-  private out(pauseMs: number): void {
-    this.isOut = true
-    this.againMs = this.ports.clock.monotonicMs() + pauseMs
+  private markDown(pauseMs: number): void {
+    this.isDown = true
+    this.redialAtMs = this.ports.clock.monotonicMs() + pauseMs
     this.changed()
   }
 
@@ -161,7 +161,7 @@ export class Connection {
     for (const owner of this.owners) owner.connectionChanged()
   }
 
-  private takeWaiters(): readonly LineWaiter[] {
+  private takeWaiters(): readonly ConnectionWaiter[] {
     const { waiters } = this
     this.waiters = []
     return waiters
@@ -173,7 +173,7 @@ export class Connection {
   }
 
   close(): void {
-    this.line?.close()
+    this.connection?.close()
   }
 }
 
@@ -185,43 +185,43 @@ function notRun(error: NitroError): NitroError {
 }
 
 /** All channels of an app. */
-export class Connections {
+export class ChannelPool {
   private readonly clock: Clock
-  private readonly ports: ConnectionPorts
-  private readonly byPlace = new Map<string, Connection>()
+  private readonly ports: ChannelPorts
+  private readonly byDestination = new Map<string, Channel>()
 
-  constructor(ports: ConnectionPorts) {
+  constructor(ports: ChannelPorts) {
     this.clock = ports.clock
     this.ports = ports
   }
 
   /** Returns the channel to an address whose server must present this user's certificate. */
-  to({ address, user }: Pick<Instance, 'address' | 'user'>): Connection {
-    const place = `${address} ${user ?? ''}`
-    let connection = this.byPlace.get(place)
-    if (connection === undefined) {
-      connection = new Connection({ address, user }, this.ports)
-      connection.usedMs = this.clock.monotonicMs()
-      this.byPlace.set(place, connection)
+  to({ address, user }: Pick<Instance, 'address' | 'user'>): Channel {
+    const destination = `${address} ${user ?? ''}`
+    let channel = this.byDestination.get(destination)
+    if (channel === undefined) {
+      channel = new Channel({ address, user }, this.ports)
+      channel.usedMs = this.clock.monotonicMs()
+      this.byDestination.set(destination, channel)
     }
-    return connection
+    return channel
   }
 
   /** Closes idle channels. */
   sweep(nowMs: number): void {
-    for (const [place, connection] of this.byPlace) {
-      if (!connection.isIdle(nowMs)) continue
-      this.byPlace.delete(place)
-      connection.close()
+    for (const [destination, channel] of this.byDestination) {
+      if (!channel.isIdle(nowMs)) continue
+      this.byDestination.delete(destination)
+      channel.close()
     }
   }
 
   renew(): void {
-    for (const connection of this.byPlace.values()) connection.renew()
+    for (const channel of this.byDestination.values()) channel.renew()
   }
 
   close(): void {
-    for (const connection of this.byPlace.values()) connection.close()
-    this.byPlace.clear()
+    for (const channel of this.byDestination.values()) channel.close()
+    this.byDestination.clear()
   }
 }

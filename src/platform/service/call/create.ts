@@ -3,8 +3,8 @@
  * interceptors and starts the call.
  */
 import { NitroError, nearestName } from '../../../../base/index.ts'
-import { ambient } from '../ambient.ts'
-import type { Ambient } from '../ambient.ts'
+import { parentCall } from '../ambient.ts'
+import type { ParentCall } from '../ambient.ts'
 import type { BroadcastOptions, CallOptions, Delivery, PassingCall } from '../api.ts'
 import { sendToAll } from '../broadcast/sending.ts'
 import { queueHeader, topicsService } from '../broadcast/topic.ts'
@@ -17,68 +17,68 @@ import type { Description } from '../definition/describe.ts'
 import type { ClientOf } from '../definition/inference.ts'
 import type { Instances, ServiceSummary } from '../discovery/discovery.ts'
 import type { Headers } from '../wire/arrival.ts'
-import { Aborts } from './aborts.ts'
-import { decodeAnswer } from './answers.ts'
-import { Draws } from './balance.ts'
-import type { Calling, CallingOptions } from './calling.ts'
+import { AbortListeners } from './aborts.ts'
+import { decodeResponse } from './answers.ts'
+import { FastRandom } from './balance.ts'
+import type { Caller, CallerOptions } from './calling.ts'
 import { clientOf } from './client.ts'
-import type { EndpointTerms, TermedCalls } from './client.ts'
-import { Connections } from './connection.ts'
+import type { EndpointDefaults, EndpointInvoker } from './client.ts'
+import { ChannelPool } from './connection.ts'
 import { Deadlines } from './deadlines.ts'
 import { Directory } from './directory.ts'
 import type { Route } from './directory.ts'
 import type { ForwardedAnswer, ForwardedCall } from './forward.ts'
-import { PassedOn, headersOfForwarded } from './forwarding.ts'
-import { ManyAnswers } from './many-answers.ts'
-import { OneAnswer } from './one-answer.ts'
+import { ForwardingCall, headersOfForwarded } from './forwarding.ts'
+import { StreamingCall } from './many-answers.ts'
+import { UnaryCall } from './one-answer.ts'
 import { callRules, checkBroadcastOptions } from './options.ts'
 import { checkTimeout, headersOf, isMany } from './parcels.ts'
-import { passThrough, passThroughMany } from './plugins.ts'
-import type { Parcel, Request } from './request.ts'
+import { intercept, interceptStreaming } from './plugins.ts'
+import type { EncodedRequest, Request } from './request.ts'
 import type { CallerPorts } from './search.ts'
 import { attemptOnce } from './single-attempt.ts'
 
-const noTerms: EndpointTerms = { timeoutMs: undefined, isRepeatable: false }
+const noDefaults: EndpointDefaults = { timeoutMs: undefined, isIdempotent: false }
 const noOptions: CallOptions = {}
 /** How long a call to an unknown service waits for the list of services, to suggest a similar name. */
 const namesMs = 1_000
 /** Hints for a `ServiceNotFound` error. */
-interface Known {
+interface NotFoundHints {
   readonly names: readonly string[]
   readonly remark?: string | undefined
 }
-const nothingKnown: Known = { names: [] }
+const noHints: NotFoundHints = { names: [] }
 
 /** Creates an app's caller. It opens no connection or watch before the first call. Throws `InvalidArgument`. */
-export function createCalling(options: CallingOptions): Calling {
-  return new AppCalls(options)
+export function createCaller(options: CallerOptions): Caller {
+  return new AppCaller(options)
 }
 
-class AppCalls implements Calling, TermedCalls {
-  private readonly options: CallingOptions
+class AppCaller implements Caller, EndpointInvoker {
+  private readonly options: CallerOptions
   private readonly codecs: CodecTable
   private readonly directory: Directory
-  private readonly connections: Connections
+  private readonly channels: ChannelPool
   private readonly ports: CallerPorts
   private readonly closing = new AbortController()
 
-  constructor(options: CallingOptions) {
+  constructor(options: CallerOptions) {
     const { clock, scheduler, random, logger, metrics, dial, source } = options
     this.options = options
     this.codecs = codecTable(options.codecs)
-    this.connections = new Connections({ clock, dial, signal: this.closing.signal })
+    this.channels = new ChannelPool({ clock, dial, signal: this.closing.signal })
     this.directory = new Directory({
       scheduler,
       nowMs: () => clock.monotonicMs(),
-      connections: this.connections,
+      channels: this.channels,
       source,
     })
     this.ports = {
       clock,
       logger,
       metrics,
-      aborts: new Aborts(),
-      draws: new Draws(random),
+      aborts: new AbortListeners(),
+      random: new FastRandom(random),
       timeoutMs: checkTimeout(options.timeoutMs),
       deadlines: new Deadlines(clock, scheduler),
       notFound: (service) => this.notFound(service),
@@ -86,7 +86,7 @@ class AppCalls implements Calling, TermedCalls {
   }
 
   call(service: string, endpoint: string, input: unknown, options: CallOptions = noOptions): Promise<unknown> {
-    return this.ask(noTerms, service, endpoint, input, options)
+    return this.invoke(noDefaults, service, endpoint, input, options)
   }
 
   callMany(
@@ -95,7 +95,7 @@ class AppCalls implements Calling, TermedCalls {
     input: unknown,
     options: CallOptions = noOptions,
   ): AsyncIterable<unknown> {
-    return this.askMany(noTerms, service, endpoint, input, options)
+    return this.invokeStreaming(noDefaults, service, endpoint, input, options)
   }
 
   client<E extends Endpoints>(definition: Definition<E>, options: CallOptions = noOptions): ClientOf<E> {
@@ -103,19 +103,27 @@ class AppCalls implements Calling, TermedCalls {
     return clientOf(this, definition, options)
   }
 
-  ask(terms: EndpointTerms, service: string, endpoint: string, input: unknown, options: CallOptions): Promise<unknown> {
-    const around = aroundOf(options)
+  invoke(
+    defaults: EndpointDefaults,
+    service: string,
+    endpoint: string,
+    input: unknown,
+    options: CallOptions,
+  ): Promise<unknown> {
+    const parent = parentOf(options)
     const start = (headers?: Headers): Promise<unknown> =>
       new Promise((resolve, reject) => {
         callRules.check(options, 'a call')
         const route = this.routeTo(service, endpoint, options)
         const codec = this.codecs.toSend(options.contentType)
-        const parcel = this.parcel(terms, route, codec, input, options, around, headers)
-        const request = new OneAnswer(this.ports, route, parcel, options, codec, resolve, reject)
-        if (parcel.input === undefined) this.feed(request, codec, input, route)
+        const encodedRequest = this.encodedRequest(defaults, route, codec, input, options, parent, headers)
+        const request = new UnaryCall(this.ports, route, encodedRequest, options, codec, resolve, reject)
+        if (encodedRequest.input === undefined) this.feed(request, codec, input, route)
         request.begin()
       })
-    return this.options.around.length === 0 ? start() : this.pass(service, endpoint, input, options, around, start)
+    return this.options.interceptors.length === 0
+      ? start()
+      : this.pass(service, endpoint, input, options, parent, start)
   }
 
   /** Runs the call through the interceptors. */
@@ -124,56 +132,56 @@ class AppCalls implements Calling, TermedCalls {
     endpoint: string,
     input: unknown,
     options: CallOptions,
-    around: Ambient | undefined,
+    parent: ParentCall | undefined,
     start: (headers: Headers) => Promise<unknown>,
   ): Promise<unknown> {
-    const call = passingCall(this.routeTo(service, endpoint, options), input, options, around)
-    return passThrough(this.options.around, call, () => start(call.headers))
+    const call = passingCall(this.routeTo(service, endpoint, options), input, options, parent)
+    return intercept(this.options.interceptors, call, () => start(call.headers))
   }
 
-  askMany(
-    terms: EndpointTerms,
+  invokeStreaming(
+    defaults: EndpointDefaults,
     service: string,
     endpoint: string,
     input: unknown,
     options: CallOptions,
   ): AsyncIterable<unknown> {
-    const around = aroundOf(options)
-    const start = (headers?: Headers): ManyAnswers<unknown> => {
+    const parent = parentOf(options)
+    const start = (headers?: Headers): StreamingCall<unknown> => {
       callRules.check(options, 'a call')
       const route = this.routeTo(service, endpoint, options)
       const codec = this.codecs.toSend(options.contentType)
-      const parcel = this.parcel(terms, route, codec, input, options, around, headers, Infinity)
-      const read = (message: Uint8Array): unknown => decodeAnswer(codec, message, route)
-      const request = new ManyAnswers(this.ports, route, parcel, options, read)
-      if (parcel.input === undefined) this.feed(request, codec, input, route)
+      const encodedRequest = this.encodedRequest(defaults, route, codec, input, options, parent, headers, Infinity)
+      const read = (message: Uint8Array): unknown => decodeResponse(codec, message, route)
+      const request = new StreamingCall(this.ports, route, encodedRequest, options, read)
+      if (encodedRequest.input === undefined) this.feed(request, codec, input, route)
       return request
     }
-    const plugins = this.options.around
+    const plugins = this.options.interceptors
     if (plugins.length === 0) return start()
-    const call = passingCall(this.routeTo(service, endpoint, options), input, options, around)
-    return passThroughMany(plugins, call, () => start(call.headers))
+    const call = passingCall(this.routeTo(service, endpoint, options), input, options, parent)
+    return interceptStreaming(plugins, call, () => start(call.headers))
   }
 
-  private parcel(
-    terms: EndpointTerms,
+  private encodedRequest(
+    defaults: EndpointDefaults,
     route: Route,
     codec: Codec,
     input: unknown,
     options: CallOptions,
-    around: Ambient | undefined,
+    parent: ParentCall | undefined,
     headers: Headers | undefined,
     // Streaming calls may last for days, so they time out only if the caller or the definition sets a limit.
     standardMs = isMany(input) ? Infinity : this.ports.timeoutMs,
-  ): Parcel {
+  ): EncodedRequest {
     const { timeoutMs, idempotent, idempotencyKey } = options
     return {
       codec: codec.name,
-      headers: headers ?? headersOf(options.headers, around),
+      headers: headers ?? headersOf(options.headers, parent),
       input: isMany(input) ? undefined : this.checkSize(codec.encode(input, route.input)),
-      timeoutMs: timeoutMs === undefined ? (terms.timeoutMs ?? standardMs) : checkTimeout(timeoutMs),
-      isRepeatable: idempotencyKey !== undefined || (idempotent ?? terms.isRepeatable),
-      around,
+      timeoutMs: timeoutMs === undefined ? (defaults.timeoutMs ?? standardMs) : checkTimeout(timeoutMs),
+      isIdempotent: idempotencyKey !== undefined || (idempotent ?? defaults.isIdempotent),
+      parent,
     }
   }
 
@@ -197,52 +205,56 @@ class AppCalls implements Calling, TermedCalls {
   async forward(call: ForwardedCall): Promise<ForwardedAnswer> {
     const { service, endpoint, body, contentType, timeoutMs = Infinity } = call
     const isOne = body instanceof Uint8Array
-    const parcel: Parcel = {
+    const encodedRequest: EncodedRequest = {
       codec: this.codecs.toSend(contentType).name,
       headers: headersOfForwarded(call),
       input: isOne ? this.checkSize(body) : undefined,
       // If the caller sets no timeout, the service applies the endpoint's own.
       timeoutMs: checkTimeout(timeoutMs),
-      isRepeatable: call.idempotencyKey !== undefined || call.idempotent === true,
-      around: ambient(),
+      isIdempotent: call.idempotencyKey !== undefined || call.idempotent === true,
+      parent: parentCall(),
     }
-    const request = new PassedOn(this.ports, this.routeTo(service, endpoint, noOptions), parcel, call, (message) =>
-      message.slice(),
+    const request = new ForwardingCall(
+      this.ports,
+      this.routeTo(service, endpoint, noOptions),
+      encodedRequest,
+      call,
+      (message) => message.slice(),
     )
     if (!isOne) request.feed(body, (message) => this.checkSize(message as Uint8Array))
     return request.answer(contentType)
   }
 
   async broadcast(topic: string, message: unknown, options: BroadcastOptions): Promise<Delivery> {
-    const around = aroundOf(options)
+    const parent = parentOf(options)
     const start = async (headers?: Headers): Promise<Delivery> => {
       checkBroadcastOptions(options)
       const route = this.routeTo(topicsService, topic, noOptions)
       const codec = this.codecs.toSend(options.contentType)
-      const parcel = this.parcel(noTerms, route, codec, message, options, around, headers)
+      const encodedRequest = this.encodedRequest(noDefaults, route, codec, message, options, parent, headers)
       const { metrics } = this.ports
-      const delivery = await this.sendToTopic(route, codec, parcel, options)
+      const delivery = await this.sendToTopic(route, codec, encodedRequest, options)
       metrics?.add('nitrostate_service_messages_delivered_total', delivery.delivered)
       metrics?.add('nitrostate_service_messages_undelivered_total', delivery.failed)
       return delivery
     }
-    const plugins = this.options.around
+    const plugins = this.options.interceptors
     if (plugins.length === 0) return start()
-    const call = passingCall(this.routeTo(topicsService, topic, noOptions), message, options, around)
-    return (await passThrough(plugins, call, () => start(call.headers))) as Delivery
+    const call = passingCall(this.routeTo(topicsService, topic, noOptions), message, options, parent)
+    return (await intercept(plugins, call, () => start(call.headers))) as Delivery
   }
 
   private async sendToTopic(
     route: Route,
     codec: Codec,
-    { around, headers, input, timeoutMs }: Parcel,
+    { parent, headers, input, timeoutMs }: EncodedRequest,
     { signal }: BroadcastOptions,
   ): Promise<Delivery> {
     if (input === undefined) throw new NitroError('InvalidArgument', 'a broadcast has one message, not many')
     const { ports } = this
     const beganMs = ports.clock.monotonicMs()
-    const deadlineMs = Math.min(beganMs + timeoutMs, around?.deadlineMs ?? Infinity)
-    const signals = [signal ?? [], around?.signal ?? []].flat()
+    const deadlineMs = Math.min(beganMs + timeoutMs, parent?.deadlineMs ?? Infinity)
+    const signals = [signal ?? [], parent?.signal ?? []].flat()
     await this.directory.list(topicsService, Math.max(1, deadlineMs - beganMs))
     const checkSignals = (): void => signals.forEach((one) => one.throwIfAborted())
     checkSignals()
@@ -250,8 +262,8 @@ class AppCalls implements Calling, TermedCalls {
     const delivery = await sendToAll({
       to: route.service.callees.all,
       topic: endpoint,
-      draw: (bound) => ports.draws.below(bound),
-      tell: (callee, queue) =>
+      randomBelow: (bound) => ports.random.below(bound),
+      deliver: (callee, queue) =>
         attemptOnce(ports, callee, {
           head: {
             service,
@@ -263,7 +275,7 @@ class AppCalls implements Calling, TermedCalls {
           input,
           deadlineMs,
           signals,
-          read: (answer) => decodeAnswer(codec, answer, route) as Delivery,
+          read: (answer) => decodeResponse(codec, answer, route) as Delivery,
         }),
     })
     checkSignals()
@@ -284,13 +296,13 @@ class AppCalls implements Calling, TermedCalls {
 
   /** Builds the error for a service without instances. It suggests a similar name if the registry responds in time. */
   private async notFound(service: string): Promise<NitroError> {
-    const { names, remark } = await new Promise<Known>((resolve) => {
-      const timer = this.options.scheduler.after(namesMs, () => resolve(nothingKnown))
-      const told = (known: Known): void => {
+    const { names, remark } = await new Promise<NotFoundHints>((resolve) => {
+      const timer = this.options.scheduler.after(namesMs, () => resolve(noHints))
+      const done = (hints: NotFoundHints): void => {
         timer.cancel()
-        resolve(known)
+        resolve(hints)
       }
-      this.known().then(told, () => told(nothingKnown))
+      this.hints().then(done, () => done(noHints))
     })
     const nearest = nearestName(
       service,
@@ -303,13 +315,13 @@ class AppCalls implements Calling, TermedCalls {
     })
   }
 
-  private async known(): Promise<Known> {
+  private async hints(): Promise<NotFoundHints> {
     const source = await this.options.source()
     return { names: (await source.services()).map(({ name }) => name), remark: source.remark }
   }
 
   renewed(): void {
-    this.connections.renew()
+    this.channels.renew()
   }
 
   close(): Promise<void> {
@@ -317,14 +329,14 @@ class AppCalls implements Calling, TermedCalls {
     this.ports.deadlines.close(reason)
     this.directory.close(reason)
     this.closing.abort(reason)
-    this.connections.close()
+    this.channels.close()
     return Promise.resolve()
   }
 }
 
 /** Returns the call whose handler is making this call, unless this call is detached. */
-function aroundOf({ detached }: CallOptions): Ambient | undefined {
-  return detached === true ? undefined : ambient()
+function parentOf({ detached }: CallOptions): ParentCall | undefined {
+  return detached === true ? undefined : parentCall()
 }
 
 /** Builds the view of a call that interceptors get. Names are canonical. */
@@ -332,7 +344,7 @@ function passingCall(
   { input: { service, endpoint } }: Route,
   input: unknown,
   options: CallOptions,
-  around: Ambient | undefined,
+  parent: ParentCall | undefined,
 ): PassingCall & { readonly headers: Map<string, string> } {
-  return { service, endpoint, input, headers: new Map(headersOf(options.headers, around)) }
+  return { service, endpoint, input, headers: new Map(headersOf(options.headers, parent)) }
 }

@@ -10,30 +10,30 @@ const fineMs = 500
 const coarseMs = 10
 
 /** An item with a deadline. It is linked into one bucket from {@link Deadlines.add} until it expires or is removed. */
-export abstract class Due {
+export abstract class DeadlineEntry {
   /** Used only by {@link Deadlines}. */
-  moment: Moment | undefined = undefined
-  after: Due | undefined = undefined
-  before: Due | undefined = undefined
+  bucket: Bucket | undefined = undefined
+  after: DeadlineEntry | undefined = undefined
+  before: DeadlineEntry | undefined = undefined
 
   /** The deadline has passed. */
-  abstract late(): void
+  abstract expired(): void
   /** Cancels the item. */
   abstract stopped(reason: unknown): void
 }
 
-interface Moment {
+interface Bucket {
   readonly atMs: number
-  first: Due | undefined
+  first: DeadlineEntry | undefined
   timer: Timer | undefined
 }
 
 export class Deadlines {
   private readonly clock: Clock
   private readonly scheduler: Scheduler
-  private readonly moments = new Map<number, Moment>()
+  private readonly buckets = new Map<number, Bucket>()
   /** The most recently used bucket. Calls that start together usually share it. */
-  private latest: Moment = { atMs: Number.NaN, first: undefined, timer: undefined }
+  private latest: Bucket = { atMs: Number.NaN, first: undefined, timer: undefined }
 
   constructor(clock: Clock, scheduler: Scheduler) {
     this.clock = clock
@@ -41,67 +41,67 @@ export class Deadlines {
   }
 
   /** Calls `entry.expired()` at `deadlineMs` on the monotonic clock, or up to 10 ms later. Infinity never expires. */
-  add(due: Due, deadlineMs: number, nowMs: number): void {
+  add(entry: DeadlineEntry, deadlineMs: number, nowMs: number): void {
     const step = deadlineMs - nowMs > fineMs ? coarseMs : 1
     const atMs = Math.ceil(deadlineMs / step) * step
-    const moment = this.latest.atMs === atMs ? this.latest : this.momentAt(atMs, nowMs)
-    const { first } = moment
-    due.moment = moment
-    due.after = first
-    if (first !== undefined) first.before = due
-    moment.first = due
+    const bucket = this.latest.atMs === atMs ? this.latest : this.bucketAt(atMs, nowMs)
+    const { first } = bucket
+    entry.bucket = bucket
+    entry.after = first
+    if (first !== undefined) first.before = entry
+    bucket.first = entry
   }
 
-  remove(due: Due): void {
-    const { moment, before, after } = due
-    if (moment === undefined) return
-    if (before === undefined) moment.first = after
+  remove(entry: DeadlineEntry): void {
+    const { bucket, before, after } = entry
+    if (bucket === undefined) return
+    if (before === undefined) bucket.first = after
     else before.after = after
     if (after !== undefined) after.before = before
-    due.moment = undefined
-    due.before = undefined
-    due.after = undefined
+    entry.bucket = undefined
+    entry.before = undefined
+    entry.after = undefined
   }
 
-  private momentAt(atMs: number, nowMs: number): Moment {
-    let moment = this.moments.get(atMs)
-    if (moment === undefined) {
-      moment = { atMs, first: undefined, timer: undefined }
-      this.moments.set(atMs, moment)
-      if (atMs !== Infinity) this.plan(moment, nowMs)
+  private bucketAt(atMs: number, nowMs: number): Bucket {
+    let bucket = this.buckets.get(atMs)
+    if (bucket === undefined) {
+      bucket = { atMs, first: undefined, timer: undefined }
+      this.buckets.set(atMs, bucket)
+      if (atMs !== Infinity) this.plan(bucket, nowMs)
     }
-    this.latest = moment
-    return moment
+    this.latest = bucket
+    return bucket
   }
 
-  private plan(moment: Moment, nowMs: number): void {
-    const delayMs = Math.min(Math.max(0, moment.atMs - nowMs), timerMsMax)
-    moment.timer = this.scheduler.after(delayMs, () => {
+  private plan(bucket: Bucket, nowMs: number): void {
+    const delayMs = Math.min(Math.max(0, bucket.atMs - nowMs), timerMsMax)
+    bucket.timer = this.scheduler.after(delayMs, () => {
       const nowMs = this.clock.monotonicMs()
-      if (nowMs < moment.atMs) return this.plan(moment, nowMs)
-      this.forget(moment)
-      this.empty(moment, (due) => due.late())
+      if (nowMs < bucket.atMs) return this.plan(bucket, nowMs)
+      this.forget(bucket)
+      this.empty(bucket, (entry) => entry.expired())
     })
   }
 
-  private forget(moment: Moment): void {
-    this.moments.delete(moment.atMs)
-    if (this.latest === moment) this.latest = { atMs: Number.NaN, first: undefined, timer: undefined }
+  private forget(bucket: Bucket): void {
+    this.buckets.delete(bucket.atMs)
+    if (this.latest === bucket) this.latest = { atMs: Number.NaN, first: undefined, timer: undefined }
   }
 
-  private empty(moment: Moment, run: (due: Due) => void): void {
-    for (let due = moment.first; due !== undefined; due = moment.first) {
-      this.remove(due)
-      run(due)
+  private empty(bucket: Bucket, run: (entry: DeadlineEntry) => void): void {
+    for (let entry = bucket.first; entry !== undefined; entry = bucket.first) {
+      this.remove(entry)
+      run(entry)
     }
   }
 
   /** Stops everything that has not ended, and all timers. */
   close(reason: unknown): void {
-    for (const moment of this.moments.values()) {
-      moment.timer?.cancel()
-      this.forget(moment)
-      this.empty(moment, (due) => due.stopped(reason))
+    for (const bucket of this.buckets.values()) {
+      bucket.timer?.cancel()
+      this.forget(bucket)
+      this.empty(bucket, (entry) => entry.stopped(reason))
     }
   }
 }

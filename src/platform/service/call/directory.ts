@@ -6,10 +6,10 @@ import { NitroError, asNitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Scheduler, Timer } from '../../../../base/index.ts'
 import type { MessagePlace } from '../codecs/codec.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
-import type { Following, Instances, Source } from '../discovery/discovery.ts'
-import { instanceAt, listed } from '../discovery/fixed.ts'
+import type { InstanceWatch, Instances, Source } from '../discovery/discovery.ts'
+import { instanceAt, staticSource } from '../discovery/fixed.ts'
 import { Callees } from './callees.ts'
-import type { Connections } from './connection.ts'
+import type { ChannelPool } from './connection.ts'
 
 const sweepMs = 30_000
 const idleMs = 600_000
@@ -36,7 +36,7 @@ export interface InstanceWaiter {
 interface DirectoryPorts {
   readonly scheduler: Scheduler
   readonly nowMs: () => number
-  readonly connections: Connections
+  readonly channels: ChannelPool
   readonly source: () => Promise<Source>
 }
 
@@ -52,9 +52,9 @@ class Service {
   private readonly ports: DirectoryPorts
   private readonly routes = new Map<string, Route>()
   private readonly waiters = new Set<InstanceWaiter>()
-  private following: Following | undefined
+  private following: InstanceWatch | undefined
   /** A token for the current watch, used to ignore the results of an earlier one. */
-  private opening: object | undefined
+  private watchToken: object | undefined
   /** Whether `callees` reflects a list from the discovery source. */
   private isKnown = false
   private poll: Timer | undefined
@@ -62,7 +62,7 @@ class Service {
   constructor(name: string, ports: DirectoryPorts) {
     this.name = name
     this.ports = ports
-    this.callees = new Callees(ports.connections)
+    this.callees = new Callees(ports.channels)
     this.callees.onChange = () => this.wake()
   }
 
@@ -83,28 +83,28 @@ class Service {
 
   /** The current instance list, or undefined until the source has responded. The first access starts the watch. */
   get listed(): Instances | undefined {
-    if (this.opening === undefined) this.open()
+    if (this.watchToken === undefined) this.open()
     return this.isKnown ? this.following?.now : undefined
   }
 
   private open(): void {
-    const opening = {}
-    this.opening = opening
-    this.follow(opening).catch((error: unknown) => {
-      if (this.opening !== opening) return
+    const watchToken = {}
+    this.watchToken = watchToken
+    this.follow(watchToken).catch((error: unknown) => {
+      if (this.watchToken !== watchToken) return
       this.end()
       const reason = asNitroError(error)
       for (const waiter of this.takeWaiters()) waiter.stopped(reason)
     })
   }
 
-  private async follow(opening: object): Promise<void> {
+  private async follow(watchToken: object): Promise<void> {
     const source = await this.ports.source()
-    if (this.opening !== opening) return
+    if (this.watchToken !== watchToken) return
     const following = source.follow(this.name, () => this.changed())
     this.following = following
     await following.first
-    if (this.opening === opening) this.changed()
+    if (this.watchToken === watchToken) this.changed()
   }
 
   private changed(): void {
@@ -142,8 +142,8 @@ class Service {
   }
 
   isIdle(nowMs: number): boolean {
-    const patienceMs = this.callees.all.length === 0 ? emptyIdleMs : idleMs
-    return this.waiters.size === 0 && nowMs - this.usedMs > patienceMs
+    const idleMsMax = this.callees.all.length === 0 ? emptyIdleMs : idleMs
+    return this.waiters.size === 0 && nowMs - this.usedMs > idleMsMax
   }
 
   close(reason: unknown): void {
@@ -157,7 +157,7 @@ class Service {
   end(): void {
     this.following?.close()
     this.following = undefined
-    this.opening = undefined
+    this.watchToken = undefined
     this.isKnown = false
     this.callees.close()
   }
@@ -187,7 +187,7 @@ export class Directory {
     return this.add(
       place,
       `${address} ${name}`,
-      { ...this.ports, source: () => Promise.resolve(listed(() => [instanceAt(name, address)])) },
+      { ...this.ports, source: () => Promise.resolve(staticSource(() => [instanceAt(name, address)])) },
       name,
     )
   }
@@ -239,7 +239,7 @@ export class Directory {
       service.end()
       this.byTyped.delete(typed)
     }
-    this.ports.connections.sweep(nowMs)
+    this.ports.channels.sweep(nowMs)
     this.timer = this.ports.scheduler.after(sweepMs, () => this.sweep())
   }
 

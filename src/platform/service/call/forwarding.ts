@@ -1,7 +1,7 @@
 /** Implements `app.forward()`, which relays a service call and its responses as opaque bytes. */
 import type { Headers } from '../wire/arrival.ts'
 import type { ForwardedAnswer, ForwardedCall } from './forward.ts'
-import { ManyAnswers } from './many-answers.ts'
+import { StreamingCall } from './many-answers.ts'
 import { headersOf } from './parcels.ts'
 
 const noHeaders: Headers = new Map()
@@ -17,7 +17,7 @@ export function headersOfForwarded({ headers, token, onBehalfOf }: ForwardedCall
 }
 
 /** A forwarded call. Whether its response is unary or streamed is known only when the first message arrives. */
-export class PassedOn extends ManyAnswers<Uint8Array> {
+export class ForwardingCall extends StreamingCall<Uint8Array> {
   /** The headers of a unary response. Undefined for a streamed one. */
   private replied: Headers | undefined = undefined
 
@@ -32,12 +32,12 @@ export class PassedOn extends ManyAnswers<Uint8Array> {
     if (this.replied !== undefined && first.done !== true) {
       return { contentType, headers: this.replied, body: first.value }
     }
-    return { contentType, headers: noHeaders, body: from(first, this) }
+    return { contentType, headers: noHeaders, body: prepend(first, this) }
   }
 }
 
 /** Prepends an item that was already read to the rest of its iterator. */
-function from<T>(first: IteratorResult<T>, rest: AsyncIterableIterator<T>): AsyncIterableIterator<T> {
+function prepend<T>(first: IteratorResult<T>, rest: AsyncIterableIterator<T>): AsyncIterableIterator<T> {
   let taken: IteratorResult<T> | undefined = first
   return {
     next() {

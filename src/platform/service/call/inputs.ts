@@ -1,18 +1,18 @@
 /** Sends the input stream of a client-streaming call, and buffers its beginning so that the call can be retried. */
-import type { Outgoing } from '../wire/line.ts'
+import type { CallHandle } from '../wire/line.ts'
 
 /** How many bytes of input are buffered for a retry, until the first response arrives. */
-const keptBytesMax = 64 * 1024
+const replayBytesMax = 64 * 1024
 
 /** Pulls inputs from the caller's iterable as fast as flow control allows. */
-export class Inputs {
+export class InputSender {
   private readonly from: AsyncIterator<unknown>
   private readonly encode: (input: unknown) => Uint8Array
   private readonly onError: (error: unknown) => void
-  private outgoing: Outgoing | undefined
+  private outgoing: CallHandle | undefined
   /** The messages sent so far. Undefined once they exceed the limit or a response has arrived. */
-  private kept: Uint8Array[] | undefined = []
-  private keptBytes = 0
+  private replayBuffer: Uint8Array[] | undefined = []
+  private replayBytes = 0
   private isEnded = false
   private isStopped = false
   private resume: (() => void) | undefined
@@ -29,8 +29,8 @@ export class Inputs {
   }
 
   /** Whether everything that was sent can be sent again. */
-  get canRepeat(): boolean {
-    return this.kept !== undefined
+  get canReplay(): boolean {
+    return this.replayBuffer !== undefined
   }
 
   /**
@@ -42,10 +42,10 @@ export class Inputs {
   }
 
   /** Replays the buffered messages on a new attempt, and resumes reading. */
-  attach(outgoing: Outgoing): void {
+  attach(outgoing: CallHandle): void {
     this.outgoing = outgoing
     // The buffer is smaller than a call's initial credit, so there is no need to wait.
-    for (const input of this.kept ?? []) void outgoing.send(input)
+    for (const input of this.replayBuffer ?? []) void outgoing.send(input)
     if (this.isEnded) outgoing.end()
     this.resume?.()
   }
@@ -57,7 +57,7 @@ export class Inputs {
 
   /** Drops the buffer, because a call that has received a response is never retried. */
   forget(): void {
-    this.kept = undefined
+    this.replayBuffer = undefined
   }
 
   private async pump(): Promise<void> {
@@ -78,11 +78,11 @@ export class Inputs {
   }
 
   private keep(bytes: Uint8Array): void {
-    if (this.kept === undefined) return
-    this.kept.push(bytes)
-    this.keptBytes += bytes.length
+    if (this.replayBuffer === undefined) return
+    this.replayBuffer.push(bytes)
+    this.replayBytes += bytes.length
     // While detached, keep the buffer even above the limit: the last message has not been sent yet.
-    if (this.keptBytes > keptBytesMax && this.outgoing !== undefined) this.kept = undefined
+    if (this.replayBytes > replayBytesMax && this.outgoing !== undefined) this.replayBuffer = undefined
   }
 
   /** Stops sending, and calls `return()` on the iterator so that it can clean up. */

@@ -2,21 +2,27 @@
  * An outgoing service call with streamed responses, as a single-use async iterator. The call is sent on the first
  * `next()`.
  */
-import { AnswerQueue } from './answers.ts'
+import { ResponseQueue } from './answers.ts'
 import type { Route } from './directory.ts'
 import { Request } from './request.ts'
-import type { Parcel } from './request.ts'
-import type { CallerPorts, Choice } from './search.ts'
+import type { EncodedRequest } from './request.ts'
+import type { CallerPorts, SearchOptions } from './search.ts'
 
-export class ManyAnswers<T> extends Request implements AsyncIterableIterator<T> {
+export class StreamingCall<T> extends Request implements AsyncIterableIterator<T> {
   private readonly read: (message: Uint8Array) => T
-  private readonly queue = new AnswerQueue<T>((bytes) => this.outgoing?.consumed(bytes))
+  private readonly queue = new ResponseQueue<T>((bytes) => this.outgoing?.consumed(bytes))
   private hasBegun = false
   private hasLeft = false
 
   /** `read` converts a message to an item. The bytes are valid only until it returns. */
-  constructor(ports: CallerPorts, route: Route, parcel: Parcel, options: Choice, read: (message: Uint8Array) => T) {
-    super(ports, route, parcel, options)
+  constructor(
+    ports: CallerPorts,
+    route: Route,
+    request: EncodedRequest,
+    options: SearchOptions,
+    read: (message: Uint8Array) => T,
+  ) {
+    super(ports, route, request, options)
     this.read = read
   }
 

@@ -2,13 +2,13 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'
-import { decodeAnswer } from './answers.ts'
+import { decodeResponse } from './answers.ts'
 import type { Route } from './directory.ts'
 import { Request } from './request.ts'
-import type { Parcel } from './request.ts'
+import type { EncodedRequest } from './request.ts'
 import type { CallerPorts } from './search.ts'
 
-export class OneAnswer extends Request {
+export class UnaryCall extends Request {
   private readonly codec: Codec
   private readonly resolve: (value: unknown) => void
   private readonly reject: (error: unknown) => void
@@ -16,13 +16,13 @@ export class OneAnswer extends Request {
   constructor(
     ports: CallerPorts,
     route: Route,
-    parcel: Parcel,
+    request: EncodedRequest,
     options: CallOptions,
     codec: Codec,
     resolve: (value: unknown) => void,
     reject: (error: unknown) => void,
   ) {
-    super(ports, route, parcel, options)
+    super(ports, route, request, options)
     this.codec = codec
     this.resolve = resolve
     this.reject = reject
@@ -30,7 +30,7 @@ export class OneAnswer extends Request {
 
   protected answered(message: Uint8Array): void {
     try {
-      this.resolve(decodeAnswer(this.codec, message, this.route))
+      this.resolve(decodeResponse(this.codec, message, this.route))
     } catch (error) {
       this.reject(error)
     }

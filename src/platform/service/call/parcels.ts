@@ -1,6 +1,6 @@
 /** Derives the headers, timeout and streaming mode of an outgoing service call from the caller's arguments. */
 import { NitroError, timerMsMax } from '../../../../base/index.ts'
-import type { Ambient } from '../ambient.ts'
+import type { ParentCall } from '../ambient.ts'
 import type { Headers } from '../wire/arrival.ts'
 
 const noHeaders: Headers = new Map()
@@ -8,9 +8,9 @@ const noHeaders: Headers = new Map()
 /** Builds the request headers. The parent call's `traceparent` is propagated unless the caller sets one. */
 export function headersOf(
   given: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined,
-  around: Ambient | undefined,
+  parent: ParentCall | undefined,
 ): Headers {
-  const traceparent = around?.traceparent
+  const traceparent = parent?.traceparent
   if (given === undefined && traceparent === undefined) return noHeaders
   const headers = new Map<string, string>()
   if (traceparent !== undefined) headers.set('traceparent', traceparent)

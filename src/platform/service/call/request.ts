@@ -3,21 +3,21 @@
  * fails it at its deadline. The fast path allocates no promise or timer per call.
  */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
-import type { Ambient } from '../ambient.ts'
+import type { ParentCall } from '../ambient.ts'
 import type { Headers } from '../wire/arrival.ts'
-import type { AnswerTaker, Line, Outgoing } from '../wire/line.ts'
+import type { ResponseListener, RpcConnection, CallHandle } from '../wire/line.ts'
 import type { Abortable } from './aborts.ts'
 import type { Callee } from './callees.ts'
 import type { Route } from './directory.ts'
-import { Inputs } from './inputs.ts'
-import { isUnwell, whereAgain } from './repeating.ts'
-import { Search } from './search.ts'
-import type { CallerPorts, Choice } from './search.ts'
+import { InputSender } from './inputs.ts'
+import { isInstanceFailure, retryScope } from './repeating.ts'
+import { InstanceSearch } from './search.ts'
+import type { CallerPorts, SearchOptions } from './search.ts'
 
 const attemptsMax = 3
 
 /** The encoded input of a call, and the parameters that all its attempts share. */
-export interface Parcel {
+export interface EncodedRequest {
   readonly codec: string
   readonly headers: Headers
   /** The input message, or undefined if inputs are streamed. */
@@ -25,15 +25,15 @@ export interface Parcel {
   /** Infinity for a call that may go on for ever. */
   readonly timeoutMs: number
   /** The call may run twice. */
-  readonly isRepeatable: boolean
+  readonly isIdempotent: boolean
   /** The call in whose handler this one is made, unless it is detached. */
-  readonly around: Ambient | undefined
+  readonly parent: ParentCall | undefined
 }
 
-export abstract class Request extends Search implements AnswerTaker, Abortable {
-  protected outgoing: Outgoing | undefined = undefined
-  private inputs: Inputs | undefined = undefined
-  private readonly parcel: Parcel
+export abstract class Request extends InstanceSearch implements ResponseListener, Abortable {
+  protected outgoing: CallHandle | undefined = undefined
+  private inputs: InputSender | undefined = undefined
+  private readonly request: EncodedRequest
   private deadlineMs = Infinity
   private beganMs = 0
   private sentMs = 0
@@ -41,9 +41,9 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
   private isAnswered = false
   private mayHaveRun = false
 
-  constructor(ports: CallerPorts, route: Route, parcel: Parcel, options: Choice) {
+  constructor(ports: CallerPorts, route: Route, request: EncodedRequest, options: SearchOptions) {
     super(ports, route, options)
-    this.parcel = parcel
+    this.request = request
   }
 
   /** Called with a unary response. */
@@ -54,54 +54,54 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
 
   /** Sets the input stream. Must be called before `begin`. */
   feed(inputs: AsyncIterable<unknown>, encode: (input: unknown) => Uint8Array): void {
-    this.inputs = new Inputs(inputs, encode, (error) => this.stopped(error))
+    this.inputs = new InputSender(inputs, encode, (error) => this.stopped(error))
   }
 
   begin(): void {
     const { clock, aborts, deadlines } = this.ports
     const { signal } = this.options
-    const { around, timeoutMs } = this.parcel
+    const { parent, timeoutMs } = this.request
     const nowMs = clock.monotonicMs()
     this.beganMs = nowMs
     this.deadlineMs = nowMs + timeoutMs
-    if (around !== undefined) {
-      this.deadlineMs = Math.min(this.deadlineMs, around.deadlineMs)
-      if (around.signal.aborted) return this.stopped(around.signal.reason)
-      aborts.join(around.signal, this)
+    if (parent !== undefined) {
+      this.deadlineMs = Math.min(this.deadlineMs, parent.deadlineMs)
+      if (parent.signal.aborted) return this.stopped(parent.signal.reason)
+      aborts.join(parent.signal, this)
     }
     if (signal !== undefined) {
       if (signal.aborted) return this.stopped(signal.reason)
       aborts.join(signal, this)
     }
-    if (this.deadlineMs <= nowMs) return this.late()
+    if (this.deadlineMs <= nowMs) return this.expired()
     // A call without a deadline must still find an instance within the app's timeout.
     const isBounded = this.deadlineMs !== Infinity || this.options.wait === true
     deadlines.add(this, isBounded ? this.deadlineMs : nowMs + this.ports.timeoutMs, nowMs)
     const { service } = this.route
     service.usedMs = nowMs
-    service.callees.begun()
+    service.callees.callStarted()
     this.inputs?.begin()
     this.attempt(nowMs)
   }
 
-  protected send(callee: Callee, line: Line, nowMs: number): void {
-    const { route, parcel, deadlineMs } = this
+  protected send(callee: Callee, connection: RpcConnection, nowMs: number): void {
+    const { route, request, deadlineMs } = this
     this.callee = callee
     callee.calls++
-    if (callee.askedMs === 0) callee.askedMs = nowMs
-    callee.connection.calls++
+    if (callee.waitingSinceMs === 0) callee.waitingSinceMs = nowMs
+    callee.channel.calls++
     this.sentMs = nowMs
     this.attempts++
     const head = {
       service: route.input.service,
       endpoint: route.input.endpoint,
-      codec: parcel.codec,
-      headers: parcel.headers,
+      codec: request.codec,
+      headers: request.headers,
       timeoutMs: deadlineMs === Infinity ? undefined : Math.max(1, Math.ceil(deadlineMs - nowMs)),
       idempotencyKey: this.options.idempotencyKey,
     }
     try {
-      this.outgoing = line.call(head, parcel.input, this)
+      this.outgoing = connection.call(head, request.input, this)
     } catch (error) {
       return this.failed(asNitroError(error))
     }
@@ -112,8 +112,8 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
   private release(nowMs: number): Callee {
     const callee = this.callee as Callee
     callee.calls--
-    callee.connection.calls--
-    callee.connection.usedMs = nowMs
+    callee.channel.calls--
+    callee.channel.usedMs = nowMs
     this.outgoing = undefined
     this.inputs?.detach()
     return callee
@@ -149,37 +149,37 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
     if (this.isOver) return
     const nowMs = this.ports.clock.monotonicMs()
     const callee = this.release(nowMs)
-    const isLeaving = callee.connection.isLeaving && error.executed === 'no'
-    if (!isUnwell(error)) callee.answered(nowMs - this.sentMs, nowMs)
-    else if (!isLeaving && (error.code !== 'ConnectionClosed' || callee.isNewLoss())) this.blame(callee, nowMs)
+    const isDraining = callee.channel.isDraining && error.executed === 'no'
+    if (!isInstanceFailure(error)) callee.answered(nowMs - this.sentMs, nowMs)
+    else if (!isDraining && (error.code !== 'ConnectionClosed' || callee.isNewLoss())) this.recordFailure(callee, nowMs)
     if (error.executed !== 'no') this.mayHaveRun = true
     this.lastError = error
-    if (!this.mayRepeat(error, callee, isLeaving, nowMs)) return this.fail(error, nowMs)
+    if (!this.mayRetry(error, callee, isDraining, nowMs)) return this.fail(error, nowMs)
     this.ports.metrics?.add('nitrostate_service_calls_repeated_total')
     this.attempt(nowMs)
   }
 
-  private blame(callee: Callee, nowMs: number): void {
+  private recordFailure(callee: Callee, nowMs: number): void {
     if (!this.route.service.callees.failed(callee, nowMs)) return
     const { service, address } = callee.instance
     this.ports.metrics?.add('nitrostate_service_instances_ejected_total')
     this.ports.logger.warn({ service, address }, 'an instance keeps failing and is temporarily ejected')
   }
 
-  private mayRepeat(error: NitroError, callee: Callee, isLeaving: boolean, nowMs: number): boolean {
-    if (this.isAnswered || this.inputs?.canRepeat === false) return false
-    const again = whereAgain(error, this.parcel.isRepeatable)
+  private mayRetry(error: NitroError, callee: Callee, isDraining: boolean, nowMs: number): boolean {
+    if (this.isAnswered || this.inputs?.canReplay === false) return false
+    const again = retryScope(error, this.request.isIdempotent)
     if (again === 'nowhere') return false
     this.avoid(callee)
     this.isOnlyElsewhere = again === 'elsewhere'
     // A draining instance rejects a call only once. That adds no load and is no failure, so it is exempt from the retry
     // budget.
-    if (isLeaving) return true
-    return this.attempts < attemptsMax && this.route.service.callees.mayRepeat(nowMs)
+    if (isDraining) return true
+    return this.attempts < attemptsMax && this.route.service.callees.takeRetry(nowMs)
   }
 
   /** The deadline has passed. */
-  late(): void {
+  expired(): void {
     if (this.isOver) return
     const nowMs = this.ports.clock.monotonicMs()
     const { outgoing, route, deadlineMs } = this
@@ -188,7 +188,7 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
       if (deadlineMs > nowMs) return this.ports.deadlines.add(this, deadlineMs, nowMs)
       outgoing.cancel()
       this.mayHaveRun = true
-      this.blame(this.release(nowMs), nowMs)
+      this.recordFailure(this.release(nowMs), nowMs)
     }
     if (this.mayHaveRun) {
       const afterMs = Math.round(nowMs - this.beganMs)
@@ -224,10 +224,10 @@ export abstract class Request extends Search implements AnswerTaker, Abortable {
 
   private finish(nowMs: number): void {
     const { ports, options } = this
-    const { around } = this.parcel
+    const { parent } = this.request
     this.isOver = true
     ports.deadlines.remove(this)
-    if (around !== undefined) ports.aborts.leave(around.signal, this)
+    if (parent !== undefined) ports.aborts.leave(parent.signal, this)
     if (options.signal !== undefined) ports.aborts.leave(options.signal, this)
     this.leave()
     this.inputs?.stop()

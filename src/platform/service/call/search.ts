@@ -12,14 +12,14 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Clock, Logger, Metrics } from '../../../../base/index.ts'
 import type { CallOptions } from '../api.ts'
-import type { Line } from '../wire/line.ts'
-import type { Aborts } from './aborts.ts'
+import type { RpcConnection } from '../wire/line.ts'
+import type { AbortListeners } from './aborts.ts'
 import { byLoad, choose } from './balance.ts'
-import type { Draws } from './balance.ts'
+import type { FastRandom } from './balance.ts'
 import type { Callee } from './callees.ts'
-import { leavingMs } from './connection.ts'
-import type { LineWaiter } from './connection.ts'
-import { Due } from './deadlines.ts'
+import { replacementWaitMs } from './connection.ts'
+import type { ConnectionWaiter } from './connection.ts'
+import { DeadlineEntry } from './deadlines.ts'
 import type { Deadlines } from './deadlines.ts'
 import type { InstanceWaiter, Route } from './directory.ts'
 
@@ -27,8 +27,8 @@ import type { InstanceWaiter, Route } from './directory.ts'
 export interface CallerPorts {
   readonly clock: Clock
   readonly deadlines: Deadlines
-  readonly aborts: Aborts
-  readonly draws: Draws
+  readonly aborts: AbortListeners
+  readonly random: FastRandom
   /** For how long a call without a deadline may look for an instance. */
   readonly timeoutMs: number
   readonly logger: Logger
@@ -38,9 +38,9 @@ export interface CallerPorts {
 }
 
 /** The call options that control instance selection, cancellation and deduplication. */
-export type Choice = Pick<CallOptions, 'signal' | 'wait' | 'where' | 'balance' | 'idempotencyKey'>
+export type SearchOptions = Pick<CallOptions, 'signal' | 'wait' | 'where' | 'balance' | 'idempotencyKey'>
 
-export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
+export abstract class InstanceSearch extends DeadlineEntry implements ConnectionWaiter, InstanceWaiter {
   protected isOver = false
   protected callee: Callee | undefined = undefined
   protected lastError: NitroError | undefined = undefined
@@ -48,21 +48,21 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
   protected isOnlyElsewhere = false
   protected readonly ports: CallerPorts
   protected readonly route: Route
-  protected readonly options: Choice
+  protected readonly options: SearchOptions
   /** Instances that have failed this call. */
   private avoided: Callee[] | undefined = undefined
   private isWaiting = false
   /** When to stop waiting for the replacements of draining instances. */
-  private patienceEndsMs = 0
+  private giveUpAtMs = 0
 
-  constructor(ports: CallerPorts, route: Route, options: Choice) {
+  constructor(ports: CallerPorts, route: Route, options: SearchOptions) {
     super()
     this.ports = ports
     this.route = route
     this.options = options
   }
 
-  protected abstract send(callee: Callee, line: Line, nowMs: number): void
+  protected abstract send(callee: Callee, connection: RpcConnection, nowMs: number): void
   /** Fails the call with a NitroError. */
   protected abstract fail(error: NitroError, nowMs: number): void
 
@@ -71,11 +71,11 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     try {
       const ready = this.route.service.callees.ready(nowMs)
       const isPlain = where === undefined && balance === undefined && this.avoided === undefined
-      const callee = isPlain ? byLoad(ready, this.ports.draws, nowMs) : this.chooseFrom(ready, nowMs)
+      const callee = isPlain ? byLoad(ready, this.ports.random, nowMs) : this.chooseFrom(ready, nowMs)
       if (callee === undefined) return this.seek(nowMs)
-      const { line } = callee.connection
-      if (line === undefined) this.reach(callee, ready, nowMs)
-      else this.send(callee, line, nowMs)
+      const { connection } = callee.channel
+      if (connection === undefined) this.reach(callee, ready, nowMs)
+      else this.send(callee, connection, nowMs)
     } catch (error) {
       // The caller's own functions may throw.
       this.stopped(error)
@@ -84,11 +84,11 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
 
   private chooseFrom(from: readonly Callee[], nowMs: number): Callee | undefined {
     const { ports, route, options } = this
-    return choose(this.fitting(from), options.balance, route.service.callees, ports.draws, nowMs)
+    return choose(this.eligible(from), options.balance, route.service.callees, ports.random, nowMs)
   }
 
   /** Returns the instances that match `where` and have not already failed this call. */
-  private fitting(from: readonly Callee[]): readonly Callee[] {
+  private eligible(from: readonly Callee[]): readonly Callee[] {
     const { avoided } = this
     const { where } = this.options
     return from.filter(
@@ -103,15 +103,15 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
   private reach(callee: Callee, ready: readonly Callee[], nowMs: number): void {
     const { balance } = this.options
     if (balance === undefined || balance === 'load') {
-      const connected = this.fitting(ready).filter(({ connection }) => connection.line !== undefined)
-      const other = byLoad(connected, this.ports.draws, nowMs)
-      if (other?.connection.line !== undefined) {
-        callee.connection.dial()
-        return this.send(other, other.connection.line, nowMs)
+      const connected = this.eligible(ready).filter(({ channel }) => channel.connection !== undefined)
+      const other = byLoad(connected, this.ports.random, nowMs)
+      if (other?.channel.connection !== undefined) {
+        callee.channel.dial()
+        return this.send(other, other.channel.connection, nowMs)
       }
     }
     this.callee = callee
-    callee.connection.wait(this)
+    callee.channel.wait(this)
   }
 
   /** Called when the awaited connection is established. */
@@ -119,9 +119,9 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     if (this.isOver) return
     const nowMs = this.ports.clock.monotonicMs()
     const callee = this.callee as Callee
-    const { line } = callee.connection
-    if (line === undefined) this.attempt(nowMs)
-    else this.send(callee, line, nowMs)
+    const { connection } = callee.channel
+    if (connection === undefined) this.attempt(nowMs)
+    else this.send(callee, connection, nowMs)
   }
 
   notConnected(error: NitroError): void {
@@ -145,32 +145,32 @@ export abstract class Search extends Due implements LineWaiter, InstanceWaiter {
     const allowed = where === undefined ? all : all.filter(({ instance }) => where(instance))
     if (allowed.length === 0) return wait === true ? this.wait() : this.notFound(all.length > 0)
     const callee = this.chooseFrom(
-      allowed.filter(({ connection }) => !connection.isLeaving),
+      allowed.filter(({ channel }) => !channel.isDraining),
       nowMs,
     )
     if (callee !== undefined) {
-      const { line } = callee.connection
-      if (line !== undefined) return this.send(callee, line, nowMs)
+      const { connection } = callee.channel
+      if (connection !== undefined) return this.send(callee, connection, nowMs)
       this.callee = callee
-      return callee.connection.wait(this)
+      return callee.channel.wait(this)
     }
-    this.goOn(allowed, nowMs)
+    this.restartOrFail(allowed, nowMs)
   }
 
   /**
    * Handles the case that all instances have been tried: starts over after a delay if that may help, and otherwise
    * fails.
    */
-  private goOn(allowed: readonly Callee[], nowMs: number): void {
+  private restartOrFail(allowed: readonly Callee[], nowMs: number): void {
     const { lastError } = this
     if (lastError !== undefined && this.isOnlyElsewhere) return this.fail(lastError, nowMs)
     this.avoided = undefined
-    const isReachable = allowed.some(({ connection }) => !connection.isOut)
-    const isLeaving = allowed.some(({ connection }) => connection.isLeaving)
+    const isReachable = allowed.some(({ channel }) => !channel.isDown)
+    const isDraining = allowed.some(({ channel }) => channel.isDraining)
     // While instances are being replaced, the list may be out of date.
-    const isOld = nowMs - this.route.service.changedMs > leavingMs
-    if ((isLeaving || !isOld) && this.patienceEndsMs === 0) this.patienceEndsMs = nowMs + leavingMs
-    if (this.options.wait === true || isReachable || nowMs < this.patienceEndsMs) return this.wait()
+    const isOld = nowMs - this.route.service.changedMs > replacementWaitMs
+    if ((isDraining || !isOld) && this.giveUpAtMs === 0) this.giveUpAtMs = nowMs + replacementWaitMs
+    if (this.options.wait === true || isReachable || nowMs < this.giveUpAtMs) return this.wait()
     const message = `no instance of ${this.route.service.name} can be reached`
     this.fail(lastError ?? new NitroError('Unavailable', message), nowMs)
   }

@@ -1,11 +1,11 @@
 /** Sends a unary service call to one specific instance, without retries. Broadcasts use it to reach each subscriber. */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
 import type { CallHead } from '../wire/arrival.ts'
-import type { AnswerTaker, Outgoing } from '../wire/line.ts'
+import type { ResponseListener, CallHandle } from '../wire/line.ts'
 import type { Abortable } from './aborts.ts'
 import type { Callee } from './callees.ts'
-import type { LineWaiter } from './connection.ts'
-import { Due } from './deadlines.ts'
+import type { ConnectionWaiter } from './connection.ts'
+import { DeadlineEntry } from './deadlines.ts'
 import type { CallerPorts } from './search.ts'
 
 /** The request and its deadline. */
@@ -28,13 +28,13 @@ export function attemptOnce<T>(
   return new Promise((resolve, reject) => new SingleAttempt(ports, callee, attempt, resolve, reject).begin())
 }
 
-class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable {
+class SingleAttempt<T> extends DeadlineEntry implements ResponseListener, ConnectionWaiter, Abortable {
   private readonly ports: Pick<CallerPorts, 'clock' | 'deadlines' | 'aborts'>
   private readonly callee: Callee
   private readonly attempt: Attempt<T>
   private readonly resolve: (answer: T) => void
   private readonly reject: (error: unknown) => void
-  private outgoing: Outgoing | undefined
+  private outgoing: CallHandle | undefined
   private isOver = false
 
   constructor(
@@ -54,25 +54,25 @@ class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable
 
   begin(): void {
     const { clock, deadlines, aborts } = this.ports
-    const { connection, instance } = this.callee
+    const { channel, instance } = this.callee
     const { deadlineMs, signals } = this.attempt
     const nowMs = clock.monotonicMs()
-    connection.calls++
+    channel.calls++
     deadlines.add(this, deadlineMs, nowMs)
     for (const signal of signals) {
       if (signal.aborted) return this.stopped(signal.reason)
       aborts.join(signal, this)
     }
-    if (connection.line !== undefined) return this.connected()
-    if (!connection.isOut || nowMs >= connection.againMs) return connection.wait(this)
+    if (channel.connection !== undefined) return this.connected()
+    if (!channel.isDown || nowMs >= channel.redialAtMs) return channel.wait(this)
     this.failed(new NitroError('Unavailable', `${instance.address} can't be reached`, { executed: 'no' }))
   }
 
   connected(): void {
     if (this.isOver) return
     const { head, deadlineMs, input } = this.attempt
-    const { connection, instance } = this.callee
-    if (connection.line === undefined) {
+    const { channel, instance } = this.callee
+    if (channel.connection === undefined) {
       return this.failed(
         new NitroError('Unavailable', `the connection to ${instance.address} was lost`, { executed: 'no' }),
       )
@@ -80,7 +80,7 @@ class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable
     const leftMs = deadlineMs - this.ports.clock.monotonicMs()
     const timeoutMs = leftMs === Infinity ? undefined : Math.max(1, Math.ceil(leftMs))
     try {
-      this.outgoing = connection.line.call({ ...head, timeoutMs }, input, this)
+      this.outgoing = channel.connection.call({ ...head, timeoutMs }, input, this)
     } catch (error) {
       this.failed(asNitroError(error))
     }
@@ -114,7 +114,7 @@ class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable
     this.reject(error)
   }
 
-  late(): void {
+  expired(): void {
     const executed = this.outgoing === undefined ? 'no' : 'maybe'
     this.stopped(new NitroError('Timeout', `${this.callee.instance.address} did not answer in time`, { executed }))
   }
@@ -128,10 +128,10 @@ class SingleAttempt<T> extends Due implements AnswerTaker, LineWaiter, Abortable
 
   private finish(): void {
     const { clock, deadlines, aborts } = this.ports
-    const { connection } = this.callee
+    const { channel } = this.callee
     this.isOver = true
-    connection.calls--
-    connection.usedMs = clock.monotonicMs()
+    channel.calls--
+    channel.usedMs = clock.monotonicMs()
     deadlines.remove(this)
     for (const signal of this.attempt.signals) aborts.leave(signal, this)
   }

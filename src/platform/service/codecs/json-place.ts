@@ -8,7 +8,7 @@ const escape = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y
 const scalar = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y
 
 /** Returns the index of the first unexpected character, or the text's length if it ends too early. */
-export function jsonErrorPlace(text: string): number {
+export function jsonErrorPosition(text: string): number {
   /** The stack of expected closing brackets. */
   const open: string[] = []
   let at = 0

@@ -18,7 +18,7 @@
 import { emptyBytes, isNitroError, parseExactJson, plainBytes, strictText } from '../../../../base/index.ts'
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Codec } from './codec.ts'
-import { jsonErrorPlace } from './json-place.ts'
+import { jsonErrorPosition } from './json-place.ts'
 import { hasParts, isPlainObject, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
 import { depthMax, malformed, tooDeep, unsendable } from './refusals.ts'
 
@@ -58,7 +58,7 @@ function textOf(bytes: Uint8Array): string {
 }
 
 function invalid(text: string): Error {
-  const place = jsonErrorPlace(text)
+  const place = jsonErrorPosition(text)
   const before = text.slice(0, place)
   const line = before.split('\n').length
   const column = place - before.lastIndexOf('\n')

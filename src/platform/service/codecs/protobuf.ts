@@ -30,7 +30,7 @@ export function protobuf(source: string): Codec {
   const form = load('protobufjs/ext/protojson.js') as JsonForm
   const calls = callsOf(rootOf(library, source), library)
   const typeOf = ({ service, endpoint, side }: MessagePlace): Type => {
-    const call = calls.get(endpoint.includes('.') ? endpoint : `${plain(service)}.${endpoint}`)
+    const call = calls.get(endpoint.includes('.') ? endpoint : `${canonicalName(service)}.${endpoint}`)
     if (call !== undefined) return call[side]
     throw new NitroError('InvalidArgument', `the .proto file has no rpc for ${service}.${endpoint}`)
   }
@@ -51,7 +51,7 @@ export function protobuf(source: string): Codec {
     decode(bytes, place) {
       const type = typeOf(place)
       try {
-        return complete(type, form.toJson(type, type.decode(bytes)))
+        return fillDefaults(type, form.toJson(type, type.decode(bytes)))
       } catch (error) {
         throw new NitroError('InvalidArgument', `the message is no ${type.name}: ${messageOf(error)}`, { cause: error })
       }
@@ -89,7 +89,7 @@ function callsOf(root: Root, { Service }: Library): ReadonlyMap<string, Rpc> {
   const visit = (one: ReflectionObject): void => {
     if (one instanceof Service) {
       for (const { name, resolvedRequestType, resolvedResponseType } of one.methodsArray) {
-        const key = `${plain(one.name)}.${plain(name)}`
+        const key = `${canonicalName(one.name)}.${canonicalName(name)}`
         if (calls.has(key))
           throw new NitroError('InvalidArgument', `the .proto file has two calls that are named ${key}`)
         calls.set(key, { input: resolvedRequestType as Type, output: resolvedResponseType as Type })
@@ -102,7 +102,7 @@ function callsOf(root: Root, { Service }: Library): ReadonlyMap<string, Rpc> {
   return calls
 }
 
-function plain(name: string): string {
+function canonicalName(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
 }
 
@@ -120,7 +120,7 @@ const plans = new WeakMap<Type, readonly FieldPlan[]>()
 /**
  * Fills in default values, which protobuf omits on the wire, so that a handler gets 0 and not undefined for a number.
  */
-function complete(type: Type, value: unknown): unknown {
+function fillDefaults(type: Type, value: unknown): unknown {
   // Well-known types have their own JSON form, which is always complete.
   if (type.fullName.startsWith('.google.protobuf.') || typeof value !== 'object' || value === null) return value
   let plan = plans.get(type)
@@ -134,8 +134,8 @@ function complete(type: Type, value: unknown): unknown {
     if (one === undefined) {
       if (absent !== undefined) message[name] = absent()
     } else if (inner !== undefined) {
-      if (holds === 'one') complete(inner, one)
-      else for (const item of Object.values(one as object)) complete(inner, item)
+      if (holds === 'one') fillDefaults(inner, one)
+      else for (const item of Object.values(one as object)) fillDefaults(inner, item)
     }
   }
   return message

@@ -24,7 +24,7 @@ export function codecTable(others: readonly Codec[] = []): CodecTable {
     names.set(codec.name, codec)
     for (const type of codec.types) types.set(type, codec)
   }
-  const usual = types.get('application/msgpack') ?? msgpack
+  const defaultCodec = types.get('application/msgpack') ?? msgpack
   return {
     all: [...names.values()],
     named(name) {
@@ -32,10 +32,10 @@ export function codecTable(others: readonly Codec[] = []): CodecTable {
       if (codec !== undefined) return codec
       throw new NitroError('InvalidArgument', `there is no codec "${name}", only ${[...names.keys()].join(', ')}`)
     },
-    ofType: (mediaType) => types.get(plain(mediaType)),
+    ofType: (mediaType) => types.get(bareMediaType(mediaType)),
     toSend(contentType) {
-      if (contentType === undefined) return usual
-      const codec = types.get(contentType) ?? types.get(plain(contentType))
+      if (contentType === undefined) return defaultCodec
+      const codec = types.get(contentType) ?? types.get(bareMediaType(contentType))
       if (codec !== undefined) return codec
       const message = `contentType is "${contentType}"; it must be one of ${[...types.keys()].join(', ')}`
       throw new NitroError('InvalidArgument', message)
@@ -44,6 +44,6 @@ export function codecTable(others: readonly Codec[] = []): CodecTable {
 }
 
 /** A media type without its parameters. */
-function plain(mediaType: string): string {
+function bareMediaType(mediaType: string): string {
   return (mediaType.split(';', 1)[0] as string).trim().toLowerCase()
 }

@@ -6,21 +6,21 @@ import { isDeepStrictEqual } from 'node:util'
 import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
-import { readBy } from './reading.ts'
+import { validateConfig } from './reading.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
 
 const configRules = new OptionRules<ConfigOptions<unknown>>({ schema: 'any', sources: 'any' }, { strict: true })
 
 export interface ConfigPorts extends Omit<SourcePorts, 'signal' | 'schema'> {
   /** Returns the sources to use if the caller gives none. */
-  readonly usual: () => readonly ConfigSource[]
+  readonly defaultSources: () => readonly ConfigSource[]
 }
 
 /** The configurations of an app. */
 export class Configs {
   private readonly ports: ConfigPorts
-  private readonly open = new Set<FollowedConfig<unknown>>()
-  private isOver = false
+  private readonly open = new Set<LiveConfig<unknown>>()
+  private isClosed = false
 
   constructor(ports: ConfigPorts) {
     this.ports = ports
@@ -32,9 +32,9 @@ export class Configs {
    */
   async follow<T>(options: ConfigOptions<T>): Promise<Config<T>> {
     checkOptions(options)
-    const config = new FollowedConfig(this.ports, options, () => this.open.delete(config))
+    const config = new LiveConfig(this.ports, options, () => this.open.delete(config))
     this.open.add(config)
-    if (this.isOver) config.end()
+    if (this.isClosed) config.end()
     try {
       await config.begin()
     } catch (error) {
@@ -45,7 +45,7 @@ export class Configs {
   }
 
   close(): void {
-    this.isOver = true
+    this.isClosed = true
     for (const config of this.open) config.end()
   }
 }
@@ -62,49 +62,49 @@ function checkOptions(options: ConfigOptions<unknown>): void {
   throw new NitroError('InvalidArgument', 'sources are made by defaults, file, env and stored')
 }
 
-interface Accepted<T> {
+interface AcceptedValue<T> {
   readonly merged: unknown
   readonly value: T
 }
 
-class FollowedConfig<T> implements Config<T> {
+class LiveConfig<T> implements Config<T> {
   private readonly ports: ConfigPorts
   private readonly options: ConfigOptions<T>
-  private readonly left: () => void
+  private readonly onClosed: () => void
   private readonly stop = new AbortController()
   /** The latest layer of each source, in order. Undefined until the source has loaded. */
   private readonly layers: (Layer | undefined)[] = []
   /** The secret paths of each source. */
   private readonly secrets: Secrets[] = []
-  private accepted: Accepted<T> | undefined
+  private accepted: AcceptedValue<T> | undefined
   /** The merged values that the schema rejected last, kept so that the rejection is logged only once. */
   private refused: unknown
   /** Whether the values were never merged, or a source has changed since. */
   private isStale = true
-  private isRenewing = false
+  private isReloading = false
   private changed: Promise<void>
-  private tell: () => void = () => undefined
+  private notify: () => void = () => undefined
 
-  constructor(ports: ConfigPorts, options: ConfigOptions<T>, left: () => void) {
+  constructor(ports: ConfigPorts, options: ConfigOptions<T>, onClosed: () => void) {
     this.ports = ports
     this.options = options
-    this.left = left
+    this.onClosed = onClosed
     this.changed = this.nextChange()
   }
 
   get value(): T {
-    return (this.accepted as Accepted<T>).value
+    return (this.accepted as AcceptedValue<T>).value
   }
 
   async begin(): Promise<void> {
-    const { schema, sources = this.ports.usual() } = this.options
+    const { schema, sources = this.ports.defaultSources() } = this.options
     const ports = {
       ...this.ports,
       signal: this.stop.signal,
       schema: schema === undefined ? {} : jsonSchemaOf(schema, 'input'),
     }
     await Promise.all(sources.map((source, at) => source.follow((...given) => this.take(at, ...given), ports)))
-    await this.renew()
+    await this.reload()
     if (this.stop.signal.aborted) throw new NitroError('Closed', 'the app was closed')
   }
 
@@ -113,14 +113,14 @@ class FollowedConfig<T> implements Config<T> {
     this.secrets[at] = secrets
     this.isStale = true
     // The first merge is left to `begin`, which waits for all sources.
-    if (this.accepted !== undefined && !this.isRenewing) void this.renew()
+    if (this.accepted !== undefined && !this.isReloading) void this.reload()
   }
 
   /**
    * Merges and validates, and repeats if a source changed meanwhile. Throws only if the schema rejects the first value.
    */
-  private async renew(): Promise<void> {
-    this.isRenewing = true
+  private async reload(): Promise<void> {
+    this.isReloading = true
     try {
       while (this.isStale && !this.stop.signal.aborted) {
         this.isStale = false
@@ -129,7 +129,7 @@ class FollowedConfig<T> implements Config<T> {
         this.refused = undefined
         if (accepted !== undefined && isDeepStrictEqual(merged, accepted.merged)) continue
         try {
-          this.accept({ merged, value: await readBy(this.options.schema, merged, this.secrets.flat()) })
+          this.accept({ merged, value: await validateConfig(this.options.schema, merged, this.secrets.flat()) })
         } catch (error) {
           this.refused = merged
           if (this.isStale || isDeepStrictEqual(merged, refused)) continue
@@ -139,20 +139,20 @@ class FollowedConfig<T> implements Config<T> {
         }
       }
     } finally {
-      this.isRenewing = false
+      this.isReloading = false
     }
   }
 
-  private accept(accepted: Accepted<T>): void {
+  private accept(accepted: AcceptedValue<T>): void {
     this.accepted = accepted
-    const { tell } = this
+    const { notify } = this
     this.changed = this.nextChange()
-    tell()
+    notify()
   }
 
   private nextChange(): Promise<void> {
     return new Promise((resolve) => {
-      this.tell = resolve
+      this.notify = resolve
     })
   }
 
@@ -163,7 +163,7 @@ class FollowedConfig<T> implements Config<T> {
       if (accepted === seen) await changed
       else {
         seen = accepted
-        yield (accepted as Accepted<T>).value
+        yield (accepted as AcceptedValue<T>).value
       }
     }
   }
@@ -171,8 +171,8 @@ class FollowedConfig<T> implements Config<T> {
   end(): void {
     if (this.stop.signal.aborted) return
     this.stop.abort(new NitroError('Closed', 'the configuration is not followed any more'))
-    this.tell()
-    this.left()
+    this.notify()
+    this.onClosed()
   }
 
   close(): Promise<void> {

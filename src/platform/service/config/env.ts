@@ -1,7 +1,7 @@
 /** The `env` configuration source, which maps environment variables to configuration paths. */
 import { NitroError } from '../../../../base/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
-import { childOf, isBranch, over, treeOf } from './merge.ts'
+import { childOf, isBranch, deepMerge, treeOf } from './merge.ts'
 import { LooseText } from './source.ts'
 import type { ConfigSource } from './source.ts'
 
@@ -25,7 +25,7 @@ export function env(prefix = ''): ConfigSource {
           const path = pathOf(words, known, false) ?? (prefix === '' ? undefined : pathOf(words, known, true))
           return path === undefined ? [] : [[path, new LooseText(text, `variable ${name}`)] as const]
         })
-        return over(below, treeOf(values))
+        return deepMerge(below, treeOf(values))
       })
       return Promise.resolve()
     },
@@ -33,7 +33,7 @@ export function env(prefix = ''): ConfigSource {
 }
 
 /** The schema and the earlier sources' values at one path, which together define the known fields. */
-interface Known {
+interface KnownFields {
   readonly schema: JsonSchema
   /** The whole schema, to which references point. */
   readonly root: JsonSchema
@@ -44,7 +44,7 @@ interface Known {
  * Returns the path for a variable name, or undefined if none matches. With `isOpen`, unknown words become nested
  * fields.
  */
-function pathOf(words: string, known: Known, isOpen: boolean): readonly string[] | undefined {
+function pathOf(words: string, known: KnownFields, isOpen: boolean): readonly string[] | undefined {
   const names = namesIn(known)
   const same = names.find((name) => wordsOf(name) === words)
   if (same !== undefined) return [same]
@@ -69,13 +69,15 @@ function wordsOf(name: string): string {
     .toUpperCase()
 }
 
-function namesIn({ schema, root, below }: Known): readonly string[] {
-  const known = formsOf(schema, root).flatMap(({ properties }) => (isBranch(properties) ? Object.keys(properties) : []))
+function namesIn({ schema, root, below }: KnownFields): readonly string[] {
+  const known = subschemasOf(schema, root).flatMap(({ properties }) =>
+    isBranch(properties) ? Object.keys(properties) : [],
+  )
   return [...new Set([...known, ...(isBranch(below) ? Object.keys(below) : [])])]
 }
 
-function childIn({ schema, root, below }: Known, name: string): Known {
-  const anyOf = formsOf(schema, root).flatMap(({ properties }) => {
+function childIn({ schema, root, below }: KnownFields, name: string): KnownFields {
+  const anyOf = subschemasOf(schema, root).flatMap(({ properties }) => {
     const child = childOf(properties, name)
     return isBranch(child) ? [child] : []
   })
@@ -85,18 +87,18 @@ function childIn({ schema, root, below }: Known, name: string): Known {
 const referencesMax = 16
 
 /** Returns a JSON Schema and its subschemas from `anyOf`, `allOf`, `oneOf` and `$ref`. */
-function formsOf(schema: JsonSchema, root: JsonSchema, depth = 0): readonly JsonSchema[] {
+function subschemasOf(schema: JsonSchema, root: JsonSchema, depth = 0): readonly JsonSchema[] {
   if (depth > referencesMax) return []
   const parts = [schema['anyOf'], schema['allOf'], schema['oneOf']].flatMap((list): unknown[] =>
     Array.isArray(list) ? list : [],
   )
   const { $ref } = schema
-  if (typeof $ref === 'string') parts.push(referred($ref, root))
-  return [schema, ...parts.filter(isBranch).flatMap((part) => formsOf(part, root, depth + 1))]
+  if (typeof $ref === 'string') parts.push(resolveReference($ref, root))
+  return [schema, ...parts.filter(isBranch).flatMap((part) => subschemasOf(part, root, depth + 1))]
 }
 
 /** Resolves a reference such as `#/$defs/name`. */
-function referred(reference: string, root: JsonSchema): unknown {
+function resolveReference(reference: string, root: JsonSchema): unknown {
   const names = reference.replace(/^#\/?/, '').split('/')
   return names.filter((name) => name !== '').reduce<unknown>((at, name) => childOf(at, name), root)
 }

@@ -2,7 +2,7 @@
 import { NitroError, decodeInput, equalBytes, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
 import { parseJson } from '../codecs/json.ts'
-import { isBranch, over } from './merge.ts'
+import { isBranch, deepMerge } from './merge.ts'
 import type { Branch } from './merge.ts'
 import type { ConfigSource, SourcePorts } from './source.ts'
 
@@ -24,21 +24,21 @@ export function file(path: string): ConfigSource {
   }
   return {
     async follow(take, ports) {
-      const followed = new FollowedFile(path, ports, (values) => take((below) => over(below, values)))
-      await followed.first()
-      void followed.run()
+      const poller = new FilePoller(path, ports, (values) => take((below) => deepMerge(below, values)))
+      await poller.first()
+      void poller.run()
     },
   }
 }
 
-class FollowedFile {
+class FilePoller {
   private readonly path: string
   private readonly ports: SourcePorts
   private readonly take: (values: Branch) => void
   /** The content that was read last, even if invalid. Undefined until the file exists. */
   private bytes: Uint8Array | undefined
   /** The last reason that was logged, to avoid repeating it. */
-  private told: string | undefined
+  private loggedReason: string | undefined
 
   constructor(path: string, ports: SourcePorts, take: (values: Branch) => void) {
     this.path = path
@@ -51,7 +51,7 @@ class FollowedFile {
     for (let attempt = 1; ; attempt++) {
       try {
         const bytes = await this.read()
-        if (bytes === undefined) this.tell('there is no such file yet', 'has no values')
+        if (bytes === undefined) this.warnOnce('there is no such file yet', 'has no values')
         this.bytes = bytes
         return this.take(bytes === undefined ? {} : valuesIn(bytes))
       } catch (error) {
@@ -68,23 +68,23 @@ class FollowedFile {
     for (;;) {
       await this.pause()
       if (this.ports.signal.aborted) return
-      await this.look()
+      await this.poll()
     }
   }
 
-  private async look(): Promise<void> {
+  private async poll(): Promise<void> {
     try {
       const bytes = await this.read()
       if (bytes === undefined) {
-        if (this.bytes !== undefined) this.tell('the file is gone')
+        if (this.bytes !== undefined) this.warnOnce('the file is gone')
         return
       }
       if (this.bytes !== undefined && equalBytes(bytes, this.bytes)) return
       this.bytes = bytes
       this.take(valuesIn(bytes))
-      this.told = undefined
+      this.loggedReason = undefined
     } catch (error) {
-      this.tell(messageOf(error))
+      this.warnOnce(messageOf(error))
     }
   }
 
@@ -92,9 +92,9 @@ class FollowedFile {
     return this.ports.host.readFile(this.path, fileBytesMax)
   }
 
-  private tell(reason: string, outcome = 'is not read; its last values stay'): void {
-    if (this.told === reason) return
-    this.told = reason
+  private warnOnce(reason: string, outcome = 'is not read; its last values stay'): void {
+    if (this.loggedReason === reason) return
+    this.loggedReason = reason
     this.ports.logger.warn({ file: this.path, reason }, `a file of the configuration ${outcome}`)
   }
 

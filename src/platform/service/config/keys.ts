@@ -1,10 +1,10 @@
 /** Watches a key prefix in the cluster for a configuration source, and restarts the watch after errors. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
-import { Pauses } from '../discovery/pauses.ts'
+import { RetryDelay } from '../discovery/pauses.ts'
 import type { SourcePorts } from './source.ts'
 
-interface Followed {
+interface KeySubscription {
   readonly prefix: string
   /** Describes the keys in messages, such as `the settings of shop`. */
   readonly what: string
@@ -21,18 +21,18 @@ type KeyPorts = Pick<SourcePorts, 'store' | 'signal' | 'logger' | 'scheduler' | 
  * Watches keys until the signal aborts. Resolves after the initial load, and rejects if that fails with a non-retryable
  * error. Later errors are logged, and the last state is kept.
  */
-export function followKeys(followed: Followed, ports: KeyPorts): Promise<void> {
+export function followKeys(subscription: KeySubscription, ports: KeyPorts): Promise<void> {
   return new Promise((resolve, reject) => {
-    run(followed, ports, resolve).then(() => reject(closed(followed)), reject)
+    run(subscription, ports, resolve).then(() => reject(closed(subscription)), reject)
   })
 }
 
-async function run({ prefix, what, take }: Followed, ports: KeyPorts, known: () => void): Promise<void> {
+async function run({ prefix, what, take }: KeySubscription, ports: KeyPorts, onLoaded: () => void): Promise<void> {
   const { signal, logger } = ports
-  const pauses = new Pauses(ports)
+  const retryDelay = new RetryDelay(ports)
   const entries = new Map<string, Entry>()
-  let isKnown = false
-  let told = ''
+  let isLoaded = false
+  let loggedReason = ''
   while (!signal.aborted) {
     try {
       const store = await ports.store()
@@ -48,25 +48,25 @@ async function run({ prefix, what, take }: Followed, ports: KeyPorts, known: () 
           }
         }
         await take(entries)
-        isKnown = true
-        told = ''
-        known()
-        pauses.reset()
+        isLoaded = true
+        loggedReason = ''
+        onLoaded()
+        retryDelay.reset()
       }
       // The node or client was closed. Keep using the last values.
       return
     } catch (error) {
       if (signal.aborted) return
-      const isPassing = isNitroError(error) && error.retryable
-      if (!isKnown && !isPassing) throw error
+      const isTransient = isNitroError(error) && error.retryable
+      if (!isLoaded && !isTransient) throw error
       const reason = messageOf(error)
-      if (reason !== told) logger.warn({ reason }, `watching ${what} failed`)
-      told = reason
+      if (reason !== loggedReason) logger.warn({ reason }, `watching ${what} failed`)
+      loggedReason = reason
     }
-    await pauses.wait(signal)
+    await retryDelay.wait(signal)
   }
 }
 
-function closed({ what }: Followed): NitroError {
+function closed({ what }: KeySubscription): NitroError {
   return new NitroError('Closed', `the app was closed before ${what} were known`)
 }

@@ -19,12 +19,12 @@ export function childOf(tree: unknown, name: PropertyKey): unknown {
 }
 
 /** Merges objects field by field. For other values `above` wins, unless it is undefined. */
-export function over(below: unknown, above: unknown): unknown {
+export function deepMerge(below: unknown, above: unknown): unknown {
   if (!isBranch(above)) return above === undefined ? below : above
   const merged: Record<string, unknown> = isBranch(below) ? { ...below } : {}
   for (const [name, value] of Object.entries(above)) {
     // Assigning this name would change the object's prototype.
-    if (name !== '__proto__') merged[name] = over(childOf(merged, name), value)
+    if (name !== '__proto__') merged[name] = deepMerge(childOf(merged, name), value)
   }
   return merged
 }

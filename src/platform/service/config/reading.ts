@@ -5,7 +5,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import { parseJson } from '../codecs/json.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
-import { textsOf } from '../definition/check.ts'
+import { formatIssues } from '../definition/check.ts'
 import { textsAt, withTexts } from './merge.ts'
 import type { LooseText, Secrets } from './source.ts'
 
@@ -23,7 +23,11 @@ interface Attempt {
  * Returns the schema's output for a tree. For example, `PORT=8080` is first offered as `'8080'`, and as `8080` if that
  * is rejected. Throws `InvalidArgument` with all issues and the origin of each rejected string.
  */
-export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: unknown, secrets: Secrets): Promise<T> {
+export async function validateConfig<T>(
+  schema: Schema<unknown, T> | undefined,
+  tree: unknown,
+  secrets: Secrets,
+): Promise<T> {
   const attempts = new Map<LooseText, Attempt>()
   const read = (text: LooseText): unknown => (attempts.get(text)?.isJson === true ? jsonOf(text) : text.text)
   for (;;) {
@@ -38,11 +42,11 @@ export async function readBy<T>(schema: Schema<unknown, T> | undefined, tree: un
       const attempt = attempts.get(text)
       if (attempt?.isJson === false) continue
       if (attempt === undefined) attempts.set(text, { isJson: jsonOf(text) !== undefined })
-      else Object.assign(attempt, { isJson: false, asJson: textsOf([{ message }])[0] })
+      else Object.assign(attempt, { isJson: false, asJson: formatIssues([{ message }])[0] })
       isNew = true
     }
     if (isNew) continue
-    throw refusal(
+    throw validationError(
       result.issues.map((issue) => withoutSecrets(issue, secrets)),
       tree,
       attempts,
@@ -77,12 +81,16 @@ function withoutSecrets(issue: SchemaIssue, secrets: Secrets): SchemaIssue {
   return secrets.some(mayShow) ? { path, message: 'the schema refuses a secret here' } : issue
 }
 
-function refusal(issues: readonly SchemaIssue[], tree: unknown, attempts: ReadonlyMap<LooseText, Attempt>): NitroError {
-  const texts = textsOf(issues).map((told, at) => {
+function validationError(
+  issues: readonly SchemaIssue[],
+  tree: unknown,
+  attempts: ReadonlyMap<LooseText, Attempt>,
+): NitroError {
+  const texts = formatIssues(issues).map((issueText, at) => {
     const [text, ...others] = textsAt(tree, pathOf(issues[at] as SchemaIssue))
-    if (text === undefined || others.length > 0) return told
+    if (text === undefined || others.length > 0) return issueText
     const asJson = attempts.get(text)?.asJson
-    return `${told} (${text.place}${asJson === undefined ? '' : `; as JSON: ${asJson}`})`
+    return `${issueText} (${text.place}${asJson === undefined ? '' : `; as JSON: ${asJson}`})`
   })
   return new NitroError('InvalidArgument', `the configuration is wrong: ${texts.join('; ')}`, {
     details: { issues: texts },

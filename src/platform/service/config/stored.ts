@@ -4,7 +4,7 @@
  */
 import { NitroError, strictText } from '../../../../base/index.ts'
 import { followKeys } from './keys.ts'
-import { over, treeOf } from './merge.ts'
+import { deepMerge, treeOf } from './merge.ts'
 import { LooseText } from './source.ts'
 import type { ConfigSource } from './source.ts'
 
@@ -42,7 +42,7 @@ export function stored(prefix: string): ConfigSource {
               return text === undefined ? [] : [[path.filter((name) => name !== ''), text] as const]
             })
             const tree = treeOf(values)
-            take((below) => over(below, tree))
+            take((below) => deepMerge(below, tree))
           },
         },
         ports,

@@ -29,15 +29,15 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
  * Builds the error for invalid input. The message shows the first issue, as in `address.city: expected string`. The
  * details contain its `path`, and `issues` in the same format.
  */
-export function inputRefused(issues: readonly SchemaIssue[]): NitroError {
-  const texts = textsOf(issues)
+export function invalidInput(issues: readonly SchemaIssue[]): NitroError {
+  const texts = formatIssues(issues)
   const [first = 'the input is wrong'] = texts
   const more = issues.length > 1 ? ` (and ${issues.length - 1} more)` : ''
   const path = issues[0] === undefined ? '' : pathOf(issues[0])
   return new NitroError('InvalidArgument', first + more, { details: { issues: texts, path } })
 }
 
-export function textsOf(issues: readonly SchemaIssue[]): readonly string[] {
+export function formatIssues(issues: readonly SchemaIssue[]): readonly string[] {
   return issues.slice(0, issuesMax).map((issue) => {
     const path = pathOf(issue)
     const message = issue.message.replace(/^Invalid (?:input|type): /, '')

@@ -15,7 +15,7 @@ export type InputOf<S extends Schema> = NonNullable<S['~standard']['types']>['in
 export type OutputOf<S extends Schema> = NonNullable<S['~standard']['types']>['output']
 
 /** What a handler gets. */
-type Taken<E extends Endpoint> = E extends { readonly input: infer I }
+type HandlerInput<E extends Endpoint> = E extends { readonly input: infer I }
   ? I extends Many<infer S>
     ? AsyncIterable<OutputOf<S>>
     : I extends Schema
@@ -24,7 +24,7 @@ type Taken<E extends Endpoint> = E extends { readonly input: infer I }
   : unknown
 
 /** A handler's return type. `& object` excludes strings, which are iterable but are not a stream of responses. */
-type Given<E extends Endpoint> = E extends { readonly output: infer O }
+type HandlerOutput<E extends Endpoint> = E extends { readonly output: infer O }
   ? O extends Many<infer S>
     ? AsyncIterable<InputOf<S>> | (Iterable<InputOf<S>> & object)
     : O extends Schema
@@ -33,7 +33,7 @@ type Given<E extends Endpoint> = E extends { readonly output: infer O }
   : unknown
 
 /** What a caller gives. */
-type Sent<E extends Endpoint> = E extends { readonly input: infer I }
+type CallerInput<E extends Endpoint> = E extends { readonly input: infer I }
   ? I extends Many<infer S>
     ? AsyncIterable<InputOf<S>>
     : I extends Schema
@@ -42,7 +42,7 @@ type Sent<E extends Endpoint> = E extends { readonly input: infer I }
   : unknown
 
 /** What a caller gets. */
-type Received<E extends Endpoint> = E extends { readonly output: infer O }
+type CallerOutput<E extends Endpoint> = E extends { readonly output: infer O }
   ? O extends Many<infer S>
     ? AsyncIterable<OutputOf<S>>
     : O extends Schema
@@ -50,16 +50,19 @@ type Received<E extends Endpoint> = E extends { readonly output: infer O }
       : Promise<unknown>
   : Promise<unknown>
 
-export type HandlerOf<E extends Endpoint> = (input: Taken<E>, context: Context) => Given<E> | Promise<Given<E>>
+export type HandlerOf<E extends Endpoint> = (
+  input: HandlerInput<E>,
+  context: Context,
+) => HandlerOutput<E> | Promise<HandlerOutput<E>>
 
 /** One handler for each endpoint: a function, an async function, or a generator for streamed responses. */
 export type HandlersOf<E extends Endpoints> = { readonly [Name in keyof E]: HandlerOf<E[Name]> }
 
 /** A function that calls an endpoint. The argument may be left out where the endpoint can do without. */
 export type CallOf<E extends Endpoint> =
-  undefined extends Sent<E>
-    ? (input?: Sent<E>, options?: CallOptions) => Received<E>
-    : (input: Sent<E>, options?: CallOptions) => Received<E>
+  undefined extends CallerInput<E>
+    ? (input?: CallerInput<E>, options?: CallOptions) => CallerOutput<E>
+    : (input: CallerInput<E>, options?: CallOptions) => CallerOutput<E>
 
 /** The endpoints of a definition as functions. */
 export type ClientOf<E extends Endpoints> = { readonly [Name in keyof E]: CallOf<E[Name]> }

@@ -11,7 +11,7 @@ export interface Shape {
   /** The only values that are allowed; empty if the schema lists none. */
   readonly choices: readonly unknown[]
   readonly description: string | undefined
-  readonly usual: unknown
+  readonly defaultValue: unknown
   /** The property names, if the value is an object. */
   readonly names: readonly string[]
   readonly required: ReadonlySet<unknown>
@@ -39,7 +39,7 @@ export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]):
   const all = schemas.filter(isSchema)
   for (const one of all) {
     if (all.length > alternativesMax) break
-    const reference = typeof one['$ref'] === 'string' ? referred(root, one['$ref']) : undefined
+    const reference = typeof one['$ref'] === 'string' ? resolveReference(root, one['$ref']) : undefined
     all.push(...[reference, one['anyOf'], one['oneOf'], one['allOf']].flat().filter(isSchema))
   }
   const each = (key: string): readonly unknown[] => all.map((one) => one[key]).filter((one) => one !== undefined)
@@ -56,7 +56,7 @@ export function shapeOf(root: JsonSchema, schemas: readonly unknown[] = [root]):
     ),
     choices,
     names,
-    usual: each('default')[0],
+    defaultValue: each('default')[0],
     description: each('description').find((one) => typeof one === 'string'),
     // A property is required only if all alternatives require it.
     required: new Set(
@@ -94,7 +94,7 @@ export function isSwitch({ types }: Shape): boolean {
 }
 
 /** Follows a reference within the schema, such as `#/$defs/Address`. */
-export function referred(root: JsonSchema, reference: string): unknown {
+export function resolveReference(root: JsonSchema, reference: string): unknown {
   if (!reference.startsWith('#')) return undefined
   let at: unknown = root
   for (const word of reference.slice(1).split('/').filter(Boolean)) {

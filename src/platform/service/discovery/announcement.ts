@@ -15,7 +15,7 @@ export const serviceType: DnsName = ['_nitrostate', '_tcp', domain]
 export const ttlSeconds = 60
 
 /** A received announcement or goodbye. */
-export interface Heard {
+export interface Announcement {
   /** Names the entry. */
   readonly label: string
   /** Undefined for a goodbye. */
@@ -58,7 +58,11 @@ function keyOf(name: DnsName): string {
 }
 
 /** Returns the announcements for a namespace in a packet, skipping incomplete ones. */
-export function heardIn({ records }: DnsMessage, namespace: string, isOwn: () => boolean): readonly Heard[] {
+export function announcementsIn(
+  { records }: DnsMessage,
+  namespace: string,
+  isOwn: () => boolean,
+): readonly Announcement[] {
   const byName = new Map<string, DnsRecord[]>()
   for (const record of records) {
     const key = keyOf(record.name)
@@ -66,7 +70,7 @@ export function heardIn({ records }: DnsMessage, namespace: string, isOwn: () =>
     if (others === undefined) byName.set(key, [record])
     else others.push(record)
   }
-  const heard: Heard[] = []
+  const announcements: Announcement[] = []
   for (const record of byName.get(keyOf(serviceType)) ?? []) {
     if (record.type !== 'PTR') continue
     const label = record.target.slice(0, -serviceType.length).join('.')
@@ -74,9 +78,9 @@ export function heardIn({ records }: DnsMessage, namespace: string, isOwn: () =>
     if (label === '' || !isSameName(type, serviceType)) continue
     const ttlMs = record.ttlSeconds * 1_000
     const instance = ttlMs === 0 ? undefined : instanceIn(byName, record.target, namespace, isOwn)
-    if (ttlMs === 0 || instance !== undefined) heard.push({ label: label.toLowerCase(), instance, ttlMs })
+    if (ttlMs === 0 || instance !== undefined) announcements.push({ label: label.toLowerCase(), instance, ttlMs })
   }
-  return heard
+  return announcements
 }
 
 function instanceIn(byName: ByName, name: DnsName, namespace: string, isOwn: () => boolean): Instance | undefined {

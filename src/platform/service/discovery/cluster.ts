@@ -4,12 +4,12 @@
  */
 import type { OpenSession, Store } from '../../../api/index.ts'
 import type { Discovery, Instance, Registration, ServiceSummary, Source, SourcePorts } from './discovery.ts'
-import { decodeEntry, placeOf, servicesPrefix } from './entry.ts'
-import { FollowedService } from './followed.ts'
-import { explained, toSee } from './refusals.ts'
-import { Registered } from './registered.ts'
+import { decodeEntry, parseEntryKey, servicesPrefix } from './entry.ts'
+import { RegistryWatch } from './followed.ts'
+import { explainRegistryError, grantReadCommand } from './refusals.ts'
+import { ClusterRegistration } from './registered.ts'
 import { summaryOf } from './summary.ts'
-import { Vitality } from './vitality.ts'
+import { ClusterProbe } from './vitality.ts'
 
 /** The parts of a node or client that the registry needs. */
 export interface ClusterState {
@@ -27,30 +27,30 @@ export function clusterDiscovery(state: ClusterState): Discovery {
 class ClusterSource implements Source {
   private readonly state: ClusterState
   private readonly ports: SourcePorts
-  private readonly vitality: Vitality
-  private readonly followed = new Set<FollowedService>()
-  private readonly registered = new Set<Registered>()
+  private readonly probe: ClusterProbe
+  private readonly followed = new Set<RegistryWatch>()
+  private readonly registered = new Set<ClusterRegistration>()
 
   constructor(state: ClusterState, ports: SourcePorts) {
     this.state = state
     this.ports = ports
-    this.vitality = new Vitality(state, ports)
+    this.probe = new ClusterProbe(state, ports)
   }
 
-  follow(service: string, changed: () => void): FollowedService {
-    const followed = new FollowedService({
+  follow(service: string, changed: () => void): RegistryWatch {
+    const followed = new RegistryWatch({
       ...this.ports,
       store: this.state.store,
-      vitality: this.vitality,
+      probe: this.probe,
       service,
       changed,
       ended: () => {
         this.followed.delete(followed)
-        if (this.followed.size === 0) this.vitality.stop()
+        if (this.followed.size === 0) this.probe.stop()
       },
     })
     this.followed.add(followed)
-    this.vitality.start()
+    this.probe.start()
     return followed
   }
 
@@ -60,7 +60,7 @@ class ClusterSource implements Source {
     const instances: Instance[] = []
     try {
       for await (const entry of this.state.store.entries({ prefix })) {
-        const place = placeOf(prefix, entry.keyText())
+        const place = parseEntryKey(prefix, entry.keyText())
         if (place === undefined) continue
         try {
           instances.push(decodeEntry(place, entry.value))
@@ -69,14 +69,14 @@ class ClusterSource implements Source {
         }
       }
     } catch (error) {
-      throw explained(error, `list the services of ${namespace}`, toSee(namespace))
+      throw explainRegistryError(error, `list the services of ${namespace}`, grantReadCommand(namespace))
     }
     return summaryOf(instances)
   }
 
   async register(instances: readonly Instance[]): Promise<Registration> {
     const { store, session } = this.state
-    const registered = new Registered({ ...this.ports, store, session }, instances)
+    const registered = new ClusterRegistration({ ...this.ports, store, session }, instances)
     this.registered.add(registered)
     try {
       await registered.begin()
@@ -94,7 +94,7 @@ class ClusterSource implements Source {
 
   async close(): Promise<void> {
     for (const followed of this.followed) followed.close()
-    this.vitality.stop()
+    this.probe.stop()
     await Promise.all([...this.registered].map((registered) => registered.close()))
   }
 }

@@ -32,7 +32,7 @@ export interface ServiceSummary {
 }
 
 /** A watch on the instances of one service. */
-export interface Following {
+export interface InstanceWatch {
   /** The current list, or undefined until it has been loaded. */
   readonly now: Instances | undefined
   /** Resolves when the list has been loaded. Rejects with the source's error, for example `PermissionDenied`. */
@@ -49,7 +49,7 @@ export interface Registration {
 /** A source of instances, in use by one app. */
 export interface Source {
   /** Watches a service. `changed` is called after each change of the list, never synchronously. */
-  follow(service: string, changed: () => void): Following
+  follow(service: string, changed: () => void): InstanceWatch
   /** Every service that is known. */
   services(): Promise<readonly ServiceSummary[]>
   /** Registers instances. Undefined for sources whose lists are maintained externally. */

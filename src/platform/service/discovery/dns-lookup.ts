@@ -12,7 +12,7 @@ const lookupMs = 2_000
 const systemTtlMs = 2_000
 
 /** Addresses as `host:port`, with their time to live. */
-export interface Found {
+export interface LookupResult {
   readonly addresses: readonly string[]
   readonly ttlMs: number
 }
@@ -55,15 +55,15 @@ export class Lookup {
   }
 
   /** Rejects if DNS has no answer, or no address. */
-  async find(name: string): Promise<Found> {
+  async find(name: string): Promise<LookupResult> {
     if (!isServiceRecord(name)) {
       const { host, port } = parseAddress(name)
-      return this.system === undefined ? this.addresses(host, port) : askSystem(this.system, host, port)
+      return this.system === undefined ? this.addresses(host, port) : lookUpWithSystem(this.system, host, port)
     }
     const records = await this.serviceRecords(name)
     const first = Math.min(...records.map(({ priority }) => priority))
     const targets = records.filter(({ priority }) => priority === first)
-    return joined(await Promise.allSettled(targets.map((target) => this.addresses(target.name, target.port))))
+    return mergeResults(await Promise.allSettled(targets.map((target) => this.addresses(target.name, target.port))))
   }
 
   /** As in glibc, the search goes on after a missing name or a server failure, and ends at any other error, such as a timeout. */
@@ -82,33 +82,33 @@ export class Lookup {
   }
 
   /** The addresses of a full name, such as the target of an SRV record. If DNS has none, the hosts file may. */
-  private async addresses(host: string, port: number): Promise<Found> {
+  private async addresses(host: string, port: number): Promise<LookupResult> {
     if (isIP(host) !== 0) return { addresses: [formatAddress(host, port)], ttlMs: Infinity }
     const { resolver } = this
     const answers = [resolver.resolve4(host, { ttl: true }), resolver.resolve6(host, { ttl: true })]
     const found = await Promise.allSettled(
-      answers.map(async (answer): Promise<Found> => {
+      answers.map(async (answer): Promise<LookupResult> => {
         const records = await answer
         const ttls = records.map(({ ttl }) => ttl * 1_000)
         return { addresses: records.map(({ address }) => formatAddress(address, port)), ttlMs: Math.min(...ttls) }
       }),
     )
     try {
-      return joined(found)
+      return mergeResults(found)
     } catch (error) {
       if (this.system === undefined) throw error
-      return askSystem(this.system, host, port)
+      return lookUpWithSystem(this.system, host, port)
     }
   }
 }
 
-async function askSystem(system: SystemResolver, host: string, port: number): Promise<Found> {
+async function lookUpWithSystem(system: SystemResolver, host: string, port: number): Promise<LookupResult> {
   const addresses = (await system.lookup(host)).map(({ address }) => formatAddress(address, port))
   return { addresses: [...new Set(addresses)].sort(), ttlMs: systemTtlMs }
 }
 
 /** Merges the successful results. Throws the first error if there is no address. */
-function joined(answers: readonly PromiseSettledResult<Found>[]): Found {
+function mergeResults(answers: readonly PromiseSettledResult<LookupResult>[]): LookupResult {
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
   const addresses = [...new Set(found.flatMap((one) => one.addresses))].sort()
   if (addresses.length > 0) return { addresses, ttlMs: Math.min(...found.map(({ ttlMs }) => ttlMs)) }

@@ -7,10 +7,10 @@ import { OptionRules, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
 import { parseAddress } from '../../../../net/index.ts'
 import { serviceName } from '../definition/names.ts'
-import type { Discovery, Following, Instance, Instances, ServiceSummary, Source, SourcePorts } from './discovery.ts'
+import type { Discovery, InstanceWatch, Instance, Instances, ServiceSummary, Source, SourcePorts } from './discovery.ts'
 import { Lookup, isAbsent, isServiceRecord, systemLookup } from './dns-lookup.ts'
-import type { Found } from './dns-lookup.ts'
-import { instanceAt, listed } from './fixed.ts'
+import type { LookupResult } from './dns-lookup.ts'
+import { instanceAt, staticSource } from './fixed.ts'
 
 const dnsRules = new OptionRules<DnsOptions>({ resolver: 'object' })
 
@@ -24,8 +24,8 @@ export interface DnsOptions {
 }
 
 /** A name is resolved again after its time to live, clamped to this range. */
-const askMsMin = 1_000
-const askMsMax = 5_000
+const refreshMsMin = 1_000
+const refreshMsMax = 5_000
 
 /**
  * Discovers services through DNS. `{ greeter: 'greeter.example:8080' }` uses all addresses of the name, and `{ greeter:
@@ -47,7 +47,7 @@ class DnsSource implements Source {
   private readonly names: ReadonlyMap<string, string>
   private readonly lookup: Lookup
   private readonly ports: SourcePorts
-  private readonly followed = new Set<NameFollowing>()
+  private readonly followed = new Set<DnsWatch>()
 
   constructor(names: ReadonlyMap<string, string>, lookup: Lookup, ports: SourcePorts) {
     this.names = names
@@ -55,11 +55,11 @@ class DnsSource implements Source {
     this.ports = ports
   }
 
-  follow(service: string, changed: () => void): Following {
+  follow(service: string, changed: () => void): InstanceWatch {
     const name = this.names.get(service)
-    if (name === undefined) return listed(() => []).follow(service, changed)
+    if (name === undefined) return staticSource(() => []).follow(service, changed)
     const ended = (): void => void this.followed.delete(following)
-    const following = new NameFollowing(service, () => this.lookup.find(name), this.ports, { changed, ended })
+    const following = new DnsWatch(service, () => this.lookup.find(name), this.ports, { changed, ended })
     this.followed.add(following)
     return following
   }
@@ -78,18 +78,18 @@ class DnsSource implements Source {
   }
 }
 
-interface FollowingEvents {
+interface WatchCallbacks {
   readonly changed: () => void
   readonly ended: () => void
 }
 
 /** Polls the addresses of one name. If a lookup fails, the last list is kept, and calls detect dead instances. */
-class NameFollowing implements Following {
+class DnsWatch implements InstanceWatch {
   readonly first: Promise<void>
   private readonly service: string
-  private readonly find: () => Promise<Found>
+  private readonly find: () => Promise<LookupResult>
   private readonly ports: SourcePorts
-  private readonly events: FollowingEvents
+  private readonly events: WatchCallbacks
   private timer: Timer | undefined
   private isClosed = false
   private instances: readonly Instance[] | undefined
@@ -97,14 +97,14 @@ class NameFollowing implements Following {
   private isStale = false
   private known: () => void = () => undefined
 
-  constructor(service: string, find: () => Promise<Found>, ports: SourcePorts, events: FollowingEvents) {
+  constructor(service: string, find: () => Promise<LookupResult>, ports: SourcePorts, events: WatchCallbacks) {
     this.service = service
     this.find = find
     this.ports = ports
     this.events = events
     this.foundMs = ports.clock.monotonicMs()
     this.first = new Promise((resolve) => (this.known = resolve))
-    void this.look()
+    void this.refresh()
   }
 
   get now(): Instances | undefined {
@@ -114,18 +114,18 @@ class NameFollowing implements Following {
     return { instances, revision: 0, state: isStale ? 'stale' : 'live', ageMs }
   }
 
-  private async look(): Promise<void> {
-    let pauseMs = askMsMin
+  private async refresh(): Promise<void> {
+    let pauseMs = refreshMsMin
     try {
       const { addresses, ttlMs } = await this.find()
-      pauseMs = Math.min(Math.max(ttlMs, askMsMin), askMsMax)
+      pauseMs = Math.min(Math.max(ttlMs, refreshMsMin), refreshMsMax)
       this.foundMs = this.ports.clock.monotonicMs()
       this.isStale = false
       this.take(addresses)
     } catch (error) {
       this.failed(error)
     }
-    if (!this.isClosed) this.timer = this.ports.scheduler.after(pauseMs, () => void this.look())
+    if (!this.isClosed) this.timer = this.ports.scheduler.after(pauseMs, () => void this.refresh())
   }
 
   private failed(error: unknown): void {

@@ -22,7 +22,10 @@ export function servicePrefix(namespace: string, service: string): string {
 }
 
 /** The service and the instance that a key names; undefined for other keys. */
-export function placeOf(prefix: string, key: string): { readonly service: string; readonly id: string } | undefined {
+export function parseEntryKey(
+  prefix: string,
+  key: string,
+): { readonly service: string; readonly id: string } | undefined {
   const [service = '', id = '', ...more] = key.slice(prefix.length).split('/')
   return service === '' || id === '' || more.length > 0 ? undefined : { service, id }
 }

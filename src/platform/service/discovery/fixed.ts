@@ -24,11 +24,14 @@ export function fixed(services: Readonly<Record<string, readonly string[]>>): Di
   }
   const instancesOf = (service: string): readonly Instance[] =>
     (addresses.get(service) ?? []).map((address) => instanceAt(service, address))
-  return { open: () => listed(instancesOf, [...addresses.keys()]) }
+  return { open: () => staticSource(instancesOf, [...addresses.keys()]) }
 }
 
 /** A list that never changes. */
-export function listed(instancesOf: (service: string) => readonly Instance[], names: readonly string[] = []): Source {
+export function staticSource(
+  instancesOf: (service: string) => readonly Instance[],
+  names: readonly string[] = [],
+): Source {
   const now = (service: string): Instances => ({
     instances: instancesOf(service),
     revision: 0,

@@ -1,24 +1,24 @@
 /** Watches the registry entries of one service in the cluster, and maintains its instance list. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry, FollowItem, Store } from '../../../api/index.ts'
-import type { Following, Instance, Instances, SourcePorts } from './discovery.ts'
-import { decodeEntry, placeOf, servicePrefix, servicesPrefix } from './entry.ts'
-import { Pauses } from './pauses.ts'
-import { explained, toSee } from './refusals.ts'
-import type { Vitality } from './vitality.ts'
+import type { InstanceWatch, Instance, Instances, SourcePorts } from './discovery.ts'
+import { decodeEntry, parseEntryKey, servicePrefix, servicesPrefix } from './entry.ts'
+import { RetryDelay } from './pauses.ts'
+import { explainRegistryError, grantReadCommand } from './refusals.ts'
+import type { ClusterProbe } from './vitality.ts'
 
-interface FollowedPorts extends SourcePorts {
+interface RegistryWatchPorts extends SourcePorts {
   readonly store: Store
-  readonly vitality: Vitality
+  readonly probe: ClusterProbe
   readonly service: string
   readonly changed: () => void
   /** Called when the watch is closed. */
   readonly ended: () => void
 }
 
-export class FollowedService implements Following {
+export class RegistryWatch implements InstanceWatch {
   readonly first: Promise<void>
-  private readonly ports: FollowedPorts
+  private readonly ports: RegistryWatchPorts
   private readonly prefix: string
   private readonly stop = new AbortController()
   private readonly byKey = new Map<string, Instance>()
@@ -30,7 +30,7 @@ export class FollowedService implements Following {
   private downMs: number | undefined
   private known: () => void = () => undefined
 
-  constructor(ports: FollowedPorts) {
+  constructor(ports: RegistryWatchPorts) {
     this.ports = ports
     this.prefix = servicePrefix(ports.namespace, ports.service)
     this.first = new Promise((resolve, reject) => {
@@ -44,7 +44,7 @@ export class FollowedService implements Following {
   get now(): Instances | undefined {
     const { list, revision, downMs } = this
     if (list === undefined) return undefined
-    const silentMs = this.ports.vitality.silentMs
+    const silentMs = this.ports.probe.silentMs
     const sinceMs = downMs === undefined ? undefined : this.ports.clock.monotonicMs() - downMs
     const ageMs = Math.max(silentMs ?? 0, sinceMs ?? 0)
     const state = silentMs === undefined && sinceMs === undefined ? 'live' : 'stale'
@@ -55,12 +55,12 @@ export class FollowedService implements Following {
   private async run(): Promise<void> {
     const { store, service, namespace, clock, logger } = this.ports
     const { signal } = this.stop
-    const pauses = new Pauses(this.ports)
+    const retryDelay = new RetryDelay(this.ports)
     while (!signal.aborted) {
       try {
         for await (const item of store.follow({ prefix: this.prefix }, { signal })) {
           this.take(item)
-          pauses.reset()
+          retryDelay.reset()
         }
         // The node or client was closed. Keep using the last list.
         this.downMs ??= clock.monotonicMs()
@@ -69,12 +69,12 @@ export class FollowedService implements Following {
       } catch (error) {
         if (signal.aborted) return
         const what = `see the instances of ${service} in the namespace ${namespace}`
-        const reason = explained(error, what, toSee(`${namespace}/${service}`))
+        const reason = explainRegistryError(error, what, grantReadCommand(`${namespace}/${service}`))
         if (this.list === undefined && !(isNitroError(reason) && reason.retryable)) throw reason
         this.downMs ??= clock.monotonicMs()
         logger.warn({ service, reason: messageOf(reason) }, 'watching the instances of a service failed')
       }
-      await pauses.wait(signal)
+      await retryDelay.wait(signal)
     }
   }
 
@@ -92,7 +92,7 @@ export class FollowedService implements Following {
     this.revision = item.revision
     this.downMs = undefined
     this.list = [...this.byKey.values()]
-    this.ports.vitality.answered()
+    this.ports.probe.answered()
     this.known()
     this.ports.changed()
   }
@@ -100,7 +100,7 @@ export class FollowedService implements Following {
   private put(entry: Entry): void {
     const key = entry.keyText()
     this.byKey.delete(key)
-    const place = placeOf(servicesPrefix(this.ports.namespace), key)
+    const place = parseEntryKey(servicesPrefix(this.ports.namespace), key)
     try {
       if (place === undefined) throw new NitroError('MalformedFrame', 'the key names no instance')
       this.byKey.set(key, decodeEntry(place, entry.value))

@@ -7,11 +7,11 @@
  */
 import { below, messageOf } from '../../../../base/index.ts'
 import type { Timer } from '../../../../base/index.ts'
-import { announcementOf, heardIn, serviceType } from './announcement.ts'
-import type { Heard } from './announcement.ts'
+import { announcementOf, announcementsIn, serviceType } from './announcement.ts'
+import type { Announcement } from './announcement.ts'
 import type {
   Discovery,
-  Following,
+  InstanceWatch,
   Instance,
   Instances,
   Registration,
@@ -30,7 +30,7 @@ import { summaryOf } from './summary.ts'
 /** The largest packet that is sent in a subnet (RFC 6762, section 17). */
 const packetBytesMax = 9_000
 const entriesMax = 1_000
-const askMs = 20_000
+const queryIntervalMs = 20_000
 /** Answers to a question come within this time. */
 const answersMs = 500
 /** Answers are spread, so that many apps do not all answer at once. */
@@ -64,14 +64,14 @@ class MdnsSource implements Source {
   private readonly ports: SourcePorts
   private opened: Promise<MulticastSocket> | undefined
   private readonly entries = new Map<string, Entry>()
-  private readonly followed = new Set<SubnetFollowing>()
+  private readonly followed = new Set<MdnsWatch>()
   private readonly offers = new Set<Offer>()
   private readonly timers = new Set<Timer>()
   /** Resolves when instances have had time to respond to the first query. */
   private heard: Promise<void> | undefined
   private isAnswering = false
   private labels = 0
-  private hasComplained = false
+  private hasWarned = false
 
   constructor(openSocket: OpenMulticast, ports: SourcePorts) {
     this.openSocket = openSocket
@@ -83,11 +83,11 @@ class MdnsSource implements Source {
     return this.opened
   }
 
-  follow(service: string, changed: () => void): Following {
+  follow(service: string, changed: () => void): InstanceWatch {
     const list = (): readonly Instance[] =>
       [...this.entries.values()].flatMap(({ instance }) => (instance.service === service ? [instance] : []))
     const ended = (): void => void this.followed.delete(following)
-    const following = new SubnetFollowing(service, { list, changed, ended }, this.listen())
+    const following = new MdnsWatch(service, { list, changed, ended }, this.listen())
     this.followed.add(following)
     return following
   }
@@ -108,22 +108,22 @@ class MdnsSource implements Source {
   }
 
   private async begin(): Promise<void> {
-    await this.ask()
+    await this.query()
     await this.pause(answersMs)
     // The first question may have been lost.
-    void this.ask()
-    this.askAgain()
+    void this.query()
+    this.scheduleQuery()
   }
 
-  private askAgain(): void {
-    this.after(askMs, () => {
-      this.forgetOld()
-      if (this.followed.size > 0) void this.ask()
-      this.askAgain()
+  private scheduleQuery(): void {
+    this.after(queryIntervalMs, () => {
+      this.expireEntries()
+      if (this.followed.size > 0) void this.query()
+      this.scheduleQuery()
     })
   }
 
-  private async ask(): Promise<void> {
+  private async query(): Promise<void> {
     const questions = [{ name: serviceType, type: 'PTR' as const }]
     const socket = await this.socket()
     socket.send(encodeDns({ id: 0, isResponse: false, questions, records: [] }))
@@ -147,15 +147,15 @@ class MdnsSource implements Source {
     try {
       message = decodeDns(packet)
     } catch (error) {
-      if (!this.hasComplained) this.ports.logger.warn({ reason: messageOf(error) }, 'a packet of the subnet is ignored')
-      this.hasComplained = true
+      if (!this.hasWarned) this.ports.logger.warn({ reason: messageOf(error) }, 'a packet of the subnet is ignored')
+      this.hasWarned = true
       return
     }
-    if (message.isResponse) this.hear(heardIn(message, this.ports.namespace, isOwn))
+    if (message.isResponse) this.applyAnnouncements(announcementsIn(message, this.ports.namespace, isOwn))
     else if (message.questions.some(isForUs)) this.answer()
   }
 
-  private hear(all: readonly Heard[]): void {
+  private applyAnnouncements(all: readonly Announcement[]): void {
     const changed = new Set<string>()
     const endMs = this.ports.clock.monotonicMs()
     for (const { label, instance, ttlMs } of all) {
@@ -167,10 +167,10 @@ class MdnsSource implements Source {
       if (isEqual(known, instance)) continue
       for (const one of [known, instance]) if (one !== undefined) changed.add(one.service)
     }
-    this.tell(changed)
+    this.notify(changed)
   }
 
-  private forgetOld(): void {
+  private expireEntries(): void {
     const nowMs = this.ports.clock.monotonicMs()
     const changed = new Set<string>()
     for (const [label, { instance, endMs }] of this.entries) {
@@ -178,10 +178,10 @@ class MdnsSource implements Source {
       this.entries.delete(label)
       changed.add(instance.service)
     }
-    this.tell(changed)
+    this.notify(changed)
   }
 
-  private tell(services: ReadonlySet<string>): void {
+  private notify(services: ReadonlySet<string>): void {
     if (services.size > 0) for (const one of this.followed) if (services.has(one.service)) one.update()
   }
 
@@ -252,7 +252,7 @@ interface SubnetPorts {
 }
 
 /** A watch on the announced instances of one service. */
-class SubnetFollowing implements Following {
+class MdnsWatch implements InstanceWatch {
   readonly service: string
   readonly first: Promise<void>
   private readonly ports: SubnetPorts

@@ -6,7 +6,7 @@ import { asNitroError } from '../../../../base/index.ts'
 import { isLoopback } from '../../../../net/index.ts'
 
 const group = '224.0.0.251'
-const usualPort = 5353
+const defaultPort = 5353
 /** The IP TTL that RFC 6762 asks for. Routed packets arrive with less, but Node does not expose the received value. */
 const hops = 255
 
@@ -19,9 +19,9 @@ export interface MulticastSocket {
 }
 
 /** Receives a packet. `isOwn` returns whether it came from this machine. */
-export type TakePacket = (packet: Uint8Array, isOwn: () => boolean) => void
+export type PacketHandler = (packet: Uint8Array, isOwn: () => boolean) => void
 
-export type OpenMulticast = (take: TakePacket) => Promise<MulticastSocket>
+export type OpenMulticast = (take: PacketHandler) => Promise<MulticastSocket>
 
 /** The network options of mDNS discovery. */
 export interface SubnetOptions {
@@ -38,7 +38,7 @@ export interface SubnetOptions {
 
 /** Opens sockets that reach everybody in the subnet. */
 export function systemMulticast(options: SubnetOptions): OpenMulticast {
-  const { broadcast, port = usualPort } = options
+  const { broadcast, port = defaultPort } = options
   return (take) =>
     new Promise((resolve, reject) => {
       const socket = createSocket({ type: 'udp4', reuseAddr: true })
@@ -48,7 +48,7 @@ export function systemMulticast(options: SubnetOptions): OpenMulticast {
         if (from.port === port) take(packet, () => isLoopback(from.address) || isInterface(from.address))
       })
       // Workers of node:cluster would otherwise share one socket, and each packet would reach only one of them.
-      socket.bind({ port, address: listenedOn(broadcast), exclusive: true }, () => {
+      socket.bind({ port, address: bindAddress(broadcast), exclusive: true }, () => {
         try {
           if (broadcast === undefined) join(socket, options.interface)
           else socket.setBroadcast(true)
@@ -66,22 +66,22 @@ export function systemMulticast(options: SubnetOptions): OpenMulticast {
 class SystemSocket implements MulticastSocket {
   private readonly socket: Socket
   private readonly port: number
-  private readonly everybody: string
-  private underWay = 0
+  private readonly destination: string
+  private inFlight = 0
   private isClosing = false
 
-  constructor(socket: Socket, port: number, everybody: string) {
+  constructor(socket: Socket, port: number, destination: string) {
     this.socket = socket
     this.port = port
-    this.everybody = everybody
+    this.destination = destination
   }
 
   send(packet: Uint8Array): void {
-    this.socket.send(packet, this.port, this.everybody, () => {
-      this.underWay--
+    this.socket.send(packet, this.port, this.destination, () => {
+      this.inFlight--
       this.closeIfIdle()
     })
-    this.underWay++
+    this.inFlight++
   }
 
   close(): void {
@@ -91,7 +91,7 @@ class SystemSocket implements MulticastSocket {
 
   /** Node hands a packet to the system a moment after `send`, and drops it if the socket is closed by then: goodbyes would be lost. */
   private closeIfIdle(): void {
-    if (this.isClosing && this.underWay === 0) this.socket.close()
+    if (this.isClosing && this.inFlight === 0) this.socket.close()
   }
 }
 
@@ -99,7 +99,7 @@ class SystemSocket implements MulticastSocket {
  * On Linux, binding to the broadcast address filters out packets from other networks. Other systems would also send
  * from that address, so they bind to all addresses.
  */
-function listenedOn(broadcast: string | undefined): string | undefined {
+function bindAddress(broadcast: string | undefined): string | undefined {
   return platform() === 'linux' ? broadcast : undefined
 }
 

@@ -8,7 +8,7 @@ const pauseMsMin = 100
 const pauseMsMax = 5_000
 
 /** Exponential backoff with jitter, so that processes don't all retry at once. */
-export class Pauses {
+export class RetryDelay {
   private readonly scheduler: Scheduler
   private readonly backoff: Backoff
 

@@ -1,18 +1,18 @@
 /** Rewrites the cluster's errors for service registry requests into messages that tell an operator what to do. */
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 
-const refusals: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty'])
+const denialCodes: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty'])
 
 /**
  * Adds the denied action and the command that permits it to a permission error, and explains a missing flag. Returns
  * other errors unchanged.
  */
-export function explained(error: unknown, what: string, remedy: string): unknown {
+export function explainRegistryError(error: unknown, what: string, remedy: string): unknown {
   if (isNitroError(error, 'InvalidArgument') && error.details['reason'] === 'reserved') {
     const message = 'the cluster keeps no services yet: flag 2 comes into force when all members offer it'
     return new NitroError('Unavailable', message, { retryable: true, cause: error })
   }
-  if (!isNitroError(error) || !refusals.has(error.code)) return error
+  if (!isNitroError(error) || !denialCodes.has(error.code)) return error
   const { user = '' } = error.details
   const who = typeof user === 'string' && user !== '' ? user : 'an app without an identity'
   const message = `${who} may not ${what}: on a member, "nitrostate ${remedy}" allows it`
@@ -20,6 +20,6 @@ export function explained(error: unknown, what: string, remedy: string): unknown
 }
 
 /** The command that lets a role see, and call, a service or all of a namespace. */
-export function toSee(what: string): string {
+export function grantReadCommand(what: string): string {
   return `role grant-permission ROLE read ${what} --service`
 }

@@ -7,21 +7,21 @@ import type { OpenSession, Session, Store } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
 import type { Instance, Registration, SourcePorts } from './discovery.ts'
 import { encodeEntry, servicePrefix } from './entry.ts'
-import { Pauses } from './pauses.ts'
-import { explained } from './refusals.ts'
+import { RetryDelay } from './pauses.ts'
+import { explainRegistryError } from './refusals.ts'
 
 /** How long entries outlive their process. */
 const ttlMs = 10_000
 /** The timeout for deregistering. After it, the entries are left to expire with the session. */
 const closeMs = 2_000
 
-interface RegisteredPorts extends SourcePorts {
+interface RegistrationPorts extends SourcePorts {
   readonly store: Store
   readonly session: OpenSession
 }
 
-export class Registered implements Registration {
-  private readonly ports: RegisteredPorts
+export class ClusterRegistration implements Registration {
+  private readonly ports: RegistrationPorts
   private readonly instances: readonly Instance[]
   private readonly stop = new AbortController()
   private session: Session | undefined
@@ -31,10 +31,10 @@ export class Registered implements Registration {
    */
   private lost: Session | undefined
   /** Registration is failing, and that has been logged. */
-  private isOut = false
+  private isFailing = false
   private running: Promise<void> = Promise.resolve()
 
-  constructor(ports: RegisteredPorts, instances: readonly Instance[]) {
+  constructor(ports: RegistrationPorts, instances: readonly Instance[]) {
     this.ports = ports
     this.instances = instances
   }
@@ -52,15 +52,15 @@ export class Registered implements Registration {
   /** Keeps the entries registered until `close`. Throws if the first registration fails with a non-retryable error. */
   private async keep(known: () => void): Promise<void> {
     const { signal } = this.stop
-    const pauses = new Pauses(this.ports)
+    const retryDelay = new RetryDelay(this.ports)
     let isKnown = false
     while (!signal.aborted) {
       try {
         const session = await this.write()
         known()
         isKnown = true
-        this.isOut = false
-        pauses.reset()
+        this.isFailing = false
+        retryDelay.reset()
         await this.endLost()
         await ended(session, signal)
         if (!signal.aborted) {
@@ -69,19 +69,19 @@ export class Registered implements Registration {
         }
       } catch (error) {
         await this.leave()
-        const passes = isNitroError(error) && (error.retryable || error.code === 'LeaseNotFound')
-        if (!passes && !isKnown) throw error
+        const isTransient = isNitroError(error) && (error.retryable || error.code === 'LeaseNotFound')
+        if (!isTransient && !isKnown) throw error
         if (signal.aborted || isNitroError(error, 'Closed')) return
-        this.tell(messageOf(error))
-        await pauses.wait(signal)
+        this.warnOnce(messageOf(error))
+        await retryDelay.wait(signal)
       }
     }
   }
 
   /** Logs the first of several failures in a row. */
-  private tell(reason: string): void {
-    if (!this.isOut) this.ports.logger.warn({ reason }, 'this app is not in the registry, and tries to get back')
-    this.isOut = true
+  private warnOnce(reason: string): void {
+    if (!this.isFailing) this.ports.logger.warn({ reason }, 'this app is not in the registry, and tries to get back')
+    this.isFailing = true
   }
 
   /** Opens a session, and writes all entries on it. */
@@ -95,7 +95,11 @@ export class Registered implements Registration {
       const { service, id } = instance
       const prefix = servicePrefix(namespace, service)
       await store.put(`${prefix}${id}`, encodeEntry(instance), { lease: session.lease }).catch((error: unknown) => {
-        throw explained(error, `offer ${service} in ${namespace}`, `invite --service ${namespace}/${service}`)
+        throw explainRegistryError(
+          error,
+          `offer ${service} in ${namespace}`,
+          `invite --service ${namespace}/${service}`,
+        )
       })
     }
     await Promise.all(this.instances.map(put))

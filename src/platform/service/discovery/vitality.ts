@@ -9,24 +9,24 @@ import type { Store } from '../../../api/index.ts'
 import type { SourcePorts } from './discovery.ts'
 import { servicesPrefix } from './entry.ts'
 
-const askMs = 3_000
-const answerMs = 2_000
+const probeIntervalMs = 3_000
+const probeTimeoutMs = 2_000
 
 /** The parts of a node or client that the probe uses. */
-interface Asked {
+interface ProbeTarget {
   readonly store: Store
   readonly endpoint?: string
 }
 
-export class Vitality {
-  private readonly state: Asked
+export class ClusterProbe {
+  private readonly state: ProbeTarget
   private readonly ports: Pick<SourcePorts, 'clock' | 'scheduler' | 'namespace'>
   private timer: Timer | undefined
   private isSilent = false
   /** When the cluster last answered. */
   private answeredMs: number
 
-  constructor(state: Asked, ports: Pick<SourcePorts, 'clock' | 'scheduler' | 'namespace'>) {
+  constructor(state: ProbeTarget, ports: Pick<SourcePorts, 'clock' | 'scheduler' | 'namespace'>) {
     this.state = state
     this.ports = ports
     this.answeredMs = ports.clock.monotonicMs()
@@ -40,7 +40,7 @@ export class Vitality {
   }
 
   start(): void {
-    this.timer ??= this.ports.scheduler.after(askMs, () => void this.ask())
+    this.timer ??= this.ports.scheduler.after(probeIntervalMs, () => void this.probe())
   }
 
   /** Records a response from the cluster. */
@@ -49,10 +49,10 @@ export class Vitality {
     this.isSilent = false
   }
 
-  private async ask(): Promise<void> {
+  private async probe(): Promise<void> {
     const { timer } = this
     try {
-      await this.state.store.get(servicesPrefix(this.ports.namespace), { timeoutMs: answerMs })
+      await this.state.store.get(servicesPrefix(this.ports.namespace), { timeoutMs: probeTimeoutMs })
       this.answered()
     } catch (error) {
       // A rejection also proves that the cluster is reachable.

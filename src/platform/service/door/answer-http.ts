@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { OptionRules, asNitroError, systemClock, systemScheduler } from '../../../../base/index.ts'
 import type { App, ServiceLimits } from '../api.ts'
-import { httpDoor } from './door.ts'
+import { createHttpListener } from './door.ts'
 import { noHeaders } from './answers.ts'
 import { Forwarder, forwardedCodecs } from './forwarder.ts'
 
@@ -30,7 +30,7 @@ export interface AnswerHttpOptions {
 }
 
 /** How long the list of services and their descriptions are cached. */
-const keptMs = 5_000
+const cacheMs = 5_000
 
 /**
  * Creates a request handler that forwards calls to the services that an app can discover:
@@ -44,7 +44,7 @@ export function answerHttp(
   const { onBehalfOf = 'public', limits, ...pages } = options
   limitRules.check(limits, 'limits')
   const forwarder = new Forwarder(app)
-  const door = httpDoor({
+  const listener = createHttpListener({
     ...pages,
     codecs: forwardedCodecs,
     clock: systemClock,
@@ -53,13 +53,13 @@ export function answerHttp(
     home: () => ({}),
     limits: { callsMax: 1_000, messageBytesMax: 4 << 20, creditBytes: 256 << 10, ...limits },
     directory: {
-      keptMs,
+      cacheMs,
       services: async () => (await app.services()).map(({ name }) => name),
       describe: (service) => app.describe(service),
     },
-    take: (arrival) => {
-      forwarder.passOn(arrival, { onBehalfOf }).catch((error: unknown) => arrival.fail(asNitroError(error), noHeaders))
+    take: (inbound) => {
+      forwarder.forward(inbound, { onBehalfOf }).catch((error: unknown) => inbound.fail(asNitroError(error), noHeaders))
     },
   })
-  return door.http
+  return listener.http
 }

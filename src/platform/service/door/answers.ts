@@ -11,7 +11,7 @@ import type { Exchange, Fields } from './exchange.ts'
 import type { CodecTypes } from './input.ts'
 
 /** Writes a handler's output in one format. `reply`, `end` and `fail` each finish the response. */
-export interface Answer {
+export interface ResponseWriter {
   reply(message: Uint8Array, headers: Headers): void
   /** Writes one message of a stream. */
   send(message: Uint8Array): void
@@ -45,7 +45,7 @@ export function sendError(
   )
 }
 
-export interface PlainAnswerOptions {
+export interface PlainWriterOptions {
   /** Headers of every answer to this request. */
   readonly base: Fields
   readonly codec: CodecTypes
@@ -54,12 +54,12 @@ export interface PlainAnswerOptions {
 }
 
 /** Writes a unary response as the body. Streamed messages are concatenated, one per line for JSON. */
-export class PlainAnswer implements Answer {
+export class PlainWriter implements ResponseWriter {
   protected readonly exchange: Exchange
-  protected readonly options: PlainAnswerOptions
+  protected readonly options: PlainWriterOptions
   private isBegun = false
 
-  constructor(exchange: Exchange, options: PlainAnswerOptions) {
+  constructor(exchange: Exchange, options: PlainWriterOptions) {
     this.exchange = exchange
     this.options = options
   }
@@ -121,9 +121,9 @@ function typeOf({ types }: CodecTypes): string {
 }
 
 /** The interval of keep-alive comments, which stop proxies from closing an idle event stream. */
-const commentMs = 15_000
+const keepAliveMs = 15_000
 
-export interface EventAnswerOptions {
+export interface EventStreamOptions {
   readonly base: Fields
   readonly codec: CodecTypes
   readonly scheduler: Scheduler
@@ -133,13 +133,13 @@ export interface EventAnswerOptions {
  * Writes one server-sent event per message (https://html.spec.whatwg.org/#server-sent-events). Browsers reconnect when
  * a stream ends, so the last event has the id `end`. A client that reconnects with that id is told to stop.
  */
-export class EventAnswer implements Answer {
+export class EventStreamWriter implements ResponseWriter {
   private readonly exchange: Exchange
-  private readonly options: EventAnswerOptions
+  private readonly options: EventStreamOptions
   private timer: Timer | undefined
   private isBegun = false
 
-  constructor(exchange: Exchange, options: EventAnswerOptions) {
+  constructor(exchange: Exchange, options: EventStreamOptions) {
     this.exchange = exchange
     this.options = options
     this.comment()
@@ -169,7 +169,7 @@ export class EventAnswer implements Answer {
   }
 
   private comment(): void {
-    this.timer = this.options.scheduler.after(commentMs, () => {
+    this.timer = this.options.scheduler.after(keepAliveMs, () => {
       if (this.exchange.isOver) return
       this.write(':\n\n')
       this.comment()
@@ -198,7 +198,7 @@ function dataLines(text: string): string {
 }
 
 /** Writes a Connect stream: length-prefixed messages, and then a final object with the error and the headers. */
-export class ConnectAnswer implements Answer {
+export class ConnectStreamWriter implements ResponseWriter {
   private readonly exchange: Exchange
   private readonly fields: Fields
   private isBegun = false
@@ -219,11 +219,11 @@ export class ConnectAnswer implements Answer {
   }
 
   end(headers: Headers): void {
-    this.over({}, headers)
+    this.finish({}, headers)
   }
 
   fail(error: NitroError, headers: Headers): void {
-    this.over({ error: errorFields(error, true) }, headers)
+    this.finish({ error: errorFields(error, true) }, headers)
   }
 
   private begin(): void {
@@ -232,7 +232,7 @@ export class ConnectAnswer implements Answer {
     this.exchange.begin(200, this.fields)
   }
 
-  private over(last: Readonly<Record<string, unknown>>, headers: Headers): void {
+  private finish(last: Readonly<Record<string, unknown>>, headers: Headers): void {
     this.begin()
     const metadata = Object.fromEntries([...sendable(headers)].map(([name, value]) => [name, [value]]))
     this.exchange.write(envelope(endFlag, Buffer.from(jsonOf({ ...last, metadata }))))

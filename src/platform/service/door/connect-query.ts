@@ -5,9 +5,9 @@
 import { invalid } from './errors.ts'
 import { codecNamed } from './input.ts'
 import type { CodecTypes, Input } from './input.ts'
-import { whenThere } from './turns.ts'
-import type { Soon } from './turns.ts'
-import { unpacked } from './unpack.ts'
+import { andThen } from './turns.ts'
+import type { MaybePromise } from './turns.ts'
+import { decompress } from './unpack.ts'
 
 const codecNames: Readonly<Record<string, string>> = { json: 'json', proto: 'protobuf' }
 
@@ -17,7 +17,7 @@ export function isConnectQuery(query: string): boolean {
 }
 
 /** The message in a query. Throws `InvalidArgument`. */
-export function connectQueryInput(query: string, codecs: readonly CodecTypes[], bytesMax: number): Soon<Input> {
+export function connectQueryInput(query: string, codecs: readonly CodecTypes[], bytesMax: number): MaybePromise<Input> {
   const fields = new URLSearchParams(query)
   const encoding = fields.get('encoding') ?? ''
   const name = Object.hasOwn(codecNames, encoding) ? codecNames[encoding] : undefined
@@ -25,7 +25,7 @@ export function connectQueryInput(query: string, codecs: readonly CodecTypes[], 
   const message = fields.get('message') ?? ''
   const bytes = Buffer.from(message, fields.get('base64') === '1' ? 'base64url' : 'utf8')
   const codec = codecNamed(codecs, name)
-  return whenThere(unpacked(bytes, fields.get('compression') ?? undefined, bytesMax), (whole) => ({
+  return andThen(decompress(bytes, fields.get('compression') ?? undefined, bytesMax), (whole) => ({
     codec,
     bytes: whole,
   }))

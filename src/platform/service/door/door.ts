@@ -10,22 +10,22 @@ import { judgePage } from '../../../../net/index.ts'
 import type { Http2Handler, HttpHandler, PageRules, TextSocketHandler } from '../../../../net/node.ts'
 import { GrpcServer } from '../../../../net/grpc/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { TakeCall } from '../wire/arrival.ts'
-import { Connections } from './connections.ts'
+import type { CallListener } from '../wire/arrival.ts'
+import { Http1Connections } from './connections.ts'
 import { GrpcCalls } from './grpc-calls.ts'
 import { HttpCalls } from './http-calls.ts'
 import { Http1Exchange } from './http1.ts'
 import { Http2Exchange } from './http2.ts'
-import { Requests } from './requests.ts'
-import type { OwnPath } from './requests.ts'
+import { RequestRouter } from './requests.ts'
+import type { BuiltInRoute } from './requests.ts'
 import { socketCalls } from './socket-calls.ts'
 import { Targets } from './targets.ts'
-import type { Directory, Finder } from './targets.ts'
+import type { Directory, TargetFinder } from './targets.ts'
 import type { CodecTypes } from './input.ts'
 
-export interface HttpDoorOptions {
+export interface HttpListenerOptions {
   /** Gets each call. */
-  readonly take: TakeCall
+  readonly take: CallListener
   readonly codecs: readonly CodecTypes[]
   readonly limits: ServiceLimits
   readonly clock: Clock
@@ -42,7 +42,7 @@ export interface HttpDoorOptions {
 }
 
 /** The handlers to pass to `wsTransport`, and methods to close their connections. */
-export interface HttpDoor {
+export interface HttpListener {
   readonly http: HttpHandler
   readonly http2: Http2Handler
   /** The transport checks the origins of browsers, so pass {@link allowOrigins} to it as well. */
@@ -55,45 +55,50 @@ export interface HttpDoor {
 }
 
 /** Creates the listener of an app. Throws `InvalidArgument` for an invalid origin. */
-export function httpDoor(options: HttpDoorOptions): HttpDoor {
+export function createHttpListener(options: HttpListenerOptions): HttpListener {
   const pages: PageRules = {
     allowOrigin: new Set((options.allowOrigin ?? []).map((origin) => readOrigin(origin, 'allowOrigin'))),
     hosts: new Set((options.hosts ?? []).map((host) => host.toLowerCase())),
   }
-  const paths = new Map<string, OwnPath>([
+  const paths = new Map<string, BuiltInRoute>([
     ['/', async () => [200, await homeOf(options)]],
     ['/health', () => (options.isDraining() ? [503, { status: 'draining' }] : [200, { status: 'ok' }])],
   ])
-  const door = bareDoor({ ...options, pages, paths, targets: new Targets(options.directory, options.clock) })
-  const connections = new Connections()
+  const listener = createBareListener({
+    ...options,
+    pages,
+    paths,
+    targets: new Targets(options.directory, options.clock),
+  })
+  const connections = new Http1Connections()
   return {
-    ...door,
+    ...listener,
     http: (request, response) => {
       connections.begin(request, response)
-      door.http(request, response)
+      listener.http(request, response)
     },
     drain: () => {
       connections.endIdle()
-      door.drain()
+      listener.drain()
     },
   }
 }
 
-export interface BareDoorOptions extends Omit<HttpDoorOptions, 'directory' | 'allowOrigin' | 'hosts' | 'home'> {
+export interface BareListenerOptions extends Omit<HttpListenerOptions, 'directory' | 'allowOrigin' | 'hosts' | 'home'> {
   readonly pages: PageRules
-  readonly paths: ReadonlyMap<string, OwnPath>
-  readonly targets: Finder
+  readonly paths: ReadonlyMap<string, BuiltInRoute>
+  readonly targets: TargetFinder
 }
 
 /**
  * Creates a listener for a server that also handles other requests on the same port. That server must close idle HTTP/1
  * connections itself.
  */
-export function bareDoor(options: BareDoorOptions): HttpDoor {
+export function createBareListener(options: BareListenerOptions): HttpListener {
   const { clock, scheduler, limits, isDraining, pages, paths } = options
   const calls = new HttpCalls(options)
-  const requests = new Requests({ pages, calls, paths })
-  const rpc = new GrpcCalls({ ...options, judge: (headers) => refuseForeign(pages, headers) })
+  const requests = new RequestRouter({ pages, calls, paths })
+  const rpc = new GrpcCalls({ ...options, checkOrigin: (headers) => rejectForeignOrigin(pages, headers) })
   const server = new GrpcServer({
     clock,
     scheduler,
@@ -129,7 +134,7 @@ export function bareDoor(options: BareDoorOptions): HttpDoor {
 async function homeOf({
   home,
   directory,
-}: Pick<HttpDoorOptions, 'home' | 'directory'>): Promise<Record<string, unknown>> {
+}: Pick<HttpListenerOptions, 'home' | 'directory'>): Promise<Record<string, unknown>> {
   const names = await directory.services()
   if (directory.own === undefined) return { ...home(), services: names }
   const services: unknown[] = []
@@ -137,7 +142,7 @@ async function homeOf({
   return { ...home(), services }
 }
 
-function refuseForeign(pages: PageRules, headers: HeaderList): void {
+function rejectForeignOrigin(pages: PageRules, headers: HeaderList): void {
   const header = (name: string): string | undefined =>
     (name === 'host' ? headers.get(':authority') : undefined) ?? headers.get(name)
   const verdict = judgePage(pages, { header, isEncrypted: headers.get(':scheme') === 'https' })

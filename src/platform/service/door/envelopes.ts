@@ -5,7 +5,7 @@
 import { TextDecoder } from 'node:util'
 import { ByteWriter } from '../../../../base/index.ts'
 import { HttpError, invalid, tooLarge } from './errors.ts'
-import { marked } from './input.ts'
+import { detectCharset } from './input.ts'
 
 const headBytes = 5
 const compressedFlag = 1
@@ -21,7 +21,7 @@ export function envelope(flags: number, message: Uint8Array): Uint8Array {
 }
 
 /** Splits a body into messages. */
-export interface Cutter {
+export interface MessageSplitter {
   /** Consumes bytes and emits each complete message. Throws on invalid framing. */
   push(bytes: Buffer, take: (message: Uint8Array) => void): void
   /** Ends the body. Emits a last message that needs no terminator, or throws if the body is truncated. */
@@ -29,7 +29,7 @@ export interface Cutter {
 }
 
 /** Buffers an incomplete message. */
-class Held {
+class PartialMessage {
   private first: Buffer | undefined
   private more: ByteWriter | undefined
 
@@ -61,9 +61,9 @@ class Held {
 }
 
 /** Splits length-prefixed Connect envelopes. */
-export class EnvelopeCutter implements Cutter {
+export class EnvelopeSplitter implements MessageSplitter {
   private readonly bytesMax: number
-  private readonly held = new Held()
+  private readonly partial = new PartialMessage()
   private neededBytes = headBytes
 
   constructor(bytesMax: number) {
@@ -71,9 +71,9 @@ export class EnvelopeCutter implements Cutter {
   }
 
   push(chunk: Buffer, take: (message: Uint8Array) => void): void {
-    this.held.add(chunk)
-    if (this.held.length < this.neededBytes) return
-    const bytes = this.held.take()
+    this.partial.add(chunk)
+    if (this.partial.length < this.neededBytes) return
+    const bytes = this.partial.take()
     let at = 0
     this.neededBytes = headBytes
     while (bytes.length - at >= headBytes) {
@@ -86,11 +86,11 @@ export class EnvelopeCutter implements Cutter {
       take(bytes.subarray(at + headBytes, end))
       at = end
     }
-    this.held.add(bytes.subarray(at))
+    this.partial.add(bytes.subarray(at))
   }
 
   end(): void {
-    if (this.held.length > 0) throw invalid('the body ends within a message')
+    if (this.partial.length > 0) throw invalid('the body ends within a message')
   }
 
   private lengthAt(bytes: Buffer, at: number): number {
@@ -115,7 +115,7 @@ const nothing = Buffer.alloc(0)
  * Converts text saved by editors and shells to UTF-8 without a byte order mark. The encoding is detected from the first
  * bytes.
  */
-class PlainText {
+class Utf8Transcoder {
   /** The first bytes, buffered until there are enough to detect the encoding. Undefined afterwards. */
   private first: Buffer | undefined = nothing
   private decoder: TextDecoder | undefined
@@ -129,7 +129,7 @@ class PlainText {
       return nothing
     }
     this.first = undefined
-    const charset = marked(bytes.subarray(0, neededBytes))
+    const charset = detectCharset(bytes.subarray(0, neededBytes))
     if (charset === 'utf-8') return bytes.subarray(neededBytes)
     if (charset !== undefined) this.decoder = new TextDecoder(charset)
     return this.decoded(bytes)
@@ -146,10 +146,10 @@ class PlainText {
 }
 
 /** Splits newline-delimited messages, as in JSON lines. */
-export class LineCutter implements Cutter {
+export class LineSplitter implements MessageSplitter {
   private readonly bytesMax: number
-  private readonly held = new Held()
-  private readonly plain = new PlainText()
+  private readonly partial = new PartialMessage()
+  private readonly plain = new Utf8Transcoder()
 
   constructor(bytesMax: number) {
     this.bytesMax = bytesMax
@@ -167,17 +167,17 @@ export class LineCutter implements Cutter {
   private cut(chunk: Buffer, take: (message: Uint8Array) => void): void {
     let at = 0
     for (let end = chunk.indexOf(0x0a); end >= 0; end = chunk.indexOf(0x0a, at)) {
-      if (end > at) this.held.add(chunk.subarray(at, end))
-      if (this.held.length > 0) this.pass(take)
+      if (end > at) this.partial.add(chunk.subarray(at, end))
+      if (this.partial.length > 0) this.pass(take)
       at = end + 1
     }
-    this.held.add(chunk.subarray(at))
-    if (this.held.length > this.bytesMax) throw tooLarge(this.bytesMax)
+    this.partial.add(chunk.subarray(at))
+    if (this.partial.length > this.bytesMax) throw tooLarge(this.bytesMax)
   }
 
   private pass(take: (message: Uint8Array) => void): void {
-    if (this.held.length > this.bytesMax) throw tooLarge(this.bytesMax)
-    const line = this.held.take()
+    if (this.partial.length > this.bytesMax) throw tooLarge(this.bytesMax)
+    const line = this.partial.take()
     if (line.some((byte) => byte !== 0x20 && byte !== 0x0d && byte !== 0x09)) take(line)
   }
 }

@@ -4,18 +4,23 @@ import type { ErrorCode, ErrorDetails } from '../../../../base/index.ts'
 import { sendableDetails } from '../codecs/error-details.ts'
 import { jsonScalar } from '../codecs/plain-data.ts'
 import { detailMessages } from './details.ts'
-import { connectCodes, toldOf } from './statuses.ts'
-import type { ServiceErrorFacts, Told } from './statuses.ts'
+import { connectCodes, errorStatusOf } from './statuses.ts'
+import type { ServiceErrorFields, ErrorStatus } from './statuses.ts'
 
 /** An error that only HTTP has a status for, such as 405 or 415. */
 export class HttpError extends NitroError {
-  readonly told: Told
+  readonly errorStatus: ErrorStatus
   /** Headers of the answer. */
   readonly headers: Readonly<Record<string, string>>
 
-  constructor(code: ErrorCode, told: Told, message: string, headers: Readonly<Record<string, string>> = {}) {
+  constructor(
+    code: ErrorCode,
+    errorStatus: ErrorStatus,
+    message: string,
+    headers: Readonly<Record<string, string>> = {},
+  ) {
     super(code, message)
-    this.told = told
+    this.errorStatus = errorStatus
     this.headers = headers
   }
 }
@@ -35,13 +40,13 @@ export function tooLarge(bytesMax: number): NitroError {
 }
 
 /** The code and status of an error, whatever its kind. */
-export function statusOf(error: NitroError): Told {
-  return error instanceof HttpError ? error.told : toldOf(error)
+export function statusOf(error: NitroError): ErrorStatus {
+  return error instanceof HttpError ? error.errorStatus : errorStatusOf(error)
 }
 
 /** Returns the `reason` of a `ServiceError`, or the code of any other error. */
 export function reasonOf(error: NitroError): string {
-  return (error as ServiceErrorFacts).reason ?? error.code
+  return (error as ServiceErrorFields).reason ?? error.code
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { Headers } from '../wire/arrival.ts'
 
 /** Receives the body of a request. */
-export interface Hearer {
+export interface BodyHandler {
   /** A part of the body, which is not changed afterwards. */
   data(bytes: Buffer): void
   end(): void
@@ -17,7 +17,7 @@ export interface Hearer {
 export type Fields = Readonly<Record<string, string>>
 
 /** The backpressure state of a response. */
-export interface Outlet {
+export interface Backpressure {
   /** Whether the send buffer is full. If so, wait for {@link whenRoom} before writing more. */
   readonly isFull: boolean
   /** Calls `run` once, when the buffer has drained or the exchange has ended. */
@@ -27,7 +27,7 @@ export interface Outlet {
 }
 
 /** A request and its answer. */
-export interface Exchange extends Outlet {
+export interface Exchange extends Backpressure {
   readonly method: string
   /** Path and query, as the caller sent them. */
   readonly target: string
@@ -41,7 +41,7 @@ export interface Exchange extends Outlet {
   /** Returns the headers for the handler: all except those about the connection, the body and authentication. */
   metadata(): Headers
   /** To be called once, in the turn of the request or after {@link pause}. Without it the body is thrown away. */
-  listen(hearer: Hearer): void
+  listen(bodyHandler: BodyHandler): void
   /** Stops reading the body, which applies backpressure to the client. */
   pause(): void
   resume(): void
@@ -57,7 +57,7 @@ export interface Exchange extends Outlet {
 }
 
 /** Protocol headers, which are not passed to handlers. */
-const ownHeaders = new Set(
+const protocolHeaders = new Set(
   (
     'authorization proxy-authorization connection keep-alive host transfer-encoding te trailer upgrade expect ' +
     'content-type content-length content-encoding accept-encoding connect-timeout-ms connect-protocol-version ' +
@@ -66,7 +66,7 @@ const ownHeaders = new Set(
 )
 
 export function isMetadata(name: string): boolean {
-  return !name.startsWith(':') && !ownHeaders.has(name)
+  return !name.startsWith(':') && !protocolHeaders.has(name)
 }
 
 /** Headers of an answer that a handler may not set, because they say how the answer is sent. */

@@ -5,7 +5,7 @@
  */
 import { isNitroError, parseExactJson } from '../../../../base/index.ts'
 import type { JsonSchema } from '../definition/describe.ts'
-import { referred } from '../definition/shape.ts'
+import { resolveReference } from '../definition/shape.ts'
 import { invalid } from './errors.ts'
 
 /** A name and a text, decoded. */
@@ -27,7 +27,7 @@ interface Branch {
 export function valueOfFields(fields: readonly Field[], schema: JsonSchema): unknown {
   if (fields.length > fieldsMax) throw invalid(`a form has at most ${fieldsMax} fields`)
   const root = branch()
-  for (const [name, text] of fields) plant(root, name, text)
+  for (const [name, text] of fields) insertField(root, name, text)
   return valueOf(root, schema, { root: schema, path: '' })
 }
 
@@ -55,7 +55,7 @@ function branch(): Branch {
   return { texts: [], below: new Map(), isList: false }
 }
 
-function plant(root: Branch, name: string, text: string): void {
+function insertField(root: Branch, name: string, text: string): void {
   if (name.length > nameMax)
     throw invalid(`the field ${name.slice(0, 100)}... has a name of more than ${nameMax} characters`)
   const [, first = name, rest = ''] = /^([^[\]]+)((?:\[[^[\]]*\])*)$/.exec(name) ?? []
@@ -103,14 +103,14 @@ function valueOf({ texts, below, isList }: Branch, schema: JsonSchema, place: Pl
     return Object.fromEntries(entries)
   }
   const [only = ''] = texts
-  if (texts.length > 1 || isList) return texts.map((text) => typed(text, shapeOf(items, place.root).types))
-  const one = typed(only, types)
+  if (texts.length > 1 || isList) return texts.map((text) => coerce(text, shapeOf(items, place.root).types))
+  const one = coerce(only, types)
   const wantsList = types.has('array') && !types.has('string') && !Array.isArray(one)
-  return wantsList ? [typed(only, shapeOf(items, place.root).types)] : one
+  return wantsList ? [coerce(only, shapeOf(items, place.root).types)] : one
 }
 
 /** Coerces a string to one of the types, or returns it unchanged. */
-function typed(text: string, types: ReadonlySet<string>): unknown {
+function coerce(text: string, types: ReadonlySet<string>): unknown {
   if (types.size === 0 || types.has('string')) return text
   const isNumber = types.has('number') || types.has('integer')
   if (isNumber && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(text)) {
@@ -155,7 +155,7 @@ function shapeOf(schema: JsonSchema, root: JsonSchema): Shape {
     if (isSchema(properties)) shape.properties = { ...shape.properties, ...(properties as Shape['properties']) }
     if (isSchema(additionalProperties)) shape.additional = additionalProperties
     if (isSchema(items)) shape.items = items
-    if (typeof reference === 'string') visit(referred(root, reference))
+    if (typeof reference === 'string') visit(resolveReference(root, reference))
     for (const key of ['anyOf', 'oneOf', 'allOf']) if (Array.isArray(one[key])) one[key].forEach(visit)
   }
   visit(schema)

@@ -1,7 +1,7 @@
 /** Forwards calls received over HTTP to the instances of their service. Used by the gateway and by `answerHttp`. */
 import type { App } from '../api.ts'
 import type { ForwardedCall } from '../call/forward.ts'
-import type { Arrival } from '../wire/arrival.ts'
+import type { InboundCall } from '../wire/arrival.ts'
 import type { CodecTypes } from './input.ts'
 
 /** Forwarded messages are not decoded, so only the names and media types of the codecs are needed. */
@@ -17,7 +17,7 @@ const typesByName = new Map(forwardedCodecs.map(({ name, types }) => [name, type
 const sparesMax = 256
 
 /** Options that the forwarder adds to a call. `timeoutMs` applies if the caller sets none. */
-export interface Terms extends Pick<ForwardedCall, 'onBehalfOf' | 'idempotent' | 'timeoutMs'> {
+export interface ForwardOptions extends Pick<ForwardedCall, 'onBehalfOf' | 'idempotent' | 'timeoutMs'> {
   /** The value of `x-forwarded-for`. */
   readonly from?: string | undefined
 }
@@ -35,41 +35,41 @@ export class Forwarder {
   }
 
   /** Forwards a call and relays its responses. On failure it rejects without sending the error to the client. */
-  async passOn(arrival: Arrival, terms: Terms): Promise<void> {
+  async forward(inbound: InboundCall, options: ForwardOptions): Promise<void> {
     const abort = this.spares.pop() ?? new AbortController()
     const { signal } = abort
     let isOver = false
-    arrival.whenGone((error) => {
+    inbound.whenGone((error) => {
       if (!isOver) abort.abort(error)
     })
-    const { body, headers } = await this.app.forward(callOf(arrival, terms, signal))
+    const { body, headers } = await this.app.forward(callOf(inbound, options, signal))
     if (body instanceof Uint8Array) {
       isOver = true
       if (!signal.aborted && this.spares.length < sparesMax) this.spares.push(abort)
-      return arrival.reply(body, headers)
+      return inbound.reply(body, headers)
     }
     for await (const message of body) {
       if (signal.aborted) return
-      await arrival.send(message)
+      await inbound.send(message)
     }
-    arrival.end(headers)
+    inbound.end(headers)
   }
 }
 
-function callOf(arrival: Arrival, terms: Terms, signal: AbortSignal): ForwardedCall {
-  const { head, shown, input } = arrival
+function callOf(inbound: InboundCall, options: ForwardOptions, signal: AbortSignal): ForwardedCall {
+  const { head, credentials, input } = inbound
   return {
     service: head.service,
     endpoint: head.endpoint,
     contentType: typesByName.get(head.codec) ?? '',
-    headers: terms.from === undefined ? head.headers : new Map(head.headers).set('x-forwarded-for', terms.from),
-    body: input ?? arrival.messages(),
-    token: shown.token,
+    headers: options.from === undefined ? head.headers : new Map(head.headers).set('x-forwarded-for', options.from),
+    body: input ?? inbound.messages(),
+    token: credentials.token,
     // An anonymous call must not run with the permissions of the forwarding app.
-    onBehalfOf: shown.token === undefined ? terms.onBehalfOf : undefined,
-    idempotent: terms.idempotent,
+    onBehalfOf: credentials.token === undefined ? options.onBehalfOf : undefined,
+    idempotent: options.idempotent,
     idempotencyKey: head.idempotencyKey,
-    timeoutMs: head.timeoutMs ?? terms.timeoutMs,
+    timeoutMs: head.timeoutMs ?? options.timeoutMs,
     signal,
   }
 }

@@ -6,17 +6,17 @@ import type { HeaderList, Headers as HeaderPairs } from '../../../../net/http2/i
 import { rpcCodes, RpcError, rpcHeadOf } from '../../../../net/grpc/index.ts'
 import type { GrpcWire, WireHandlers } from '../../../../net/grpc/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { Arrival, CallHead, Headers, Shown, TakeCall } from '../wire/arrival.ts'
+import type { InboundCall, CallHead, Headers, CallerCredentials, CallListener } from '../wire/arrival.ts'
 import { detailMessages, statusMessage } from './details.ts'
 import { invalid, reasonOf, statusOf } from './errors.ts'
 import { sendable } from './exchange.ts'
-import { idempotencyKeyOf, remoteOf, shownOf } from './head.ts'
-import { left } from './http-arrival.ts'
+import { idempotencyKeyOf, remoteOf, credentialsOf } from './head.ts'
+import { callerGoneError } from './http-arrival.ts'
 import { metadataOf } from './http2.ts'
 import { Inbox } from './inbox.ts'
 import { codecNamed, codecOf } from './input.ts'
 import type { CodecTypes } from './input.ts'
-import type { Finder, Target } from './targets.ts'
+import type { TargetFinder, Target } from './targets.ts'
 import { settle } from './turns.ts'
 
 /** What all calls with the same headers share. */
@@ -30,12 +30,12 @@ export interface GrpcHead {
 }
 
 export interface GrpcCallsOptions {
-  readonly take: TakeCall
+  readonly take: CallListener
   readonly codecs: readonly CodecTypes[]
   readonly limits: ServiceLimits
-  readonly targets: Finder
+  readonly targets: TargetFinder
   /** Throws for a request from a web origin that is not allowed. */
-  readonly judge: (headers: HeaderList) => void
+  readonly checkOrigin: (headers: HeaderList) => void
 }
 
 export class GrpcCalls {
@@ -48,7 +48,7 @@ export class GrpcCalls {
   /** Reads the headers of a call. Throws RpcError. */
   readonly headOf = (headers: HeaderList): GrpcHead => {
     try {
-      this.options.judge(headers)
+      this.options.checkOrigin(headers)
       const { path, timeoutMs } = rpcHeadOf(headers)
       const { codecs } = this.options
       const [, form = 'proto'] = /^application\/grpc\+([^;\s]+)/i.exec(headers.get('content-type') ?? '') ?? []
@@ -71,13 +71,17 @@ export class GrpcCalls {
     const header = (name: string): string | undefined =>
       name === 'authorization' ? head.authorization : head.headers.get(name)
     const begin = (target: Target): void => {
-      const shown = shownOf(peer, remoteOf(peer), head.authorization)
+      const credentials = credentialsOf(peer, remoteOf(peer), head.authorization)
       const { service, endpoint, about } = target
       const { codec, headers, timeoutMs, idempotencyKey } = head
       const callHead = { service, endpoint, codec, headers, timeoutMs, idempotencyKey }
-      if (about.manyInputs) this.many(wire, callHead, shown)
+      if (about.manyInputs) this.many(wire, callHead, credentials)
       else
-        wire.receive(new OneMessage(wire, (input) => this.options.take(new GrpcArrival(wire, callHead, shown, input))))
+        wire.receive(
+          new UnaryReceiver(wire, (input) =>
+            this.options.take(new GrpcInboundCall(wire, callHead, credentials, input)),
+          ),
+        )
     }
     settle(
       () => this.options.targets.find(head.path, undefined, { header }),
@@ -91,21 +95,21 @@ export class GrpcCalls {
     )
   }
 
-  private many(wire: GrpcWire, head: CallHead, shown: Shown): void {
+  private many(wire: GrpcWire, head: CallHead, credentials: CallerCredentials): void {
     const inbox = new Inbox(wire, this.options.limits.creditBytes)
-    const arrival = new GrpcArrival(wire, head, shown, inbox)
-    wire.closed(() => inbox.close(left()))
+    const inbound = new GrpcInboundCall(wire, head, credentials, inbox)
+    wire.closed(() => inbox.close(callerGoneError()))
     wire.receive({
       message: (message) => inbox.push(message),
       end: () => inbox.close(),
-      broken: (error) => arrival.break(error),
+      broken: (error) => inbound.break(error),
     })
-    this.options.take(arrival)
+    this.options.take(inbound)
   }
 }
 
 /** Collects the single message of a unary request, and verifies that no other follows. */
-class OneMessage implements WireHandlers {
+class UnaryReceiver implements WireHandlers {
   private readonly wire: GrpcWire
   private readonly take: (message: Uint8Array) => void
   private input: Uint8Array | undefined
@@ -131,19 +135,19 @@ class OneMessage implements WireHandlers {
   }
 }
 
-class GrpcArrival implements Arrival {
+class GrpcInboundCall implements InboundCall {
   readonly head: CallHead
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   readonly input: Uint8Array | undefined
   private readonly wire: GrpcWire
   private readonly inbox: Inbox | undefined
   /** Listeners for protocol violations by the client. Disconnects are reported by `wire`. */
   private whenBroken: ((error: NitroError) => void)[] | undefined
 
-  constructor(wire: GrpcWire, head: CallHead, shown: Shown, input: Uint8Array | Inbox) {
+  constructor(wire: GrpcWire, head: CallHead, credentials: CallerCredentials, input: Uint8Array | Inbox) {
     this.wire = wire
     this.head = head
-    this.shown = shown
+    this.credentials = credentials
     this.input = input instanceof Uint8Array ? input : undefined
     this.inbox = input instanceof Uint8Array ? undefined : input
   }
@@ -179,7 +183,7 @@ class GrpcArrival implements Arrival {
   }
 
   whenGone(run: (error: NitroError) => void): void {
-    this.wire.closed(() => run(left()))
+    this.wire.closed(() => run(callerGoneError()))
     if (this.inbox !== undefined) {
       this.whenBroken ??= []
       this.whenBroken.push(run)
@@ -202,10 +206,14 @@ function rpcErrorOf(error: NitroError): RpcError {
 
 /** Ends a call with an error. Reason and details follow as `google.rpc.Status`. */
 function finish(wire: GrpcWire, error: NitroError, headers?: Headers): void {
-  const told = rpcErrorOf(error)
-  const status = statusMessage(rpcCodes[told.code], told.message, detailMessages(reasonOf(error), error.details))
+  const rpcError = rpcErrorOf(error)
+  const status = statusMessage(
+    rpcCodes[rpcError.code],
+    rpcError.message,
+    detailMessages(reasonOf(error), error.details),
+  )
   const details = Buffer.from(status).toString('base64').replaceAll('=', '')
-  wire.finish(told, [...pairsOf(headers), ['grpc-status-details-bin', details]])
+  wire.finish(rpcError, [...pairsOf(headers), ['grpc-status-details-bin', details]])
 }
 
 function pairsOf(headers: Headers | undefined): HeaderPairs {

@@ -1,11 +1,15 @@
 /** Reads the credentials, timeout and idempotency key of a service call from its HTTP request. */
 import { timerMsMax } from '../../../../base/index.ts'
 import { formatAddress, securityOf } from '../../../../net/index.ts'
-import type { Shown } from '../wire/arrival.ts'
+import type { CallerCredentials } from '../wire/arrival.ts'
 import { HttpError, invalid } from './errors.ts'
 
 /** Returns the caller's credentials. Throws for an unsupported authorization scheme. */
-export function shownOf(connection: object, remote: string, authorization: string | undefined): Shown {
+export function credentialsOf(
+  connection: object,
+  remote: string,
+  authorization: string | undefined,
+): CallerCredentials {
   const security = securityOf(connection)
   const certificate = security?.isIssued === true ? security.certificates[0] : undefined
   return { certificate, token: tokenOf(authorization), remote }
@@ -16,8 +20,8 @@ export function tokenOf(authorization: string | undefined): string | undefined {
   if (authorization === undefined) return undefined
   const [, token] = /^Bearer +([^\s]+)$/i.exec(authorization.trim()) ?? []
   if (token !== undefined) return token
-  const told = { code: 'unauthenticated', status: 401 } as const
-  throw new HttpError('InvalidAuthToken', told, 'logins are sent as Authorization: Bearer TOKEN')
+  const errorStatus = { code: 'unauthenticated', status: 401 } as const
+  throw new HttpError('InvalidAuthToken', errorStatus, 'logins are sent as Authorization: Bearer TOKEN')
 }
 
 /** The milliseconds of `Connect-Timeout-Ms`. Throws `InvalidArgument`. */

@@ -1,36 +1,36 @@
 /** The `InboundCall` implementation for service calls received over HTTP or a WebSocket. */
 import { NitroError } from '../../../../base/index.ts'
-import type { Arrival, CallHead, Headers, Shown } from '../wire/arrival.ts'
+import type { InboundCall, CallHead, Headers, CallerCredentials } from '../wire/arrival.ts'
 import { noHeaders } from './answers.ts'
-import type { Answer } from './answers.ts'
-import type { Outlet } from './exchange.ts'
+import type { ResponseWriter } from './answers.ts'
+import type { Backpressure } from './exchange.ts'
 import type { Inbox } from './inbox.ts'
 
-export interface HttpArrivalParts {
-  readonly outlet: Outlet
-  readonly answer: Answer
+export interface HttpInboundCallParts {
+  readonly backpressure: Backpressure
+  readonly writer: ResponseWriter
   readonly head: CallHead
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   /** One message, or many. */
   readonly input: Uint8Array | Inbox
 }
 
-export class HttpArrival implements Arrival {
+export class HttpInboundCall implements InboundCall {
   readonly head: CallHead
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   readonly input: Uint8Array | undefined
-  private readonly outlet: Outlet
-  private readonly answer: Answer
+  private readonly backpressure: Backpressure
+  private readonly writer: ResponseWriter
   private readonly inbox: Inbox | undefined
   /** Whether the caller has left before the end. */
   private hasLeft = false
   private whenLeft: ((error: NitroError) => void)[] = []
 
-  constructor({ outlet, answer, head, shown, input }: HttpArrivalParts) {
+  constructor({ backpressure, writer, head, credentials, input }: HttpInboundCallParts) {
     this.head = head
-    this.shown = shown
-    this.outlet = outlet
-    this.answer = answer
+    this.credentials = credentials
+    this.backpressure = backpressure
+    this.writer = writer
     this.input = input instanceof Uint8Array ? input : undefined
     this.inbox = input instanceof Uint8Array ? undefined : input
   }
@@ -40,29 +40,29 @@ export class HttpArrival implements Arrival {
   }
 
   reply(message: Uint8Array, headers: Headers): void {
-    if (!this.outlet.isOver) this.answer.reply(message, headers)
+    if (!this.backpressure.isOver) this.writer.reply(message, headers)
   }
 
   send(message: Uint8Array): Promise<void> | undefined {
-    const { outlet } = this
-    if (outlet.isOver) return undefined
-    this.answer.send(message)
-    if (!outlet.isFull) return undefined
+    const { backpressure } = this
+    if (backpressure.isOver) return undefined
+    this.writer.send(message)
+    if (!backpressure.isFull) return undefined
     return new Promise((resolve) => {
-      outlet.whenRoom(resolve)
+      backpressure.whenRoom(resolve)
     })
   }
 
   end(headers: Headers): void {
-    if (!this.outlet.isOver) this.answer.end(headers)
+    if (!this.backpressure.isOver) this.writer.end(headers)
   }
 
   fail(error: NitroError, headers: Headers): void {
-    if (!this.outlet.isOver) this.answer.fail(error, headers)
+    if (!this.backpressure.isOver) this.writer.fail(error, headers)
   }
 
   whenGone(run: (error: NitroError) => void): void {
-    if (this.hasLeft) run(left())
+    if (this.hasLeft) run(callerGoneError())
     else this.whenLeft.push(run)
   }
 
@@ -76,14 +76,14 @@ export class HttpArrival implements Arrival {
   /** Cancels the call because the client has disconnected. */
   gone(): void {
     this.hasLeft = true
-    const error = left()
+    const error = callerGoneError()
     this.inbox?.close(error)
     for (const run of this.whenLeft) run(error)
     this.whenLeft = []
   }
 }
 
-export function left(): NitroError {
+export function callerGoneError(): NitroError {
   return new NitroError('Cancelled', 'the caller has left')
 }
 

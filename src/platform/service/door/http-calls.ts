@@ -5,32 +5,32 @@
 import { asNitroError, NitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../../base/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { TakeCall } from '../wire/arrival.ts'
-import { ConnectAnswer, EventAnswer, noHeaders, PlainAnswer, sendError } from './answers.ts'
-import type { Answer } from './answers.ts'
-import { Bodies } from './bodies.ts'
+import type { CallListener } from '../wire/arrival.ts'
+import { ConnectStreamWriter, EventStreamWriter, noHeaders, PlainWriter, sendError } from './answers.ts'
+import type { ResponseWriter } from './answers.ts'
+import { BodyReader } from './bodies.ts'
 import { connectQueryInput, isConnectQuery } from './connect-query.ts'
-import { EnvelopeCutter, LineCutter } from './envelopes.ts'
-import type { Cutter } from './envelopes.ts'
+import { EnvelopeSplitter, LineSplitter } from './envelopes.ts'
+import type { MessageSplitter } from './envelopes.ts'
 import { HttpError, invalid, unsupported } from './errors.ts'
 import type { Exchange, Fields } from './exchange.ts'
-import { idempotencyKeyOf, shownOf, timeoutOf } from './head.ts'
-import { HttpArrival } from './http-arrival.ts'
+import { idempotencyKeyOf, credentialsOf, timeoutOf } from './head.ts'
+import { HttpInboundCall } from './http-arrival.ts'
 import { Inbox } from './inbox.ts'
 import { codecNamed, codecOf, inputOf, mediaTypeOf, queryInput } from './input.ts'
 import type { CodecTypes, Input } from './input.ts'
-import type { Finder, Target } from './targets.ts'
-import { settle, whenThere } from './turns.ts'
-import type { Soon } from './turns.ts'
-import { unpacked } from './unpack.ts'
+import type { TargetFinder, Target } from './targets.ts'
+import { settle, andThen } from './turns.ts'
+import type { MaybePromise } from './turns.ts'
+import { decompress } from './unpack.ts'
 
 export interface HttpCallsOptions {
-  readonly take: TakeCall
+  readonly take: CallListener
   readonly codecs: readonly CodecTypes[]
   readonly limits: ServiceLimits
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly targets: Finder
+  readonly targets: TargetFinder
 }
 
 /** A request that calls an endpoint. */
@@ -44,24 +44,24 @@ export interface CallRequest {
 }
 
 /** How to read the input and write the response for one request format. */
-interface Kind {
+interface RequestFormat {
   /** The message in a whole body. */
-  readonly inputOf: (target: Target, body: Uint8Array) => Soon<Input>
-  readonly answerOf: (codec: CodecTypes) => Answer
+  readonly inputOf: (target: Target, body: Uint8Array) => MaybePromise<Input>
+  readonly writerOf: (codec: CodecTypes) => ResponseWriter
   readonly fail: (error: unknown) => void
 }
 
 /** The same for calls with many messages. */
-interface StreamKind extends Kind {
+interface StreamFormat extends RequestFormat {
   readonly codec: CodecTypes
-  readonly cutter: Cutter
+  readonly splitter: MessageSplitter
 }
 
 /** The parts of an inbound call that depend on the request format. */
-interface Made {
+interface CallParts {
   readonly codec: CodecTypes
   readonly input: Uint8Array | Inbox
-  readonly answerOf: Kind['answerOf']
+  readonly writerOf: RequestFormat['writerOf']
   /** When the message began to arrive: the caller's deadline counts from then. */
   readonly sinceMs?: number
 }
@@ -70,12 +70,12 @@ const lineTypes = new Set(['application/jsonl', 'application/x-ndjson', 'applica
 
 export class HttpCalls {
   private readonly options: HttpCallsOptions
-  private readonly bodies: Bodies
+  private readonly bodies: BodyReader
 
   constructor(options: HttpCallsOptions) {
     const { clock, scheduler, limits } = options
     this.options = options
-    this.bodies = new Bodies({ clock, scheduler, bytesMax: limits.messageBytesMax })
+    this.bodies = new BodyReader({ clock, scheduler, bytesMax: limits.messageBytesMax })
   }
 
   close(): void {
@@ -99,27 +99,27 @@ export class HttpCalls {
     if (version !== '1') throw invalid(`Connect-Protocol-Version is 1, not ${JSON.stringify(version)}`)
     const wantsEvents = /\btext\/event-stream\b/.test(exchange.header('accept') ?? '')
     if (wantsEvents && exchange.header('last-event-id') === 'end') return exchange.answer(204, base, new Uint8Array(0))
-    const answerOf = (codec: CodecTypes): Answer =>
+    const writerOf = (codec: CodecTypes): ResponseWriter =>
       wantsEvents
-        ? new EventAnswer(exchange, { base, codec, scheduler: this.options.scheduler })
-        : new PlainAnswer(exchange, { base, codec, isConnect })
+        ? new EventStreamWriter(exchange, { base, codec, scheduler: this.options.scheduler })
+        : new PlainWriter(exchange, { base, codec, isConnect })
     if (exchange.method === 'GET' || exchange.method === 'HEAD') {
-      return this.one(request, { inputOf: (target) => this.queryInput(request, target), answerOf, fail })
+      return this.one(request, { inputOf: (target) => this.queryInput(request, target), writerOf, fail })
     }
     const type = mediaTypeOf(exchange.header('content-type'))?.name ?? ''
     if (type.startsWith('application/grpc'))
       throw unsupported('gRPC needs HTTP/2, and gRPC-Web is not spoken here; use Connect')
     const { codecs, limits } = this.options
     if (lineTypes.has(type)) {
-      const cutter = new LineCutter(limits.messageBytesMax)
-      return this.many(request, this.streamKind(codecNamed(codecs, 'json'), cutter, answerOf, fail))
+      const splitter = new LineSplitter(limits.messageBytesMax)
+      return this.many(request, this.streamKind(codecNamed(codecs, 'json'), splitter, writerOf, fail))
     }
     if (type.startsWith('application/connect+')) return this.connectStream(request, type)
-    const bodyInput = (target: Target, body: Uint8Array): Soon<Input> => {
-      const whole = unpacked(body, exchange.header('content-encoding'), limits.messageBytesMax)
-      return whenThere(whole, (bytes) => inputOf(bytes, exchange.header('content-type'), target, codecs))
+    const bodyInput = (target: Target, body: Uint8Array): MaybePromise<Input> => {
+      const whole = decompress(body, exchange.header('content-encoding'), limits.messageBytesMax)
+      return andThen(whole, (bytes) => inputOf(bytes, exchange.header('content-type'), target, codecs))
     }
-    this.one(request, { inputOf: bodyInput, answerOf, fail })
+    this.one(request, { inputOf: bodyInput, writerOf, fail })
   }
 
   private connectStream(request: CallRequest, type: string): void {
@@ -127,72 +127,79 @@ export class HttpCalls {
     const { codecs, limits } = this.options
     const codec = codecOf(codecs, type.replace('connect+', ''))
     if (codec === undefined) throw unsupported(`streams of the type ${JSON.stringify(type)} are not taken`)
-    const answer = new ConnectAnswer(exchange, base, type)
+    const answer = new ConnectStreamWriter(exchange, base, type)
     // Such a stream has the status 200 in any case, and its error at the end.
     const fail = (error: unknown): void => answer.fail(asNitroError(error), noHeaders)
     const encoding = exchange.header('connect-content-encoding') ?? 'identity'
     if (encoding !== 'identity') {
-      const told = { code: 'unimplemented', status: 415 } as const
-      return fail(new HttpError('InvalidArgument', told, `streamed messages must be uncompressed, not ${encoding}`))
+      const errorStatus = { code: 'unimplemented', status: 415 } as const
+      return fail(
+        new HttpError('InvalidArgument', errorStatus, `streamed messages must be uncompressed, not ${encoding}`),
+      )
     }
     this.many(
       request,
-      this.streamKind(codec, new EnvelopeCutter(limits.messageBytesMax), () => answer, fail),
+      this.streamKind(codec, new EnvelopeSplitter(limits.messageBytesMax), () => answer, fail),
     )
   }
 
-  private streamKind(codec: CodecTypes, cutter: Cutter, answerOf: Kind['answerOf'], fail: Kind['fail']): StreamKind {
+  private streamKind(
+    codec: CodecTypes,
+    splitter: MessageSplitter,
+    writerOf: RequestFormat['writerOf'],
+    fail: RequestFormat['fail'],
+  ): StreamFormat {
     const inputOf = (_target: Target, body: Uint8Array): Input => {
       const messages: Uint8Array[] = []
       const take = (message: Uint8Array): void => void messages.push(message)
-      cutter.push(Buffer.from(body.buffer, body.byteOffset, body.length), take)
-      cutter.end(take)
+      splitter.push(Buffer.from(body.buffer, body.byteOffset, body.length), take)
+      splitter.end(take)
       const [bytes] = messages
       if (bytes === undefined || messages.length > 1)
         throw invalid(`this endpoint takes one message, not ${messages.length}`)
       return { codec, bytes }
     }
-    return { codec, cutter, inputOf, answerOf, fail }
+    return { codec, splitter, inputOf, writerOf, fail }
   }
 
-  private queryInput({ exchange, query }: CallRequest, target: Target): Soon<Input> {
+  private queryInput({ exchange, query }: CallRequest, target: Target): MaybePromise<Input> {
     const { codecs, limits } = this.options
     if (target.about.reads) {
       return isConnectQuery(query)
         ? connectQueryInput(query, codecs, limits.messageBytesMax)
         : queryInput(query, target, codecs)
     }
-    const told = { code: 'unimplemented', status: 405 } as const
+    const errorStatus = { code: 'unimplemented', status: 405 } as const
     const name = `${target.service}.${target.endpoint}`
     const message = `${name} may change something, so call it by POST; ${exchange.method} is for endpoints defined with "reads: true"`
-    throw new HttpError('InvalidArgument', told, message, { allow: 'POST' })
+    throw new HttpError('InvalidArgument', errorStatus, message, { allow: 'POST' })
   }
 
   /** A call whose message is the whole body or the query. */
-  private one(request: CallRequest, kind: Kind): void {
-    let arrival: HttpArrival | undefined
+  private one(request: CallRequest, kind: RequestFormat): void {
+    let inbound: HttpInboundCall | undefined
     this.bodies.read(request.exchange, {
       take: (body, sinceMs) =>
         settle(
           () =>
-            whenThere(this.find(request), (target) =>
-              whenThere(kind.inputOf(target, body), ({ codec, bytes }) => {
-                return this.arrival(request, target, { codec, input: bytes, answerOf: kind.answerOf, sinceMs })
+            andThen(this.find(request), (target) =>
+              andThen(kind.inputOf(target, body), ({ codec, bytes }) => {
+                return this.inbound(request, target, { codec, input: bytes, writerOf: kind.writerOf, sinceMs })
               }),
             ),
           (made) => {
-            arrival = made
+            inbound = made
             if (!request.exchange.isOver) this.options.take(made)
           },
           kind.fail,
         ),
       fail: kind.fail,
-      gone: () => arrival?.gone(),
+      gone: () => inbound?.gone(),
     })
   }
 
   /** A call with any number of messages, if its endpoint takes that. */
-  private many(request: CallRequest, kind: StreamKind): void {
+  private many(request: CallRequest, kind: StreamFormat): void {
     const { exchange } = request
     if (exchange.header('content-encoding') !== undefined) throw unsupported('compressed streams are not supported')
     exchange.pause()
@@ -205,12 +212,12 @@ export class HttpCalls {
     settle(() => this.find(request), begin, kind.fail)
   }
 
-  private stream(request: CallRequest, { codec, cutter, answerOf, fail }: StreamKind, target: Target): void {
+  private stream(request: CallRequest, { codec, splitter, writerOf, fail }: StreamFormat, target: Target): void {
     const { exchange } = request
     const inbox = new Inbox(exchange, this.options.limits.creditBytes)
-    let arrival: HttpArrival
+    let inbound: HttpInboundCall
     try {
-      arrival = this.arrival(request, target, { codec, input: inbox, answerOf })
+      inbound = this.inbound(request, target, { codec, input: inbox, writerOf })
     } catch (error) {
       return fail(error)
     }
@@ -219,30 +226,30 @@ export class HttpCalls {
       try {
         run()
       } catch (error) {
-        arrival.break(asNitroError(error))
+        inbound.break(asNitroError(error))
       }
     }
     exchange.listen({
-      data: (bytes) => cut(() => cutter.push(bytes, take)),
+      data: (bytes) => cut(() => splitter.push(bytes, take)),
       end: () =>
         cut(() => {
-          cutter.end(take)
+          splitter.end(take)
           inbox.close()
         }),
-      gone: () => arrival.gone(),
+      gone: () => inbound.gone(),
     })
-    this.options.take(arrival)
+    this.options.take(inbound)
   }
 
-  private find({ exchange, path }: CallRequest): Soon<Target> {
+  private find({ exchange, path }: CallRequest): MaybePromise<Target> {
     return this.options.targets.find(path, exchange.header('micro-endpoint'), exchange)
   }
 
-  private arrival(
+  private inbound(
     { exchange }: CallRequest,
     { service, endpoint }: Target,
-    { codec, input, answerOf, sinceMs }: Made,
-  ): HttpArrival {
+    { codec, input, writerOf, sinceMs }: CallParts,
+  ): HttpInboundCall {
     let timeoutMs = timeoutOf(exchange.header('connect-timeout-ms'))
     if (timeoutMs !== undefined && sinceMs !== undefined) {
       timeoutMs -= Math.floor(this.options.clock.monotonicMs() - sinceMs)
@@ -257,7 +264,7 @@ export class HttpCalls {
       timeoutMs,
       idempotencyKey: idempotencyKeyOf(exchange.header('idempotency-key')),
     }
-    const shown = shownOf(exchange.connection, exchange.remote, exchange.header('authorization'))
-    return new HttpArrival({ outlet: exchange, answer: answerOf(codec), head, shown, input })
+    const credentials = credentialsOf(exchange.connection, exchange.remote, exchange.header('authorization'))
+    return new HttpInboundCall({ backpressure: exchange, writer: writerOf(codec), head, credentials, input })
   }
 }

@@ -5,7 +5,7 @@ import { securityOf } from '../../../../net/index.ts'
 import type { Headers } from '../wire/arrival.ts'
 import { remoteOf } from './head.ts'
 import { isMetadata } from './exchange.ts'
-import type { Exchange, Fields, Hearer } from './exchange.ts'
+import type { Exchange, Fields, BodyHandler } from './exchange.ts'
 
 export interface Http1Options {
   /** How many response bytes may be buffered before backpressure applies. */
@@ -20,7 +20,7 @@ export class Http1Exchange implements Exchange {
   private readonly request: IncomingMessage
   private readonly response: ServerResponse
   private readonly options: Http1Options
-  private hearer: Hearer | undefined
+  private bodyHandler: BodyHandler | undefined
   private waiting: (() => void)[] = []
   private isFinished = false
 
@@ -58,14 +58,14 @@ export class Http1Exchange implements Exchange {
     return metadataOfRequest(this.request)
   }
 
-  listen(hearer: Hearer): void {
-    this.hearer = hearer
+  listen(bodyHandler: BodyHandler): void {
+    this.bodyHandler = bodyHandler
     const { request } = this
     request.on('data', (bytes: Buffer) => {
-      if (!this.isOver) hearer.data(bytes)
+      if (!this.isOver) bodyHandler.data(bytes)
     })
     request.on('end', () => {
-      if (!this.isOver) hearer.end()
+      if (!this.isOver) bodyHandler.end()
     })
   }
 
@@ -150,7 +150,7 @@ export class Http1Exchange implements Exchange {
     this.request.socket.off('close', this.closed)
     const isNews = !this.isFinished
     this.finish()
-    if (isNews) this.hearer?.gone()
+    if (isNews) this.bodyHandler?.gone()
   }
 }
 

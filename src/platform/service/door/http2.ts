@@ -7,7 +7,7 @@ import { securityOf } from '../../../../net/index.ts'
 import type { Headers } from '../wire/arrival.ts'
 import { remoteOf } from './head.ts'
 import { isMetadata } from './exchange.ts'
-import type { Exchange, Fields, Hearer } from './exchange.ts'
+import type { Exchange, Fields, BodyHandler } from './exchange.ts'
 
 /** INTERNAL_ERROR (RFC 9113, section 7). */
 const internalError: ErrorCode = 2
@@ -21,7 +21,7 @@ export class Http2Exchange implements Exchange {
   /** Receives the stream's events. */
   readonly listener: StreamListener
   private readonly stream: Http2Stream
-  private hearer: Hearer | undefined
+  private bodyHandler: BodyHandler | undefined
   private readonly scheduler: Scheduler
   private waiting: (() => void)[] = []
   private isFinished = false
@@ -38,19 +38,19 @@ export class Http2Exchange implements Exchange {
     this.target = headers.get(':path') ?? '/'
     this.listener = {
       data: (bytes) => {
-        if (!this.isFinished) this.hearer?.data(bytes)
+        if (!this.isFinished) this.bodyHandler?.data(bytes)
       },
       end: () => {
         this.isWhole = true
         if (this.rest !== undefined) this.close()
-        else if (!this.isFinished) this.hearer?.end()
+        else if (!this.isFinished) this.bodyHandler?.end()
       },
       gone: () => {
         this.rest?.cancel()
         if (this.isFinished) return
         this.isFinished = true
         this.room()
-        this.hearer?.gone()
+        this.bodyHandler?.gone()
       },
       room: () => this.room(),
     }
@@ -73,8 +73,8 @@ export class Http2Exchange implements Exchange {
     return metadataOf(this.stream.headers)
   }
 
-  listen(hearer: Hearer): void {
-    this.hearer = hearer
+  listen(bodyHandler: BodyHandler): void {
+    this.bodyHandler = bodyHandler
   }
 
   pause(): void {

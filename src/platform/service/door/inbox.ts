@@ -5,13 +5,13 @@
 import type { NitroError } from '../../../../base/index.ts'
 
 /** An input that supports backpressure. */
-export interface Tap {
+export interface Pausable {
   pause(): void
   resume(): void
 }
 
 export class Inbox implements AsyncIterableIterator<Uint8Array> {
-  private readonly tap: Tap
+  private readonly source: Pausable
   private readonly creditBytes: number
   private messages: Uint8Array[] = []
   /** The index of the next unread message. */
@@ -19,34 +19,34 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
   private heldBytes = 0
   private isPaused = false
   private end: { readonly error: NitroError | undefined } | undefined
-  private taker: { resolve(result: IteratorResult<Uint8Array>): void; reject(error: NitroError): void } | undefined
+  private reader: { resolve(result: IteratorResult<Uint8Array>): void; reject(error: NitroError): void } | undefined
 
   /** Holds about `creditBytes` before the caller has to wait. */
-  constructor(tap: Tap, creditBytes: number) {
-    this.tap = tap
+  constructor(source: Pausable, creditBytes: number) {
+    this.source = source
     this.creditBytes = creditBytes
   }
 
   push(message: Uint8Array): void {
     if (this.end !== undefined) return
-    const { taker } = this
-    this.taker = undefined
-    if (taker !== undefined) return taker.resolve({ done: false, value: message })
+    const { reader } = this
+    this.reader = undefined
+    if (reader !== undefined) return reader.resolve({ done: false, value: message })
     this.messages.push(message)
     this.heldBytes += costOf(message)
     if (this.isPaused || this.heldBytes < this.creditBytes) return
     this.isPaused = true
-    this.tap.pause()
+    this.source.pause()
   }
 
   /** No more messages follow. With an error, the reader gets it after those that are there. */
   close(error?: NitroError): void {
     if (this.end !== undefined) return
     this.end = { error }
-    const { taker } = this
-    this.taker = undefined
-    if (error === undefined) taker?.resolve({ done: true, value: undefined })
-    else taker?.reject(error)
+    const { reader } = this
+    this.reader = undefined
+    if (error === undefined) reader?.resolve({ done: true, value: undefined })
+    else reader?.reject(error)
   }
 
   next(): Promise<IteratorResult<Uint8Array>> {
@@ -61,7 +61,7 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
       this.heldBytes -= costOf(value)
       if (this.isPaused && 2 * this.heldBytes < this.creditBytes) {
         this.isPaused = false
-        this.tap.resume()
+        this.source.resume()
       }
       return Promise.resolve({ done: false, value })
     }
@@ -69,7 +69,7 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
     if (end?.error !== undefined) return Promise.reject(end.error)
     if (end !== undefined) return Promise.resolve({ done: true, value: undefined })
     return new Promise((resolve, reject) => {
-      this.taker = { resolve, reject }
+      this.reader = { resolve, reject }
     })
   }
 
@@ -78,7 +78,7 @@ export class Inbox implements AsyncIterableIterator<Uint8Array> {
     this.messages = []
     this.at = 0
     this.close()
-    if (this.isPaused) this.tap.resume()
+    if (this.isPaused) this.source.resume()
     this.isPaused = false
     return Promise.resolve({ done: true, value: undefined })
   }

@@ -117,7 +117,7 @@ function withoutLineEnd(text: string): string {
 
 /** Decodes text with the charset detected from its first bytes, or else the declared one. Throws `InvalidArgument`. */
 function textOf(body: Uint8Array, charset: string | undefined): string {
-  const guessed = marked(body)
+  const guessed = detectCharset(body)
   const label = guessed ?? charset ?? 'utf-8'
   let decoder: TextDecoder
   try {
@@ -138,7 +138,7 @@ function textOf(body: Uint8Array, charset: string | undefined): string {
  * Detects the charset from a byte order mark. UTF-16 is also recognized without one, by the zero byte in each ASCII
  * character.
  */
-export function marked(body: Uint8Array): string | undefined {
+export function detectCharset(body: Uint8Array): string | undefined {
   const [first, second, third] = body
   if (first === 0xef && second === 0xbb && third === 0xbf) return 'utf-8'
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && body.length % 2 === 0)) return 'utf-16le'

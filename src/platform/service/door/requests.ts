@@ -9,26 +9,26 @@ import { sendError } from './answers.ts'
 import { HttpError, jsonOf } from './errors.ts'
 import type { Exchange, Fields } from './exchange.ts'
 import type { HttpCalls } from './http-calls.ts'
-import type { Asker } from './targets.ts'
+import type { RequestHeaders } from './targets.ts'
 import { settle } from './turns.ts'
-import type { Soon } from './turns.ts'
+import type { MaybePromise } from './turns.ts'
 
 /** Handles `GET` for a built-in path, and returns a status and a JSON value. */
-export type OwnPath = (asker: Asker) => Soon<readonly [status: number, value: unknown]>
+export type BuiltInRoute = (request: RequestHeaders) => MaybePromise<readonly [status: number, value: unknown]>
 
-export interface RequestsOptions {
+export interface RouterOptions {
   readonly pages: PageRules
   readonly calls: HttpCalls
-  readonly paths: ReadonlyMap<string, OwnPath>
+  readonly paths: ReadonlyMap<string, BuiltInRoute>
 }
 
 const methods = 'GET, HEAD, POST, OPTIONS'
 const noBody = new Uint8Array(0)
 
-export class Requests {
-  private readonly options: RequestsOptions
+export class RequestRouter {
+  private readonly options: RouterOptions
 
-  constructor(options: RequestsOptions) {
+  constructor(options: RouterOptions) {
     this.options = options
   }
 
@@ -41,8 +41,8 @@ export class Requests {
     const vary: Fields = pages.allowOrigin.size > 0 ? { vary: 'origin' } : {}
     const plain: Fields = { 'x-content-type-options': 'nosniff', ...vary }
     if (!verdict.passes) {
-      const told = { code: 'permissionDenied', status: 403 } as const
-      return sendError(exchange, plain, new HttpError('PermissionDenied', told, verdict.message))
+      const errorStatus = { code: 'permissionDenied', status: 403 } as const
+      return sendError(exchange, plain, new HttpError('PermissionDenied', errorStatus, verdict.message))
     }
     const { page } = verdict
     const base = page === undefined ? plain : { ...plain, ...pageHeaders(page), 'access-control-expose-headers': '*' }
@@ -53,10 +53,15 @@ export class Requests {
     if (method === 'OPTIONS') return exchange.answer(204, { ...base, allow: methods }, noBody)
     const isRead = method === 'GET' || method === 'HEAD'
     if (!isRead && method !== 'POST') {
-      const told = { code: 'unimplemented', status: 405 } as const
-      const error = new HttpError('InvalidArgument', told, `services are called by POST, or by GET, not by ${method}`, {
-        allow: methods,
-      })
+      const errorStatus = { code: 'unimplemented', status: 405 } as const
+      const error = new HttpError(
+        'InvalidArgument',
+        errorStatus,
+        `services are called by POST, or by GET, not by ${method}`,
+        {
+          allow: methods,
+        },
+      )
       return sendError(exchange, base, error)
     }
     const { path, query } = pathAndQuery(exchange.target)

@@ -7,20 +7,20 @@ import { asNitroError, NitroError } from '../../../../base/index.ts'
 import { judgePage } from '../../../../net/index.ts'
 import type { PageRules, TextSocket, TextSocketHandler } from '../../../../net/node.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { Headers, Shown, TakeCall } from '../wire/arrival.ts'
-import type { Answer } from './answers.ts'
+import type { Headers, CallerCredentials, CallListener } from '../wire/arrival.ts'
+import type { ResponseWriter } from './answers.ts'
 import { errorFields, jsonOf, tooLarge } from './errors.ts'
-import type { Outlet } from './exchange.ts'
-import { shownOf, remoteOf } from './head.ts'
-import { HttpArrival, left } from './http-arrival.ts'
+import type { Backpressure } from './exchange.ts'
+import { credentialsOf, remoteOf } from './head.ts'
+import { HttpInboundCall, callerGoneError } from './http-arrival.ts'
 import { headerOf, isEncrypted, metadataOfRequest } from './http1.ts'
 import { Inbox } from './inbox.ts'
-import type { Finder, Target } from './targets.ts'
+import type { TargetFinder, Target } from './targets.ts'
 
 export interface SocketCallsOptions {
-  readonly take: TakeCall
+  readonly take: CallListener
   readonly limits: ServiceLimits
-  readonly targets: Finder
+  readonly targets: TargetFinder
   readonly pages: PageRules
 }
 
@@ -41,41 +41,41 @@ export function socketCalls(options: SocketCallsOptions): TextSocketHandler {
 async function begin(call: SocketCall, request: IncomingMessage, { take, targets }: SocketCallsOptions): Promise<void> {
   const [path = '/'] = (request.url ?? '/').split('?', 1)
   const header = (name: string): string | undefined =>
-    name === 'authorization' ? loginOf(request) : headerOf(request, name)
+    name === 'authorization' ? authorizationOf(request) : headerOf(request, name)
   const target = await targets.find(path, header('micro-endpoint'), { header })
-  const shown = shownOf(request.socket, remoteOf(request.socket), loginOf(request))
-  const arrival = await call.arrival(target, metadataOfRequest(request), shown)
-  if (arrival !== undefined) take(arrival)
+  const credentials = credentialsOf(request.socket, remoteOf(request.socket), authorizationOf(request))
+  const inbound = await call.inbound(target, metadataOfRequest(request), credentials)
+  if (inbound !== undefined) take(inbound)
 }
 
 /**
  * Browsers can't set headers on a WebSocket, so the token may be passed as a subprotocol: `new WebSocket(url,
  * ['Bearer', token])`.
  */
-function loginOf(request: IncomingMessage): string | undefined {
+function authorizationOf(request: IncomingMessage): string | undefined {
   const [, token] = /^Bearer *, *([^ ,]+)$/.exec(headerOf(request, 'sec-websocket-protocol') ?? '') ?? []
   return token === undefined ? headerOf(request, 'authorization') : `Bearer ${token}`
 }
 
-class SocketCall implements Answer, Outlet {
+class SocketCall implements ResponseWriter, Backpressure {
   isOver = false
   private readonly socket: TextSocket
   private readonly limits: ServiceLimits
   private readonly inbox: Inbox
   private waiting: (() => void)[] = []
-  private made: HttpArrival | undefined
+  private made: HttpInboundCall | undefined
 
   constructor(socket: TextSocket, limits: ServiceLimits) {
     this.socket = socket
     this.limits = limits
     this.inbox = new Inbox(socket, limits.creditBytes)
     socket.start({
-      message: (message) => this.hear(message),
+      message: (message) => this.receive(message),
       drain: () => this.room(),
       close: () => {
         const isNews = !this.isOver
-        this.over()
-        this.inbox.close(left())
+        this.finish()
+        this.inbox.close(callerGoneError())
         if (isNews) this.made?.gone()
       },
     })
@@ -84,16 +84,16 @@ class SocketCall implements Answer, Outlet {
   /**
    * Creates the inbound call as soon as enough input has arrived. Returns undefined if the client disconnects first.
    */
-  async arrival(
+  async inbound(
     { service, endpoint, about }: Target,
     headers: Headers,
-    shown: Shown,
-  ): Promise<HttpArrival | undefined> {
+    credentials: CallerCredentials,
+  ): Promise<HttpInboundCall | undefined> {
     const head = { service, endpoint, codec: 'json', headers, timeoutMs: undefined, idempotencyKey: undefined }
     const first = about.manyInputs ? undefined : await this.inbox.next()
     if (this.isOver) return undefined
     const input = about.manyInputs ? this.inbox : ((first?.value as Uint8Array | undefined) ?? Buffer.from('{}'))
-    this.made = new HttpArrival({ outlet: this, answer: this, head, shown, input })
+    this.made = new HttpInboundCall({ backpressure: this, writer: this, head, credentials, input })
     return this.made
   }
 
@@ -108,7 +108,7 @@ class SocketCall implements Answer, Outlet {
 
   end(): void {
     if (this.isOver) return
-    this.over()
+    this.finish()
     this.socket.close()
   }
 
@@ -127,7 +127,7 @@ class SocketCall implements Answer, Outlet {
     else run()
   }
 
-  private hear(message: Buffer): void {
+  private receive(message: Buffer): void {
     const { messageBytesMax } = this.limits
     if (this.isOver) return
     if (message.length === 0) this.inbox.close()
@@ -136,7 +136,7 @@ class SocketCall implements Answer, Outlet {
     else this.made.break(tooLarge(messageBytesMax))
   }
 
-  private over(): void {
+  private finish(): void {
     this.isOver = true
     this.room()
   }

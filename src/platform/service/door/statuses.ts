@@ -28,7 +28,7 @@ export const connectCodes: Readonly<Record<Exclude<RpcCode, 'ok'>, CodeRow>> = {
   unauthenticated: { connect: 'unauthenticated', status: 401 },
 }
 
-export interface Told {
+export interface ErrorStatus {
   readonly code: Exclude<RpcCode, 'ok'>
   readonly status: number
 }
@@ -37,7 +37,7 @@ export interface Told {
 type Row = readonly [code: Exclude<RpcCode, 'ok'>, status?: number]
 
 /** All other errors are `internal`. */
-export const toldErrors: Readonly<Partial<Record<ErrorCode, Row>>> = {
+export const errorStatuses: Readonly<Partial<Record<ErrorCode, Row>>> = {
   InvalidArgument: ['invalidArgument'],
   NotCanonical: ['invalidArgument'],
   KeyTooLarge: ['invalidArgument'],
@@ -86,17 +86,17 @@ const codesByStatus: Readonly<Record<number, Exclude<RpcCode, 'ok'>>> = {
 }
 
 /** The extra fields of a `ServiceError`. */
-export interface ServiceErrorFacts {
+export interface ServiceErrorFields {
   readonly reason?: string
   readonly status?: number
 }
 
 /** The code and status of an error. */
-export function toldOf(error: NitroError): Told {
-  const { status: own } = error as ServiceErrorFacts
+export function errorStatusOf(error: NitroError): ErrorStatus {
+  const { status: own } = error as ServiceErrorFields
   if (error.code === 'ServiceError' && own !== undefined) {
     return { code: codesByStatus[own] ?? (own < 500 ? 'failedPrecondition' : 'unknown'), status: own }
   }
-  const [code, status] = toldErrors[error.code] ?? (['internal'] as const)
+  const [code, status] = errorStatuses[error.code] ?? (['internal'] as const)
   return { code, status: status ?? connectCodes[code].status }
 }

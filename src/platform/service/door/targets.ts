@@ -3,18 +3,18 @@ import { NitroError, nearestName } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Description, EndpointDescription } from '../definition/describe.ts'
 import { endpointName } from '../definition/names.ts'
-import { whenThere } from './turns.ts'
-import type { Soon } from './turns.ts'
+import { andThen } from './turns.ts'
+import type { MaybePromise } from './turns.ts'
 
 /** The services that an HTTP listener serves. */
 export interface Directory {
   /** The default service, whose name may be omitted from paths. Undefined for gateways. */
   readonly own?: string | undefined
   /** Canonical names. */
-  readonly services: () => Soon<readonly string[]>
-  readonly describe: (service: string) => Soon<Description | undefined>
+  readonly services: () => MaybePromise<readonly string[]>
+  readonly describe: (service: string) => MaybePromise<Description | undefined>
   /** How long lookups may be cached. Default: indefinitely. */
-  readonly keptMs?: number | undefined
+  readonly cacheMs?: number | undefined
 }
 
 /** An endpoint that was found. Names are canonical. */
@@ -25,20 +25,20 @@ export interface Target {
 }
 
 /** Access to the headers of a request. */
-export interface Asker {
+export interface RequestHeaders {
   /** Returns a header by its lowercase name. */
   readonly header: (name: string) => string | undefined
 }
 
 /** Finds the endpoint of a path, or of the header `Micro-Endpoint` if there is one. Throws `ServiceNotFound` and `EndpointNotFound`. */
-export interface Finder {
-  find(path: string, named: string | undefined, asker: Asker): Soon<Target>
+export interface TargetFinder {
+  find(path: string, named: string | undefined, request: RequestHeaders): MaybePromise<Target>
 }
 
 /** The cache is bounded, because each name has many valid spellings. */
-const rememberedMax = 1_000
+const cacheSizeMax = 1_000
 
-export class Targets implements Finder {
+export class Targets implements TargetFinder {
   private readonly directory: Directory
   private readonly clock: Clock
   private known = new Map<string, { readonly target: Target; readonly atMs: number }>()
@@ -48,39 +48,41 @@ export class Targets implements Finder {
     this.clock = clock
   }
 
-  find(path: string, named?: string): Soon<Target> {
+  find(path: string, named?: string): MaybePromise<Target> {
     const typed = named ?? path
-    const { keptMs = Infinity } = this.directory
+    const { cacheMs = Infinity } = this.directory
     const known = this.known.get(typed)
-    if (known !== undefined && (keptMs === Infinity || this.clock.monotonicMs() - known.atMs < keptMs))
+    if (known !== undefined && (cacheMs === Infinity || this.clock.monotonicMs() - known.atMs < cacheMs))
       return known.target
-    return whenThere(this.search(wordsOf(path, named)), (target) => {
-      if (this.known.size >= rememberedMax) this.known = new Map()
+    return andThen(this.search(wordsOf(path, named)), (target) => {
+      if (this.known.size >= cacheSizeMax) this.known = new Map()
       this.known.set(typed, { target, atMs: this.clock.monotonicMs() })
       return target
     })
   }
 
-  private search(words: readonly string[]): Soon<Target> {
+  private search(words: readonly string[]): MaybePromise<Target> {
     const { directory } = this
     const [first = '', ...rest] = words
     if (first === '') {
       throw new NitroError('ServiceNotFound', 'the path names no service: POST /SERVICE/METHOD, or send Micro-Endpoint')
     }
-    return whenThere(directory.services(), (services) => {
-      const service = services.includes(first) ? first : services.find((name) => plain(name) === plain(first))
+    return andThen(directory.services(), (services) => {
+      const service = services.includes(first)
+        ? first
+        : services.find((name) => normalizeName(name) === normalizeName(first))
       if (service !== undefined) {
-        return whenThere(directory.describe(service), (description) =>
+        return andThen(directory.describe(service), (description) =>
           present(inService(service, description, rest.length === 0 ? 'call' : rest.join('.'))),
         )
       }
       const { own } = directory
       if (own === undefined) throw noService(first, services)
-      return whenThere(directory.describe(own), (description) => {
+      return andThen(directory.describe(own), (description) => {
         const found = inService(own, description, words.join('.'))
         if (!(found instanceof NitroError)) return found
         const names = description?.endpoints.map(({ name }) => name.split('.')[0] as string) ?? []
-        throw names.includes(plain(first)) ? found : noService(first, [...services, ...names])
+        throw names.includes(normalizeName(first)) ? found : noService(first, [...services, ...names])
       })
     })
   }
@@ -112,7 +114,7 @@ export function firstWordOf(path: string, named: string | undefined): string {
 }
 
 /** Normalizes a name for comparison, ignoring case, dashes and underscores. */
-export function plain(name: string): string {
+export function normalizeName(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
 }
 

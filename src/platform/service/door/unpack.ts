@@ -1,10 +1,10 @@
 /** Decompresses the gzip request bodies of service calls, up to the maximum message size. */
 import { gunzip } from 'node:zlib'
 import { invalid, tooLarge, unsupported } from './errors.ts'
-import type { Soon } from './turns.ts'
+import type { MaybePromise } from './turns.ts'
 
 /** The body as it was before `encoding`. Throws or rejects if it can't be unpacked, or is too large then. */
-export function unpacked(body: Uint8Array, encoding: string | undefined, bytesMax: number): Soon<Uint8Array> {
+export function decompress(body: Uint8Array, encoding: string | undefined, bytesMax: number): MaybePromise<Uint8Array> {
   if (encoding === undefined || /^(?:identity)?$/i.test(encoding)) return body
   if (!/^(?:x-)?gzip$/i.test(encoding)) {
     const message = `bodies are taken plain or as gzip, not as ${JSON.stringify(encoding)}`

@@ -6,18 +6,18 @@
 import { NitroError } from '../../../../base/index.ts'
 import type { Entry, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
 import { del, get, key as testOf, put, txn as newTxn } from '../../../store/index.ts'
-import { handlerTxn, ownResult, withNote } from '../noting-txn.ts'
-import type { AnswerLeases } from './leases.ts'
-import { isWithoutLease } from './leases.ts'
+import { handlerTxn, handlerResult, withMarker } from '../noting-txn.ts'
+import type { ResponseLeases } from './leases.ts'
+import { isLeaseNotFound } from './leases.ts'
 import { answerOf, decodeRecord, encodeRecord } from './record.ts'
-import type { OnceRecord } from './record.ts'
+import type { IdempotencyRecord } from './record.ts'
 
-export interface ClaimFacts {
+export interface ClaimParams {
   readonly store: Store
-  readonly answers: AnswerLeases
+  readonly answers: ResponseLeases
   readonly key: Uint8Array
   /** The claim record stored under the key. */
-  readonly record: OnceRecord
+  readonly record: IdempotencyRecord
   readonly revision: number
 }
 
@@ -26,28 +26,28 @@ export class Claim {
   answer: Uint8Array | undefined
   /** Whether a transaction of this run failed because the claim had expired or been replaced. */
   isLost = false
-  private readonly facts: ClaimFacts
+  private readonly params: ClaimParams
 
-  constructor(facts: ClaimFacts) {
-    this.facts = facts
+  constructor(params: ClaimParams) {
+    this.params = params
   }
 
   /** Begins a transaction that also stores the call's response. */
   readonly txn = (result: () => Uint8Array): StoreTxn =>
-    handlerTxn((asked, options) => this.commit(asked, result, options))
+    handlerTxn((userTxn, options) => this.commit(userTxn, result, options))
 
   /**
    * Stores the handler's response. Resolves with the authoritative response, which is another instance's if that was
    * stored first.
    */
-  async keep(answer: Uint8Array): Promise<Uint8Array> {
-    const { store, key, revision } = this.facts
+  async storeResponse(answer: Uint8Array): Promise<Uint8Array> {
+    const { store, key, revision } = this.params
     const isOurs = testOf(key).mod.eq(revision)
     const found = await this.onLease(answer.length, async (lease) => {
-      const note = this.noteOf(answer, lease)
+      const marker = this.markerOf(answer, lease)
       // The handler has run, so store its response even if the claim expired, as long as the key is still free.
-      const anew = newTxn().if(testOf(key).missing()).then(note).else(get(key))
-      const done = await store.txn().if(isOurs).then(note).else(anew).commit()
+      const anew = newTxn().if(testOf(key).missing()).then(marker).else(get(key))
+      const done = await store.txn().if(isOurs).then(marker).else(anew).commit()
       return done.succeeded || done.results[0].succeeded ? undefined : done.results[0].results[0]
     })
     const record = found && decodeRecord(found.value)
@@ -59,7 +59,7 @@ export class Claim {
    * response, returns that response instead.
    */
   async free(): Promise<Uint8Array | undefined> {
-    const { store, key, revision } = this.facts
+    const { store, key, revision } = this.params
     const isOurs = testOf(key).mod.eq(revision)
     const done = await store.txn().if(isOurs).then(del(key)).else(get(key)).commit()
     return done.succeeded ? undefined : this.noted(done.results[0])
@@ -67,7 +67,7 @@ export class Claim {
 
   /** Returns the stored response if it belongs to this run. */
   private noted(found: Entry | undefined): Uint8Array | undefined {
-    const { lease, claim } = this.facts.record
+    const { lease, claim } = this.params.record
     const record = found && decodeRecord(found.value)
     const isOwn = record?.lease === lease && record.claim === claim
     return isOwn && record.state !== 'claimed' ? answerOf(record) : undefined
@@ -75,47 +75,47 @@ export class Claim {
 
   /** Commits a transaction of the handler together with the answer. */
   private async commit(
-    asked: Txn,
+    userTxn: Txn,
     result: () => Uint8Array,
     options: RequestOptions | undefined,
   ): Promise<TxnResult<[], []>> {
-    const { store, key, revision } = this.facts
-    if (this.answer !== undefined) throw isDone()
+    const { store, key, revision } = this.params
+    if (this.answer !== undefined) throw alreadyCompleted()
     const answer = result()
     const done = await this.onLease(answer.length, (lease) => {
-      const noted = withNote(asked, this.noteOf(answer, lease))
+      const noted = withMarker(userTxn, this.markerOf(answer, lease))
       return store.txn().if(testOf(key).mod.eq(revision)).then(noted).else(get(key)).commit(options)
     })
     if (!done.succeeded) {
-      if (this.noted(done.results[0]) !== undefined) throw isDone()
+      if (this.noted(done.results[0]) !== undefined) throw alreadyCompleted()
       this.isLost = true
       throw new NitroError('LeaseLost', 'another instance may run this call by now; the transaction has done nothing')
     }
-    const own = ownResult(asked, done.results[0], done.revision)
+    const own = handlerResult(userTxn, done.results[0], done.revision)
     if (own.isNoted) this.answer = answer
     return own.result
   }
 
-  private noteOf(answer: Uint8Array, lease: number): Op {
-    const { key, record } = this.facts
+  private markerOf(answer: Uint8Array, lease: number): Op {
+    const { key, record } = this.params
     return put(key, encodeRecord({ ...record, state: 'answered', answer }), { lease })
   }
 
   /** Runs a write with a lease for an answer, and again with another one if that lease has ended. */
   private async onLease<T>(bytes: number, write: (lease: number) => Promise<T>): Promise<T> {
-    const { answers } = this.facts
+    const { answers } = this.params
     const lease = await answers.take(bytes)
     try {
       return await write(lease)
     } catch (error) {
-      if (!isWithoutLease(error)) throw error
+      if (!isLeaseNotFound(error)) throw error
       answers.drop(lease)
       return write(await answers.take(bytes))
     }
   }
 }
 
-function isDone(): NitroError {
+function alreadyCompleted(): NitroError {
   const message = 'the response to this call is already stored: with an idempotency key, a call has one transaction'
   return new NitroError('InvalidArgument', message)
 }

@@ -6,53 +6,53 @@ import { NitroError, asNitroError, emptyBytes, isNitroError, messageOf } from '.
 import type { Logger } from '../../../../base/index.ts'
 import type { ConditionalResult, Entry, Leases, OpenSession, Store } from '../../../api/index.ts'
 import { unlessAborted } from '../../../waiting/index.ts'
-import type { KeyedCall, KeyedTxn, Once } from '../serve/once.ts'
+import type { KeyedCall, KeyedTxn, Idempotency } from '../serve/once.ts'
 import { Claim } from './claim.ts'
-import { AnswerLeases, ClaimSessions, isWithoutLease } from './leases.ts'
-import type { LeasePorts, Seat } from './leases.ts'
-import { answerOf, checkInput, decodeRecord, encodeRecord, hashOf, onceKey } from './record.ts'
+import { ResponseLeases, ClaimSessions, isLeaseNotFound } from './leases.ts'
+import type { LeasePorts, ClaimSlot } from './leases.ts'
+import { answerOf, checkInput, decodeRecord, encodeRecord, hashOf, storeKeyOf } from './record.ts'
 
-export interface OnceOptions extends Pick<LeasePorts, 'clock' | 'scheduler'> {
+export interface IdempotencyOptions extends Pick<LeasePorts, 'clock' | 'scheduler'> {
   /** Returns the app's node or client. Not called before the first call with a key. */
   readonly state: () => Promise<{ readonly store: Store; readonly leases: Leases; readonly session: OpenSession }>
   readonly namespace: string
   readonly logger: Logger
 }
 
-export interface ClosableOnce extends Once {
+export interface ClosableIdempotency extends Idempotency {
   /** Releases the remaining claims for other instances. Call it after all calls have ended. */
   close(): Promise<void>
 }
 
 /** Creates the idempotency layer of one app. */
-export function createOnce(options: OnceOptions): ClosableOnce {
-  return new ClaimedCalls(options)
+export function createIdempotency(options: IdempotencyOptions): ClosableIdempotency {
+  return new ClusterIdempotency(options)
 }
 
 type Handle = (txn: KeyedTxn) => Promise<Uint8Array>
 
 /** A keyed call that runs here, or waits here for another instance. */
-interface UnderWay {
+interface InFlightCall {
   readonly input: Uint8Array
   readonly answer: Promise<Uint8Array>
 }
 
 /** A call that runs here because its key is claimed. */
-interface Claimed {
+interface ClaimedCall {
   readonly claim: Claim
-  readonly seat: Seat
+  readonly slot: ClaimSlot
 }
 
-class ClaimedCalls implements ClosableOnce {
-  private readonly options: OnceOptions
+class ClusterIdempotency implements ClosableIdempotency {
+  private readonly options: IdempotencyOptions
   private readonly claims: ClaimSessions
-  private readonly answers: AnswerLeases
-  private readonly underWay = new Map<string, UnderWay>()
+  private readonly answers: ResponseLeases
+  private readonly inFlight = new Map<string, InFlightCall>()
 
-  constructor(options: OnceOptions) {
+  constructor(options: IdempotencyOptions) {
     this.options = options
     this.claims = new ClaimSessions(options)
-    this.answers = new AnswerLeases(options)
+    this.answers = new ResponseLeases(options)
   }
 
   close(): Promise<void> {
@@ -60,11 +60,11 @@ class ClaimedCalls implements ClosableOnce {
   }
 
   async run(call: KeyedCall, handle: Handle): Promise<Uint8Array> {
-    const key = onceKey(this.options.namespace, call)
+    const key = storeKeyOf(this.options.namespace, call)
     const input = hashOf(call.input)
     const name = `${call.service}/${call.endpoint}/${JSON.stringify([call.user, call.key])}`
     // Duplicates on the same instance wait in memory. A failed call stores no response, so the next one runs.
-    for (let other = this.underWay.get(name); other !== undefined; other = this.underWay.get(name)) {
+    for (let other = this.inFlight.get(name); other !== undefined; other = this.inFlight.get(name)) {
       checkInput(call.key, other.input, input)
       const answer = await unlessAborted(
         other.answer.catch(() => undefined),
@@ -73,11 +73,11 @@ class ClaimedCalls implements ClosableOnce {
       if (answer !== undefined) return answer.slice()
     }
     const answer = this.answer(call, key, input, handle)
-    this.underWay.set(name, { input, answer })
+    this.inFlight.set(name, { input, answer })
     try {
       return await answer
     } finally {
-      this.underWay.delete(name)
+      this.inFlight.delete(name)
     }
   }
 
@@ -85,7 +85,7 @@ class ClaimedCalls implements ClosableOnce {
     for (;;) {
       const claimed = await this.claim(call, key, input)
       if (claimed instanceof Uint8Array) return claimed
-      const answer = await this.handled(claimed, handle)
+      const answer = await this.runHandler(claimed, handle)
       if (answer !== undefined) return answer
       // The claim was lost, and the handler's writes were rejected. Run it again, unless another instance has taken
       // over.
@@ -94,24 +94,24 @@ class ClaimedCalls implements ClosableOnce {
   }
 
   /** Claims the key, or waits for the response if another instance holds the claim. */
-  private async claim(call: KeyedCall, key: Uint8Array, input: Uint8Array): Promise<Claimed | Uint8Array> {
+  private async claim(call: KeyedCall, key: Uint8Array, input: Uint8Array): Promise<ClaimedCall | Uint8Array> {
     for (;;) {
       const { store } = await this.options.state()
-      const seat = await this.claims.take().catch((error: unknown) => this.refuse(error))
-      const record = { state: 'claimed', lease: seat.lease, claim: seat.claim, input, answer: emptyBytes } as const
+      const slot = await this.claims.take().catch((error: unknown) => this.refuse(error))
+      const record = { state: 'claimed', lease: slot.lease, claim: slot.claim, input, answer: emptyBytes } as const
       let placed: ConditionalResult
       try {
-        placed = await store.putIfAbsent(key, encodeRecord(record), { lease: seat.lease })
+        placed = await store.putIfAbsent(key, encodeRecord(record), { lease: slot.lease })
       } catch (error) {
-        seat.leave(true)
-        if (isWithoutLease(error)) continue
+        slot.release(true)
+        if (isLeaseNotFound(error)) continue
         return this.refuse(error)
       }
       if (placed.succeeded) {
         const { revision } = placed
-        return { seat, claim: new Claim({ store, answers: this.answers, key, record, revision }) }
+        return { slot, claim: new Claim({ store, answers: this.answers, key, record, revision }) }
       }
-      seat.leave(false)
+      slot.release(false)
       const found = placed.entry as Entry
       const theirs = decodeRecord(found.value)
       checkInput(call.key, theirs.input, input)
@@ -121,7 +121,7 @@ class ClaimedCalls implements ClosableOnce {
   }
 
   /** Runs the handler; undefined if the claim was lost meanwhile. */
-  private async handled({ claim, seat }: Claimed, handle: Handle): Promise<Uint8Array | undefined> {
+  private async runHandler({ claim, slot }: ClaimedCall, handle: Handle): Promise<Uint8Array | undefined> {
     const { logger } = this.options
     let isUnclear = false
     const unclear = (error: unknown): void => {
@@ -132,7 +132,7 @@ class ClaimedCalls implements ClosableOnce {
       const answer = await handle(claim.txn)
       if (claim.isLost) return undefined
       if (claim.answer !== undefined) return claim.answer
-      return await claim.keep(answer).catch((error: unknown) => {
+      return await claim.storeResponse(answer).catch((error: unknown) => {
         unclear(error)
         return answer
       })
@@ -146,7 +146,7 @@ class ClaimedCalls implements ClosableOnce {
       )
       return noted
     } finally {
-      seat.leave(isUnclear)
+      slot.release(isUnclear)
     }
   }
 

@@ -6,8 +6,8 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
 import type { Leases, OpenSession, Session } from '../../../api/index.ts'
 
-const keptMs = 3_600_000
-const takesMs = 600_000
+const retentionMs = 3_600_000
+const leaseWindowMs = 600_000
 /** With authentication enabled, attaching a key to a lease checks all keys already on it, so leases are kept small. */
 const answersOfLease = 200
 const bytesOfLease = 1024 * 1024
@@ -22,7 +22,7 @@ export interface LeasePorts {
   readonly state: () => Promise<{ readonly leases: Leases; readonly session: OpenSession }>
 }
 
-interface AnswerLease {
+interface ResponseLease {
   readonly id: number
   readonly sinceMs: number
   answers: number
@@ -30,9 +30,9 @@ interface AnswerLease {
 }
 
 /** The leases of the answers that an instance keeps. */
-export class AnswerLeases {
+export class ResponseLeases {
   private readonly ports: LeasePorts
-  private readonly granted: AnswerLease[] = []
+  private readonly granted: ResponseLease[] = []
   private granting: Promise<void> | undefined
 
   constructor(ports: LeasePorts) {
@@ -59,8 +59,8 @@ export class AnswerLeases {
     if (at >= 0) this.granted.splice(at, 1)
   }
 
-  private hasRoom({ sinceMs, answers, bytes }: AnswerLease): boolean {
-    const isYoung = this.ports.clock.monotonicMs() - sinceMs < takesMs
+  private hasRoom({ sinceMs, answers, bytes }: ResponseLease): boolean {
+    const isYoung = this.ports.clock.monotonicMs() - sinceMs < leaseWindowMs
     return isYoung && answers < answersOfLease && bytes < bytesOfLease
   }
 
@@ -68,39 +68,40 @@ export class AnswerLeases {
     const { clock, state } = this.ports
     const { leases } = await state()
     const sinceMs = clock.monotonicMs()
-    const { id } = await leases.grant({ ttl: keptMs + takesMs })
+    const { id } = await leases.grant({ ttl: retentionMs + leaseWindowMs })
     this.granted.push({ id, sinceMs, answers: 0, bytes: 0 })
-    while (this.granted[0] !== undefined && sinceMs - this.granted[0].sinceMs > keptMs + takesMs) this.granted.shift()
+    while (this.granted[0] !== undefined && sinceMs - this.granted[0].sinceMs > retentionMs + leaseWindowMs)
+      this.granted.shift()
     if (this.granted.length <= leasesMax) return
-    const oldest = this.granted.shift() as AnswerLease
+    const oldest = this.granted.shift() as ResponseLease
     // If this fails, the lease ends by itself.
     leases.revoke(oldest.id).catch(() => undefined)
   }
 }
 
 /** A session on which claims are made. */
-interface Epoch {
+interface ClaimSession {
   readonly session: Session
   claims: number
 }
 
 /** A reference to a session, held for the duration of one claim. */
-export interface Seat {
+export interface ClaimSlot {
   readonly lease: number
   readonly claim: number
   /**
    * Releases the reference. `isUnclear` means that the claim may be committed, now or later, although no handler runs.
    * The session then accepts no new claims and is closed when its current ones finish.
    */
-  leave(isUnclear: boolean): void
+  release(isUnclear: boolean): void
 }
 
 /** The sessions for an instance's claims: the current one, and retired ones that still have running claims. */
 export class ClaimSessions {
   private readonly ports: LeasePorts
-  private readonly open = new Set<Epoch>()
-  private current: Epoch | undefined
-  private opening: Promise<Epoch> | undefined
+  private readonly open = new Set<ClaimSession>()
+  private current: ClaimSession | undefined
+  private opening: Promise<ClaimSession> | undefined
   private idle: Timer | undefined
   private nextClaim = 1
 
@@ -108,27 +109,27 @@ export class ClaimSessions {
     this.ports = ports
   }
 
-  async take(): Promise<Seat> {
+  async take(): Promise<ClaimSlot> {
     // Whether the session is held is only a hint: the log decides whether a claim counts.
     if (this.current?.session.state === 'lost') this.retire(this.current)
-    let epoch = this.current
-    if (epoch === undefined) {
+    let claimSession = this.current
+    if (claimSession === undefined) {
       this.opening ??= this.begin().finally(() => (this.opening = undefined))
-      epoch = await this.opening
+      claimSession = await this.opening
     }
     this.idle?.cancel()
-    epoch.claims++
-    let isSeated = true
+    claimSession.claims++
+    let isHeld = true
     return {
-      lease: epoch.session.lease,
+      lease: claimSession.session.lease,
       claim: this.nextClaim++,
-      leave: (isUnclear) => {
-        if (isUnclear) this.retire(epoch)
-        if (isSeated) epoch.claims--
-        isSeated = false
-        if (epoch.claims > 0) return
-        if (epoch !== this.current) this.end(epoch)
-        else this.idle = this.ports.scheduler.after(idleMs, () => this.retire(epoch))
+      release: (isUnclear) => {
+        if (isUnclear) this.retire(claimSession)
+        if (isHeld) claimSession.claims--
+        isHeld = false
+        if (claimSession.claims > 0) return
+        if (claimSession !== this.current) this.end(claimSession)
+        else this.idle = this.ports.scheduler.after(idleMs, () => this.retire(claimSession))
       },
     }
   }
@@ -139,25 +140,25 @@ export class ClaimSessions {
     await Promise.all([...this.open].map(({ session }) => session[Symbol.asyncDispose]()))
   }
 
-  private async begin(): Promise<Epoch> {
+  private async begin(): Promise<ClaimSession> {
     const { session } = await this.ports.state()
-    const epoch = { session: await session(), claims: 0 }
-    this.open.add(epoch)
-    this.current = epoch
-    return epoch
+    const claimSession = { session: await session(), claims: 0 }
+    this.open.add(claimSession)
+    this.current = claimSession
+    return claimSession
   }
 
-  private retire(epoch: Epoch): void {
-    if (this.current === epoch) this.current = undefined
-    if (epoch.claims === 0) this.end(epoch)
+  private retire(claimSession: ClaimSession): void {
+    if (this.current === claimSession) this.current = undefined
+    if (claimSession.claims === 0) this.end(claimSession)
   }
 
-  private end(epoch: Epoch): void {
-    if (this.open.delete(epoch)) void epoch.session[Symbol.asyncDispose]()
+  private end(claimSession: ClaimSession): void {
+    if (this.open.delete(claimSession)) void claimSession.session[Symbol.asyncDispose]()
   }
 }
 
 /** Whether a write failed because its lease has ended. */
-export function isWithoutLease(error: unknown): boolean {
+export function isLeaseNotFound(error: unknown): boolean {
   return isNitroError(error, 'LeaseNotFound')
 }

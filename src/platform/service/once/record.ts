@@ -21,7 +21,7 @@ const hashBytesCount = 16
 /** `claimed`: it runs. `answered`: `answer` is its answer. `tooLong`: it is done, but the answer is too long to be kept. */
 const states = ['claimed', 'answered', 'tooLong'] as const
 
-export interface OnceRecord {
+export interface IdempotencyRecord {
   readonly state: (typeof states)[number]
   /** Identifies the run: the claim's lease, and a number that is unique within that lease. */
   readonly lease: number
@@ -35,7 +35,7 @@ export interface OnceRecord {
 const answerBytesMax: number = 1024 * 1024 - 64
 
 /** The name under which the store keeps a call. Throws `InvalidArgument`. */
-export function onceKey(namespace: string, { service, endpoint, user = '', key }: KeyedCall): Uint8Array {
+export function storeKeyOf(namespace: string, { service, endpoint, user = '', key }: KeyedCall): Uint8Array {
   if (key === '' || utf8(key).length > keyBytesMax) {
     throw new NitroError('InvalidArgument', `an idempotency key has 1 to ${keyBytesMax} bytes`)
   }
@@ -48,7 +48,7 @@ export function hashOf(input: Uint8Array): Uint8Array {
   return hashBytes(hash128(input))
 }
 
-export function encodeRecord({ state, lease, claim, input, answer }: OnceRecord): Uint8Array {
+export function encodeRecord({ state, lease, claim, input, answer }: IdempotencyRecord): Uint8Array {
   const isKept = state === 'answered' && answer.length <= answerBytesMax
   const writer = new ByteWriter(64 + (isKept ? answer.length : 0))
   writer.u8(states.indexOf(state === 'answered' && !isKept ? 'tooLong' : state))
@@ -60,7 +60,7 @@ export function encodeRecord({ state, lease, claim, input, answer }: OnceRecord)
 }
 
 /** Throws `MalformedFrame`. */
-export function decodeRecord(bytes: Uint8Array): OnceRecord {
+export function decodeRecord(bytes: Uint8Array): IdempotencyRecord {
   const reader = new ByteReader(bytes)
   const state = states[reader.u8()]
   if (state === undefined) throw new NitroError('MalformedFrame', 'an idempotency key of an unknown kind')
@@ -71,7 +71,7 @@ export function decodeRecord(bytes: Uint8Array): OnceRecord {
 }
 
 /** The answer of a call that is done. Throws `RequestTooLarge`. */
-export function answerOf({ state, answer }: OnceRecord): Uint8Array {
+export function answerOf({ state, answer }: IdempotencyRecord): Uint8Array {
   if (state === 'answered') return answer
   const message = `the call was done before; its answer is gone, because only answers of up to ${answerBytesMax} bytes are kept`
   throw new NitroError('RequestTooLarge', message, { executed: 'yes' })

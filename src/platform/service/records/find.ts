@@ -7,7 +7,7 @@
  * there are too many, it scans the `age` index instead and filters by city.
  */
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
-import { behindAll } from './pages.ts'
+import { upperBoundByte } from './pages.ts'
 import type { Query } from './query.ts'
 import { decodeContent, fieldOf, indexOf, isExpired } from './row.ts'
 import type { Content, Layout } from './row.ts'
@@ -26,7 +26,7 @@ export interface Match {
 /**
  * A scan of the keys `base` + position, for positions that start with `within`. An empty `base` scans the rows by id.
  */
-interface Way {
+interface Scan {
   readonly base: string
   readonly within: string
 }
@@ -45,7 +45,7 @@ export async function* matchesOf(table: Table, declared: readonly string[], quer
 }
 
 /** The index of the first field of `where`, other than that of the order. */
-function byEquality(layout: Layout, { where, order, prefix }: Query): Way {
+function byEquality(layout: Layout, { where, order, prefix }: Query): Scan {
   const [field = '', value] = [...where].find(([name]) => name !== order) ?? []
   return { base: indexOf(layout, field) + sortable(value), within: prefix }
 }
@@ -69,18 +69,18 @@ async function sorted(table: Table, layout: Layout, query: Query): Promise<reado
   return matches.sort((a, b) => (a.position < b.position === reverse ? 1 : -1))
 }
 
-async function* walk(table: Table, { base, within }: Way, query: Query): AsyncGenerator<Match, void> {
+async function* walk(table: Table, { base, within }: Scan, query: Query): AsyncGenerator<Match, void> {
   const { after, reverse, limit } = query
   // The empty id is that of the layout.
   let start = within || '\0'
-  let end = within + behindAll
+  let end = within + upperBoundByte
   if (after !== undefined && reverse && after < end) end = after
   if (after !== undefined && !reverse && after >= start) start = `${after}\0`
   const span = { start: base + start, end: base + end, reverse, limit }
   const wanted = [...query.where].map(([field, value]) => [field, sortable(value, Infinity)] as const)
   for await (const items of table.pages(base === '' ? 'rows' : 'entries', span)) {
     for (const { key, row } of items) {
-      const match = row && living(row, query.order, table.ports.clock.wallMs())
+      const match = row && liveRecord(row, query.order, table.ports.clock.wallMs())
       // Skip a record whose indexed value has changed since its entry was read.
       if (match === undefined || base + match.position !== key || !match.id.startsWith(query.prefix)) continue
       if (wanted.every(([field, form]) => sortable(fieldOf(match.value, field), Infinity) === form)) yield match
@@ -89,7 +89,7 @@ async function* walk(table: Table, { base, within }: Way, query: Query): AsyncGe
 }
 
 /** Decodes a row. Returns undefined if the record has expired. */
-export function living({ id, bytes }: Row, order: string | undefined, nowMs: number): Match | undefined {
+export function liveRecord({ id, bytes }: Row, order: string | undefined, nowMs: number): Match | undefined {
   const content = decodeContent(bytes)
   if (isExpired(content, nowMs)) return undefined
   const value = decodeMsgpack(content.encoded)

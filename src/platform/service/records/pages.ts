@@ -2,7 +2,7 @@
 import type { Page, Span } from './store.ts'
 
 /** Appended to a prefix to form its upper bound. No UTF-8 id or sortable value starts with this byte. */
-export const behindAll = '\xff'
+export const upperBoundByte = '\xff'
 
 /** The pages of a span. Each has twice as many items as the one before, from the span's `limit` up to `pageRows`. */
 export async function* pagesOf(

@@ -31,7 +31,7 @@ export function postgresRecords(pool: PostgresPool): RecordStore {
 }
 
 /** A result row of the read statements. Only range reads return `key`. */
-interface Selected {
+interface SelectedRow {
   readonly key: Uint8Array
   readonly id: Uint8Array
   readonly stamp: string
@@ -68,7 +68,7 @@ class PostgresTable implements TableStore {
       return (await this.run(statement, values)).length > 0
     } catch (error) {
       if (lostRaces.has(stateOf(error))) return false
-      throw explained(error, 'maybe')
+      throw toNitroError(error, 'maybe')
     }
   }
 
@@ -77,11 +77,11 @@ class PostgresTable implements TableStore {
     return { items: found.map((one) => ({ key: latin1(one.key), row: rowOf(one) })), more: found.length === limit }
   }
 
-  private async select(statement: string, values: readonly unknown[]): Promise<readonly Selected[]> {
+  private async select(statement: string, values: readonly unknown[]): Promise<readonly SelectedRow[]> {
     try {
-      return (await this.run(statement, values)) as readonly Selected[]
+      return (await this.run(statement, values)) as readonly SelectedRow[]
     } catch (error) {
-      throw explained(error, 'no')
+      throw toNitroError(error, 'no')
     }
   }
 
@@ -104,7 +104,7 @@ function bytea(bytes: string): Buffer {
   return Buffer.from(bytes, 'latin1')
 }
 
-function rowOf({ id, stamp, bytes }: Selected): Row {
+function rowOf({ id, stamp, bytes }: SelectedRow): Row {
   return { id: latin1(id), stamp, bytes: plainBytes(bytes) }
 }
 
@@ -114,7 +114,7 @@ function stateOf(error: unknown): string {
 }
 
 /** Converts a driver error. `executed` is used if the error does not show whether the statement ran. */
-function explained(error: unknown, executed: 'no' | 'maybe'): NitroError {
+function toNitroError(error: unknown, executed: 'no' | 'maybe'): NitroError {
   const state = stateOf(error)
   // A name with several addresses fails with an error that has a code and no text.
   const message = `PostgreSQL: ${messageOf(error) || state}`

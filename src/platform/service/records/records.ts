@@ -6,12 +6,12 @@ import { NitroError, OptionRules, checkObject, durationOf, hex } from '../../../
 import type { Random } from '../../../../base/index.ts'
 import { newDate } from '../codecs/dates.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
-import { check, inputRefused, isPromise } from '../definition/check.ts'
+import { check, invalidInput, isPromise } from '../definition/check.ts'
 import type { Schema } from '../definition/contract.ts'
 import { serviceName } from '../definition/names.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { Found, PutRecordOptions, RecordQuery, Records, RecordsOptions, Stored } from './api.ts'
-import { living, matchesOf } from './find.ts'
+import { liveRecord, matchesOf } from './find.ts'
 import type { Match } from './find.ts'
 import { cursorOf, idOf, queryOf, typedId } from './query.ts'
 import { isExpired } from './row.ts'
@@ -37,12 +37,12 @@ const fieldMax = 256
 /** The same limit as for leases. */
 const ttlMsMax = 9_000_000_000_000
 const versionBytes = 8
-const usualCapacities: Capacities = { pageRows: 100, sortedRows: 1_000, sortedBytes: 4 << 20 }
+const defaultCapacities: Capacities = { pageRows: 100, sortedRows: 1_000, sortedBytes: 4 << 20 }
 
 export interface TablesPorts extends Omit<TablePorts, 'capacities'> {
   readonly random: Random
   /** Returns the app's record backend and namespace. Throws `Closed` after the app has closed. */
-  readonly place: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
+  readonly backend: () => Promise<{ readonly store: RecordStore; readonly namespace: string }>
   readonly capacities?: Capacities | undefined
 }
 
@@ -51,7 +51,7 @@ export class Tables {
   private readonly tables = new Map<string, Table>()
 
   constructor(ports: TablesPorts) {
-    this.ports = { ...ports, capacities: ports.capacities ?? usualCapacities }
+    this.ports = { ...ports, capacities: ports.capacities ?? defaultCapacities }
   }
 
   /** Opens nothing. Throws `InvalidArgument`. */
@@ -70,7 +70,7 @@ export class Tables {
 
   private table(name: string): Table {
     const open = async (): Promise<TableStore> => {
-      const { store, namespace } = await this.ports.place()
+      const { store, namespace } = await this.ports.backend()
       return store.table(namespace, name)
     }
     const table = this.tables.get(name) ?? new Table(name, open, this.ports)
@@ -114,7 +114,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
   async get(typed: string): Promise<Stored<T> | undefined> {
     const id = idOf(typed)
     const row = await (await this.table.store()).read(id)
-    const match = row && living(row, undefined, this.nowMs)
+    const match = row && liveRecord(row, undefined, this.nowMs)
     return match && storedOf(match)
   }
 
@@ -146,7 +146,7 @@ class DeclaredTable<T, In> implements Records<T, In> {
    * Encodes synchronously unless the schema is asynchronous, because the caller may mutate its object after the call.
    */
   private async encode(given: In): Promise<Uint8Array> {
-    const checked = this.schema === undefined ? given : check(this.schema, given, inputRefused)
+    const checked = this.schema === undefined ? given : check(this.schema, given, invalidInput)
     const value = isPromise(checked) ? await checked : checked
     if (value === undefined) throw new NitroError('InvalidArgument', 'the record has no value; use delete to remove it')
     const encoded = encodeMsgpack(value)

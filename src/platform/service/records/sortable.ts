@@ -36,8 +36,8 @@ export function sortable(value: unknown, bytesMax: number = indexedBytesMax): st
   if (typeof value === 'boolean') return value ? kinds.true : kinds.false
   if (typeof value === 'number') return kinds.number + double(value)
   if (typeof value === 'bigint') return integer(value, bytesMax)
-  if (typeof value === 'string') return kinds.text + closed(utf8(value), bytesMax)
-  if (value instanceof Uint8Array) return kinds.bytes + closed(value, bytesMax)
+  if (typeof value === 'string') return kinds.text + terminated(utf8(value), bytesMax)
+  if (value instanceof Uint8Array) return kinds.bytes + terminated(value, bytesMax)
   return typeof value === 'object' && isDate(value) ? kinds.date + double(value.getTime()) : kinds.other
 }
 
@@ -68,7 +68,7 @@ function integer(value: bigint, bytesMax: number): string {
  * Appends the terminator 00 01, or 00 02 if the value was truncated. A zero in the value is escaped as 00 ff, which
  * sorts after both.
  */
-function closed(bytes: Uint8Array, bytesMax: number): string {
+function terminated(bytes: Uint8Array, bytesMax: number): string {
   const kept = latin1(bytes, 0, Math.min(bytes.length, bytesMax))
   return kept.replaceAll('\0', '\0\xff') + (bytes.length > bytesMax ? '\0\x02' : '\0\x01')
 }

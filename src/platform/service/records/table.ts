@@ -7,7 +7,7 @@
  */
 import { NitroError, messageOf } from '../../../../base/index.ts'
 import type { Clock, Logger } from '../../../../base/index.ts'
-import { behindAll, pagesOf } from './pages.ts'
+import { upperBoundByte, pagesOf } from './pages.ts'
 import { decodeContent, decodeLayout, encodeContent, encodeLayout, entriesOf, expiryIndex, isExpired } from './row.ts'
 import type { Content, Layout } from './row.ts'
 import { sortable } from './sortable.ts'
@@ -53,7 +53,7 @@ export class Table {
   private readonly writing = new Map<string, Promise<unknown>>()
   private known: KnownLayout | undefined
   private declaring: Promise<KnownLayout> | undefined
-  private filling: Promise<void> | undefined
+  private backfilling: Promise<void> | undefined
   private sweeping: Promise<void> | undefined
   private sweptAtMs = -Infinity
   private isEnding = false
@@ -154,8 +154,8 @@ export class Table {
     for (;;) {
       const layout = await this.layoutWith(declared)
       if (needed.every((field) => layout.fields.indexOf(field) < layout.whole)) return layout
-      this.filling ??= this.fill(layout.fields).finally(() => (this.filling = undefined))
-      await this.filling
+      this.backfilling ??= this.backfill(layout.fields).finally(() => (this.backfilling = undefined))
+      await this.backfilling
     }
   }
 
@@ -163,10 +163,10 @@ export class Table {
    * Backfills missing index entries. Several apps can do this concurrently, and any app can finish an interrupted
    * backfill.
    */
-  private async fill(fields: readonly string[]): Promise<void> {
+  private async backfill(fields: readonly string[]): Promise<void> {
     const count = fields.length
     const decide: Decide = (stored) => (stored !== undefined && stored.indexed < count ? { ...stored } : stored)
-    const span = { start: '\0', end: behindAll, reverse: false, limit: Infinity }
+    const span = { start: '\0', end: upperBoundByte, reverse: false, limit: Infinity }
     for await (const items of this.pages('rows', span)) await this.changeAll(items, fields, decide)
     await this.changeLayout((layout) => (layout && layout.whole < count ? { ...layout, whole: count } : undefined))
   }
@@ -194,7 +194,12 @@ export class Table {
 
   private async sweep(nowMs: number): Promise<void> {
     const decide: Decide = (stored) => (stored !== undefined && isExpired(stored, nowMs) ? undefined : stored)
-    const span = { start: expiryIndex, end: expiryIndex + sortable(nowMs) + behindAll, reverse: false, limit: Infinity }
+    const span = {
+      start: expiryIndex,
+      end: expiryIndex + sortable(nowMs) + upperBoundByte,
+      reverse: false,
+      limit: Infinity,
+    }
     for await (const items of this.pages('entries', span)) {
       await this.changeAll(items, [], decide)
       if (this.isEnding) return

@@ -4,16 +4,16 @@
  */
 import { NitroError, isNitroError, latin1, messageOf, utf8 } from '../../../../base/index.ts'
 import type { Clock, Logger } from '../../../../base/index.ts'
-import type { Shown } from '../wire/arrival.ts'
+import type { CallerCredentials } from '../wire/arrival.ts'
 import { callKey } from './permission.ts'
-import { Question } from './question.ts'
-import type { Rights } from './rights.ts'
-import { askTimeoutMs, verdictOn } from './verdict.ts'
-import type { AskCluster, Verdict } from './verdict.ts'
+import { CachedDecision } from './question.ts'
+import type { Authorizer } from './rights.ts'
+import { lookupTimeoutMs, checkAccess } from './verdict.ts'
+import type { AuthLookups, Verdict } from './verdict.ts'
 
-export interface RightsOptions {
+export interface AuthorizerOptions {
   /** The `auth` API of the app's node or client. */
-  readonly auth: AskCluster
+  readonly auth: AuthLookups
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly namespace: string
   /** The user of the app's identity; undefined if it has none. */
@@ -26,7 +26,7 @@ export interface RightsOptions {
   readonly answersMax?: number | undefined
 }
 
-export interface ClusterRights extends Rights {
+export interface ClusterAuthorizer extends Authorizer {
   /**
    * Call this before the app listens. Throws `PermissionDenied`, with instructions, if the app's user may not look up
    * other users' permissions. If no node responds, or authentication is enabled later, calls fail with `Unavailable`
@@ -36,32 +36,32 @@ export interface ClusterRights extends Rights {
 }
 
 /** The last decision used for a certificate. This is a fast path, since most callers keep calling one endpoint. */
-interface Recent {
+interface RecentDecision {
   /** A short id for the certificate in cache keys. */
   readonly number: number
   service: string
   endpoint: string
-  question: Question
+  decision: CachedDecision
 }
 
 /** Creates the authorizer of one app. */
-export function createRights(options: RightsOptions): ClusterRights {
-  return new AskedRights(options)
+export function createAuthorizer(options: AuthorizerOptions): ClusterAuthorizer {
+  return new CachingAuthorizer(options)
 }
 
 /** The placeholder for callers without a certificate, which are accepted only while authentication is disabled. */
-const nobody = new Uint8Array()
+const noCertificate = new Uint8Array()
 
-class AskedRights implements ClusterRights {
-  private readonly options: RightsOptions
+class CachingAuthorizer implements ClusterAuthorizer {
+  private readonly options: AuthorizerOptions
   private readonly answersMax: number
-  private readonly questions = new Map<string, Question>()
-  private readonly recent = new WeakMap<Uint8Array, Recent>()
+  private readonly decisions = new Map<string, CachedDecision>()
+  private readonly recent = new WeakMap<Uint8Array, RecentDecision>()
   private readonly numbers = new Map<string, number>()
   private nextNumber = 1
   private isSilent = false
 
-  constructor(options: RightsOptions) {
+  constructor(options: AuthorizerOptions) {
     this.options = options
     this.answersMax = options.answersMax ?? 20_000
   }
@@ -69,7 +69,7 @@ class AskedRights implements ClusterRights {
   async check(): Promise<void> {
     const { auth, namespace, user } = this.options
     try {
-      await auth.allows('', 'read', utf8(callKey(namespace, 'any', 'any')), { timeoutMs: askTimeoutMs })
+      await auth.allows('', 'read', utf8(callKey(namespace, 'any', 'any')), { timeoutMs: lookupTimeoutMs })
     } catch (error) {
       if (!isNitroError(error, 'PermissionDenied')) return
       const message =
@@ -79,23 +79,27 @@ class AskedRights implements ClusterRights {
     }
   }
 
-  admit(shown: Shown, service: string, endpoint: string): string | undefined | Promise<string | undefined> {
-    if (shown.token !== undefined || shown.onBehalfOf !== undefined) {
-      return this.question(shown, service, endpoint, this.nameOf(shown)).answer()
+  admit(
+    credentials: CallerCredentials,
+    service: string,
+    endpoint: string,
+  ): string | undefined | Promise<string | undefined> {
+    if (credentials.token !== undefined || credentials.onBehalfOf !== undefined) {
+      return this.decision(credentials, service, endpoint, this.nameOf(credentials)).answer()
     }
-    if (shown.isOwn === true) return this.options.user
-    const certificate = shown.certificate ?? nobody
+    if (credentials.isOwn === true) return this.options.user
+    const certificate = credentials.certificate ?? noCertificate
     const recent = this.recent.get(certificate)
-    if (recent?.endpoint === endpoint && recent.service === service) return recent.question.answer()
+    if (recent?.endpoint === endpoint && recent.service === service) return recent.decision.answer()
     const number = recent?.number ?? this.numberOf(certificate)
-    const question = this.question(shown, service, endpoint, `${number}`)
-    if (recent === undefined) this.recent.set(certificate, { number, service, endpoint, question })
-    else Object.assign(recent, { service, endpoint, question })
-    return question.answer()
+    const decision = this.decision(credentials, service, endpoint, `${number}`)
+    if (recent === undefined) this.recent.set(certificate, { number, service, endpoint, decision })
+    else Object.assign(recent, { service, endpoint, question: decision })
+    return decision.answer()
   }
 
   /** Returns the cache key for a caller's credentials. */
-  private nameOf({ certificate, token, onBehalfOf, isOwn }: Shown): string {
+  private nameOf({ certificate, token, onBehalfOf, isOwn }: CallerCredentials): string {
     const by = isOwn === true ? 'own' : certificate === undefined ? '' : this.numberOf(certificate)
     return JSON.stringify([by, token, onBehalfOf])
   }
@@ -114,43 +118,43 @@ class AskedRights implements ClusterRights {
     return number
   }
 
-  private question(shown: Shown, service: string, endpoint: string, caller: string): Question {
+  private decision(credentials: CallerCredentials, service: string, endpoint: string, caller: string): CachedDecision {
     const { namespace, auth, clock, user: own, keyOf = callKey } = this.options
     const name = `${service}/${endpoint} ${caller}`
-    let question = this.questions.get(name)
-    if (question === undefined) {
-      const { certificate, token, onBehalfOf, isOwn } = shown
-      const matter = {
-        shown: { certificate, token, onBehalfOf, isOwn },
+    let decision = this.decisions.get(name)
+    if (decision === undefined) {
+      const { certificate, token, onBehalfOf, isOwn } = credentials
+      const request = {
+        credentials: { certificate, token, onBehalfOf, isOwn },
         own,
         key: keyOf(namespace, service, endpoint),
         name: `${namespace}/${service}/${endpoint}`,
       }
       // Invalid tokens are not cached, so that made-up ones can't fill the memory.
-      let isKept = false
+      let isCacheable = false
       const ask = async (): Promise<Verdict> => {
         try {
-          const verdict = await verdictOn(matter, auth)
-          isKept = verdict.refusal?.code !== 'InvalidAuthToken'
+          const verdict = await checkAccess(request, auth)
+          isCacheable = verdict.refusal?.code !== 'InvalidAuthToken'
           // `Unavailable` means that this app may not look up permissions.
-          this.tell(verdict.refusal?.code === 'Unavailable' ? verdict.refusal : undefined)
+          this.warnOnce(verdict.refusal?.code === 'Unavailable' ? verdict.refusal : undefined)
           return verdict
         } catch (error) {
-          this.tell(error)
+          this.warnOnce(error)
           throw error
         } finally {
-          if (!isKept) this.questions.delete(name)
+          if (!isCacheable) this.decisions.delete(name)
         }
       }
-      question = new Question(ask, clock)
-      dropOldest(this.questions, this.answersMax)
-      this.questions.set(name, question)
+      decision = new CachedDecision(ask, clock)
+      dropOldest(this.decisions, this.answersMax)
+      this.decisions.set(name, decision)
     }
-    return question
+    return decision
   }
 
   /** Logs a failed lookup once, until a lookup succeeds again. */
-  private tell(error: unknown): void {
+  private warnOnce(error: unknown): void {
     if (error !== undefined && !this.isSilent) {
       this.options.logger.warn(
         { reason: messageOf(error) },

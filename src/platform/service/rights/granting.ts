@@ -1,7 +1,7 @@
 /** Grants and revokes a role's permission to call a service, together with the permission to discover its instances. */
 import { equalBytes } from '../../../../base/index.ts'
 import type { Auth, AuthRole, Permission, RequestOptions } from '../../../api/index.ts'
-import { callPermission, calledBy, findPermission } from './permission.ts'
+import { callPermission, callTargetOf, discoveryPermission } from './permission.ts'
 import type { CallPermission } from './permission.ts'
 
 /**
@@ -10,7 +10,7 @@ import type { CallPermission } from './permission.ts'
  */
 export async function allowCalls(auth: Auth, role: string, what: string, options?: RequestOptions): Promise<void> {
   const call = callPermission(what)
-  const find = findPermission(what)
+  const find = discoveryPermission(what)
   const { permissions } = await auth.roleGet(role, options)
   const access = permissions.find((one) => isSame(one, find))?.access
   // A grant replaces the one for the same keys, and services write their own entries.
@@ -23,7 +23,7 @@ export async function allowCalls(auth: Auth, role: string, what: string, options
 /** Undoes {@link allowCalls}, for the same `what`. Throws `InvalidArgument`, and what `auth.roleRevokePermission` throws. */
 export async function forbidCalls(auth: Auth, role: string, what: string, options?: RequestOptions): Promise<void> {
   const call = callPermission(what)
-  const find = findPermission(what)
+  const find = discoveryPermission(what)
   await auth.roleRevokePermission(role, call.key, call.rangeEnd, options)
   const { permissions } = await auth.roleGet(role, options)
   if (permissions.some((one) => isSame(one, find) && one.access === 'read') && !isNeeded(permissions, find)) {
@@ -32,19 +32,19 @@ export async function forbidCalls(auth: Auth, role: string, what: string, option
 }
 
 /** Returns a role's permissions without the discovery permissions that its call permissions imply. */
-export function withoutFinding({ permissions }: AuthRole): readonly Permission[] {
-  const implied = permissions.flatMap((one) => findingOf(one) ?? [])
+export function withoutDiscoveryPermissions({ permissions }: AuthRole): readonly Permission[] {
+  const implied = permissions.flatMap((one) => impliedPermission(one) ?? [])
   return permissions.filter((one) => one.access !== 'read' || !implied.some((find) => isSame(one, find)))
 }
 
 function isNeeded(permissions: readonly Permission[], find: CallPermission): boolean {
-  return permissions.some((one) => isSame(findingOf(one), find))
+  return permissions.some((one) => isSame(impliedPermission(one), find))
 }
 
 /** Returns the discovery permission implied by a call permission, or undefined for other permissions. */
-function findingOf({ key, rangeEnd }: Permission): CallPermission | undefined {
-  const what = calledBy(key, rangeEnd)
-  return what === undefined ? undefined : findPermission(what)
+function impliedPermission({ key, rangeEnd }: Permission): CallPermission | undefined {
+  const what = callTargetOf(key, rangeEnd)
+  return what === undefined ? undefined : discoveryPermission(what)
 }
 
 function isSame(one: Pick<Permission, 'key' | 'rangeEnd'> | undefined, other: CallPermission): boolean {

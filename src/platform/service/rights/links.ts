@@ -10,14 +10,14 @@ import { isLoopback, parseAddress } from '../../../../net/index.ts'
 import type { Encryption, ListenerCredentials } from '../../../../net/index.ts'
 import type { ClientIdentity } from '../../../client/index.ts'
 
-export interface LinksOptions {
+export interface TlsPolicyOptions {
   /** Undefined for an app without an identity, which is restricted to this machine. */
   readonly identity: ClientIdentity | undefined
   readonly namespace: string
 }
 
 /** The encryption of one app's links. */
-export interface Links {
+export interface TlsPolicy {
   /**
    * Returns the encryption for listening at `host:port` or `unix:path`, or undefined for none. Throws
    * `InsecureAddress`.
@@ -31,18 +31,18 @@ export interface Links {
   dialing(instance: { readonly address: string; readonly user: string | undefined }): Encryption | undefined
 }
 
-export function createLinks({ identity, namespace }: LinksOptions): Links {
-  return identity === undefined ? new PlainLinks(namespace) : new CertifiedLinks(identity, namespace)
+export function createTlsPolicy({ identity, namespace }: TlsPolicyOptions): TlsPolicy {
+  return identity === undefined ? new PlaintextPolicy(namespace) : new IdentityPolicy(identity, namespace)
 }
 
 const isUnix = (address: string): boolean => address.startsWith('unix:')
 
 /** Whether only this machine can reach an address. Throws `InvalidArgument`. */
-function isHere(address: string): boolean {
+function isLocal(address: string): boolean {
   return isUnix(address) || isLoopback(parseAddress(address.replace(/^tcp:/, '')).host)
 }
 
-class PlainLinks implements Links {
+class PlaintextPolicy implements TlsPolicy {
   private readonly namespace: string
 
   constructor(namespace: string) {
@@ -50,11 +50,11 @@ class PlainLinks implements Links {
   }
 
   listening(address: string): undefined {
-    if (!isHere(address)) throw this.insecure(`will not listen on ${address}`, address)
+    if (!isLocal(address)) throw this.insecure(`will not listen on ${address}`, address)
   }
 
   dialing({ address }: { readonly address: string }): undefined {
-    if (!isHere(address)) throw this.insecure(`will not call ${address}`, address)
+    if (!isLocal(address)) throw this.insecure(`will not call ${address}`, address)
   }
 
   private insecure(what: string, address: string): NitroError {
@@ -65,12 +65,12 @@ class PlainLinks implements Links {
   }
 }
 
-class CertifiedLinks implements Links {
+class IdentityPolicy implements TlsPolicy {
   private readonly identity: ClientIdentity
   private readonly namespace: string
   private readonly dialed = new Map<string, Encryption>()
   /** Reused until the certificate is renewed, because TLS sessions resume only with the same object. */
-  private shown: ListenerCredentials | undefined
+  private credentials: ListenerCredentials | undefined
 
   constructor(identity: ClientIdentity, namespace: string) {
     this.identity = identity
@@ -79,18 +79,18 @@ class CertifiedLinks implements Links {
 
   private readonly own = (): ListenerCredentials => {
     const { key, cert, ca } = this.identity.server()
-    if (this.shown?.key !== key) this.shown = { key, certificates: cert, authorities: [ca] }
-    return this.shown
+    if (this.credentials?.key !== key) this.credentials = { key, certificates: cert, authorities: [ca] }
+    return this.credentials
   }
 
   listening(address: string): Encryption | undefined {
     if (isUnix(address)) return undefined
-    const plain = isHere(address) ? 'also' : 'never'
+    const plain = isLocal(address) ? 'also' : 'never'
     return { accepts: () => plain, dials: () => 'never', listener: this.own }
   }
 
   dialing({ address, user }: { readonly address: string; readonly user: string | undefined }): Encryption | undefined {
-    if (isUnix(address) || (user === undefined && isHere(address))) return undefined
+    if (isUnix(address) || (user === undefined && isLocal(address))) return undefined
     const accepted = user ?? `${this.namespace}/`
     let encryption = this.dialed.get(accepted)
     if (encryption === undefined) {

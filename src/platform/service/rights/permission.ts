@@ -44,7 +44,7 @@ export function callPermission(what: string): CallPermission {
 }
 
 /** Returns the permission to read the registry entries of the services in `what`. */
-export function findPermission(what: string): Required<CallPermission> {
+export function discoveryPermission(what: string): Required<CallPermission> {
   const [namespace = '', service] = what.split('/')
   const all = `${tag}${serviceName(namespace)}${entries}`
   const key = service === undefined ? all : `${all}${serviceName(service)}/`
@@ -52,7 +52,7 @@ export function findPermission(what: string): Required<CallPermission> {
 }
 
 /** The inverse of {@link callPermission}; undefined for a permission of other keys. */
-export function calledBy(key: Uint8Array, rangeEnd: Uint8Array | undefined): string | undefined {
+export function callTargetOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): string | undefined {
   const start = latin1(key)
   const at = start.indexOf(calls)
   if (!start.startsWith(tag) || at < 0) return undefined

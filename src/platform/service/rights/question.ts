@@ -16,18 +16,18 @@ const staleMs = 3_600_000
 /** Denials expire sooner, because a denied caller retries right after the permission is granted. */
 const refusedMs = 1_000
 
-export class Question {
-  private readonly ask: () => Promise<Verdict>
+export class CachedDecision {
+  private readonly lookUp: () => Promise<Verdict>
   private readonly clock: Pick<Clock, 'monotonicMs'>
   private verdict: Verdict | undefined
-  private silence: NitroError | undefined
-  private askedMs = -Infinity
+  private outageError: NitroError | undefined
+  private lookedUpMs = -Infinity
   private renewFromMs = -Infinity
-  private countsUntilMs = -Infinity
-  private asking: Promise<void> | undefined
+  private validUntilMs = -Infinity
+  private pendingLookup: Promise<void> | undefined
 
-  constructor(ask: () => Promise<Verdict>, clock: Pick<Clock, 'monotonicMs'>) {
-    this.ask = ask
+  constructor(lookUp: () => Promise<Verdict>, clock: Pick<Clock, 'monotonicMs'>) {
+    this.lookUp = lookUp
     this.clock = clock
   }
 
@@ -39,32 +39,32 @@ export class Question {
     const nowMs = this.clock.monotonicMs()
     if (nowMs < this.renewFromMs) return this.known()
     // It never rejects.
-    this.asking ??= this.renew(nowMs)
-    return nowMs < this.countsUntilMs ? this.known() : this.asking.then(() => this.known())
+    this.pendingLookup ??= this.renew(nowMs)
+    return nowMs < this.validUntilMs ? this.known() : this.pendingLookup.then(() => this.known())
   }
 
   private known(): string | undefined {
     const { verdict } = this
-    if (verdict === undefined) throw this.silence
+    if (verdict === undefined) throw this.outageError
     if (verdict.refusal !== undefined) throw verdict.refusal
     return verdict.user
   }
 
   private async renew(nowMs: number): Promise<void> {
     try {
-      this.verdict = await this.ask()
-      this.askedMs = nowMs
+      this.verdict = await this.lookUp()
+      this.lookedUpMs = nowMs
     } catch (error) {
-      if (nowMs - this.askedMs >= staleMs) {
+      if (nowMs - this.lookedUpMs >= staleMs) {
         this.verdict = undefined
-        this.silence = new NitroError('Unavailable', 'this instance cannot find out who may call', { cause: error })
+        this.outageError = new NitroError('Unavailable', 'this instance cannot find out who may call', { cause: error })
       }
     }
-    this.asking = undefined
+    this.pendingLookup = undefined
     // Without a decision, the next call repeats the lookup.
     if (this.verdict === undefined) return
     const isRefused = this.verdict.refusal !== undefined
     this.renewFromMs = nowMs + (isRefused ? refusedMs : renewMs)
-    this.countsUntilMs = nowMs + (isRefused ? refusedMs : freshMs)
+    this.validUntilMs = nowMs + (isRefused ? refusedMs : freshMs)
   }
 }

@@ -8,14 +8,14 @@
 import { NitroError, isNitroError, utf8 } from '../../../../base/index.ts'
 import type { ErrorCode } from '../../../../base/index.ts'
 import type { Auth } from '../../../api/index.ts'
-import type { Shown } from '../wire/arrival.ts'
+import type { CallerCredentials } from '../wire/arrival.ts'
 
 /** The cluster lookups that the check needs. Only services and root may use them. */
-export type AskCluster = Pick<Auth, 'who' | 'allows'>
+export type AuthLookups = Pick<Auth, 'who' | 'allows'>
 
 /** The caller and the endpoint to check. */
-export interface Matter {
-  readonly shown: Pick<Shown, 'certificate' | 'token' | 'onBehalfOf' | 'isOwn'>
+export interface AccessRequest {
+  readonly credentials: Pick<CallerCredentials, 'certificate' | 'token' | 'onBehalfOf' | 'isOwn'>
   /** The user of this app; undefined if it has none. */
   readonly own: string | undefined
   /** The key whose readers may call. */
@@ -30,7 +30,7 @@ export type Verdict =
   | { readonly refusal: NitroError }
 
 /** The timeout of one lookup. */
-export const askTimeoutMs = 1_000
+export const lookupTimeoutMs = 1_000
 
 const gateway = 'nitro/gateway'
 const ownServices = 'nitro/'
@@ -38,39 +38,39 @@ const ownServices = 'nitro/'
 const rootsKey = '\0nnitro/root'
 
 /** The errors of `who` that reject the caller. Other errors mean that the lookup itself failed. */
-const ofCaller: ReadonlySet<ErrorCode> = new Set([
+const callerErrors: ReadonlySet<ErrorCode> = new Set([
   ...(['InvalidAuthToken', 'CertificateInvalid', 'CertificateRevoked', 'UserEmpty', 'UserNotFound'] as const),
 ])
 
 /** Checks a caller's access. Rejects if no node responds. */
-export async function verdictOn(matter: Matter, auth: AskCluster): Promise<Verdict> {
+export async function checkAccess(request: AccessRequest, auth: AuthLookups): Promise<Verdict> {
   try {
-    return await judge(matter, auth)
+    return await decide(request, auth)
   } catch (error) {
-    if (isNitroError(error, 'PermissionDenied')) return { refusal: mayNotAsk() }
-    if (!isNitroError(error) || !ofCaller.has(error.code)) throw error
+    if (isNitroError(error, 'PermissionDenied')) return { refusal: lookupDenied() }
+    if (!isNitroError(error) || !callerErrors.has(error.code)) throw error
     return { refusal: error.code === 'UserNotFound' ? denied(error.message) : error }
   }
 }
 
-async function judge({ shown, own, key, name }: Matter, auth: AskCluster): Promise<Verdict> {
-  const { token, certificate, onBehalfOf } = shown
-  const options = { timeoutMs: askTimeoutMs }
+async function decide({ credentials, own, key, name }: AccessRequest, auth: AuthLookups): Promise<Verdict> {
+  const { token, certificate, onBehalfOf } = credentials
+  const options = { timeoutMs: lookupTimeoutMs }
   const whose = async (one: string | Uint8Array): Promise<string> => (await auth.who(one, options)).user
   const allows = (user: string, access: 'read' | 'write', of: string): Promise<boolean> =>
     auth.allows(user, access, utf8(of), options)
   let user: string
   if (token !== undefined && onBehalfOf === undefined) user = await whose(token)
   else {
-    user = shown.isOwn === true ? (own ?? '') : certificate === undefined ? '' : await whose(certificate)
+    user = credentials.isOwn === true ? (own ?? '') : certificate === undefined ? '' : await whose(certificate)
     if (onBehalfOf !== undefined) {
       if (user !== gateway)
         return { refusal: denied(`${user || 'an anonymous caller'} may not call for others: only ${gateway} may`) }
       user = token === undefined ? onBehalfOf : await whose(token)
       const isOpen = await allows('', 'read', key)
-      const isMore =
+      const isPrivileged =
         user === 'root' || user.startsWith(ownServices) || (!isOpen && (await allows(user, 'write', rootsKey)))
-      if (token === undefined && isMore) return { refusal: denied(`the gateway cannot call for ${user}`) }
+      if (token === undefined && isPrivileged) return { refusal: denied(`the gateway cannot call for ${user}`) }
     }
   }
   // While authentication is disabled, this also allows anonymous callers.
@@ -94,6 +94,6 @@ function denied(message: string): NitroError {
   return new NitroError('PermissionDenied', message)
 }
 
-function mayNotAsk(): NitroError {
+function lookupDenied(): NitroError {
   return new NitroError('Unavailable', 'this instance may not ask who may call: it needs the identity of a service')
 }

@@ -2,9 +2,13 @@
 import type { Around, PassingCall } from '../api.ts'
 
 /** Runs the plugins of a call, the first one outermost, and within them the handler. */
-export function passAround(around: readonly Around[], passing: PassingCall, handle: () => unknown): unknown {
+export function interceptHandler(
+  interceptors: readonly Around[],
+  passing: PassingCall,
+  handle: () => unknown,
+): unknown {
   const from = async (at: number): Promise<unknown> => {
-    const plugin = around[at]
+    const plugin = interceptors[at]
     return plugin === undefined ? handle() : plugin(passing, () => from(at + 1))
   }
   return from(0)

@@ -5,7 +5,7 @@ import type { Context } from '../api.ts'
 import { check, isPromise } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'
 import type { BeginTxn } from './late-store.ts'
-import { outputRefused } from './outcome.ts'
+import { invalidOutput } from './outcome.ts'
 
 export class HandlerContext implements Context {
   // Private at run time too, so that a handler that logs its context does not leak certificates and tokens.
@@ -43,7 +43,7 @@ export class HandlerContext implements Context {
   }
 
   get headers(): ReadonlyMap<string, string> {
-    return this.#call.arrival.head.headers
+    return this.#call.inbound.head.headers
   }
 
   get replyHeaders(): Map<string, string> {
@@ -67,7 +67,7 @@ export function messageBytesOf(context: Context): number {
 /** Encodes the response that a transaction stores. */
 function encoded({ route, codec }: HandledCall, result: unknown): Uint8Array {
   const { schema, place } = route.output
-  const value = schema === undefined ? result : check(schema, result, outputRefused)
+  const value = schema === undefined ? result : check(schema, result, invalidOutput)
   if (!isPromise(value)) return codec.encode(value, place)
   throw new NitroError(
     'InvalidArgument',

@@ -2,33 +2,33 @@
  * Implements the dispatcher of an app's incoming service calls: routes them to handlers, limits their concurrency, and
  * drains them at shutdown.
  */
-import { NitroError, SharedTurns } from '../../../../base/index.ts'
+import { NitroError, TurnBudget } from '../../../../base/index.ts'
 import type { Handlers } from '../api.ts'
 import { codecTable } from '../codecs/table.ts'
 import type { CodecTable } from '../codecs/table.ts'
 import type { Definition } from '../definition/contract.ts'
 import type { Description } from '../definition/describe.ts'
-import type { Arrival, Headers } from '../wire/arrival.ts'
+import type { InboundCall, Headers } from '../wire/arrival.ts'
 import { EndpointTable } from './endpoints.ts'
 import { HandledCall } from './handled-call.ts'
-import { beginsLate } from './late-store.ts'
+import { lazyTxnFactory } from './late-store.ts'
 import type { BeginTxn } from './late-store.ts'
-import type { Serving, ServingOptions } from './serving.ts'
+import type { Dispatcher, DispatcherOptions } from './serving.ts'
 import { admit } from './steps.ts'
-import type { Host } from './steps.ts'
-import { UnderWay } from './under-way.ts'
+import type { StepContext } from './steps.ts'
+import { InFlightCalls } from './under-way.ts'
 
 const noHeaders: Headers = new Map()
 
 /** Creates a dispatcher without any handlers. */
-export function createServing(options: ServingOptions): Serving {
-  return new HandlerHost(options)
+export function createDispatcher(options: DispatcherOptions): Dispatcher {
+  return new CallDispatcher(options)
 }
 
-class HandlerHost implements Serving, Host {
-  readonly options: ServingOptions
-  readonly underWay: UnderWay
-  readonly turns: SharedTurns
+class CallDispatcher implements Dispatcher, StepContext {
+  readonly options: DispatcherOptions
+  readonly inFlight: InFlightCalls
+  readonly turns: TurnBudget
   readonly beginTxn: BeginTxn
   running = 0
   onDone: (() => void) | undefined = undefined
@@ -37,12 +37,12 @@ class HandlerHost implements Serving, Host {
   private isDraining = false
   private readonly whenDrained: (() => void)[] = []
 
-  constructor(options: ServingOptions) {
+  constructor(options: DispatcherOptions) {
     this.options = options
     const { clock, scheduler, engine } = options
-    this.underWay = new UnderWay(clock, scheduler)
-    this.turns = new SharedTurns({ clock, scheduler })
-    this.beginTxn = beginsLate(engine, clock, scheduler)
+    this.inFlight = new InFlightCalls(clock, scheduler)
+    this.turns = new TurnBudget({ clock, scheduler })
+    this.beginTxn = lazyTxnFactory(engine, clock, scheduler)
     this.endpoints = new EndpointTable(options.version)
     this.codecs = codecTable(options.codecs)
   }
@@ -59,12 +59,12 @@ class HandlerHost implements Serving, Host {
     return this.endpoints.describe(service)
   }
 
-  take(arrival: Arrival): void {
+  take(inbound: InboundCall): void {
     let call: HandledCall
     try {
-      call = this.accept(arrival)
+      call = this.accept(inbound)
     } catch (error) {
-      return arrival.fail(error as NitroError, noHeaders)
+      return inbound.fail(error as NitroError, noHeaders)
     }
     this.running++
     admit(this, call)
@@ -73,7 +73,7 @@ class HandlerHost implements Serving, Host {
   end(call: HandledCall): void {
     if (call.hasEnded) return
     call.hasEnded = true
-    this.underWay.delete(call)
+    this.inFlight.delete(call)
     this.running--
     if (call.hasBegun && !call.route.isDescribing) {
       this.count(call)
@@ -82,16 +82,16 @@ class HandlerHost implements Serving, Host {
     if (this.isDraining && this.running === 0) this.drained()
   }
 
-  drain(patienceMs: number): Promise<void> {
+  drain(limitMs: number): Promise<void> {
     this.isDraining = true
     const { scheduler } = this.options
     return new Promise((resolve) => {
       const abort = (): void => {
-        this.underWay.abort(({ hasBegun }) => stopping(hasBegun))
+        this.inFlight.abort(({ hasBegun }) => stopping(hasBegun))
         // Handlers that end when they are aborted do so in this turn.
         scheduler.endOfTurn(() => this.drained())
       }
-      const timer = this.running === 0 ? undefined : scheduler.after(patienceMs, abort)
+      const timer = this.running === 0 ? undefined : scheduler.after(limitMs, abort)
       this.whenDrained.push(() => {
         timer?.cancel()
         resolve()
@@ -109,13 +109,13 @@ class HandlerHost implements Serving, Host {
   }
 
   private drained(): void {
-    this.underWay.close()
+    this.inFlight.close()
     for (const run of this.whenDrained.splice(0)) run()
   }
 
-  private accept(arrival: Arrival): HandledCall {
+  private accept(inbound: InboundCall): HandledCall {
     const { clock, limits, timeoutMs } = this.options
-    const { head } = arrival
+    const { head } = inbound
     if (this.isDraining) throw stopping(false)
     const route = this.endpoints.find(head.service, head.endpoint)
     const codec = this.codecs.named(head.codec)
@@ -127,8 +127,8 @@ class HandlerHost implements Serving, Host {
     }
     // Streaming calls have no default timeout.
     const isStream = route.input.isMany || route.output.isMany
-    const patienceMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
-    return new HandledCall(arrival, route, codec, clock, patienceMs)
+    const limitMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
+    return new HandledCall(inbound, route, codec, clock, limitMs)
   }
 }
 

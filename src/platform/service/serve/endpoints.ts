@@ -98,13 +98,13 @@ export class EndpointTable {
     if (routes === undefined) {
       throw new NitroError(
         'ServiceNotFound',
-        `there is no service ${service} here${meant(service, this.services.keys())}`,
+        `there is no service ${service} here${suggestion(service, this.services.keys())}`,
       )
     }
     const endpoint = endpointName(service, typedEndpoint)
     const route = routes.get(endpoint)
     if (route !== undefined) return route
-    const message = `the service ${service} has no endpoint ${endpoint}${meant(endpoint, routes.keys())}`
+    const message = `the service ${service} has no endpoint ${endpoint}${suggestion(endpoint, routes.keys())}`
     throw new NitroError('EndpointNotFound', message)
   }
 }
@@ -171,7 +171,7 @@ function refused(message: string): NitroError {
   return new NitroError('InvalidArgument', message)
 }
 
-function meant(wanted: string, names: Iterable<string>): string {
+function suggestion(wanted: string, names: Iterable<string>): string {
   const nearest = nearestName(wanted, names)
   return nearest === undefined ? '' : `; did you mean ${nearest}?`
 }

@@ -3,17 +3,17 @@
  * signal, are created lazily.
  */
 import type { Clock, NitroError } from '../../../../base/index.ts'
-import type { Ambient } from '../ambient.ts'
+import type { ParentCall } from '../ambient.ts'
 import type { Codec } from '../codecs/codec.ts'
-import type { Arrival, Headers } from '../wire/arrival.ts'
+import type { InboundCall, Headers } from '../wire/arrival.ts'
 import type { Route } from './endpoints.ts'
 import type { KeyedTxn } from './once.ts'
 
 const noHeaders: Headers = new Map()
 
 /** One call being handled. It is also the parent of the calls that its handler makes. */
-export class HandledCall implements Ambient {
-  readonly arrival: Arrival
+export class HandledCall implements ParentCall {
+  readonly inbound: InboundCall
   readonly route: Route
   readonly codec: Codec
   readonly clock: Clock
@@ -29,7 +29,7 @@ export class HandledCall implements Ambient {
   /** Whether the caller got an error. */
   hasFailed = false
   /** Why the call was cancelled. Undefined while the caller is still waiting. */
-  givenUp: NitroError | undefined = undefined
+  cancelReason: NitroError | undefined = undefined
   /** Creates transactions that also store the response. Set only for calls with an idempotency key. */
   keyedTxn: KeyedTxn | undefined = undefined
   private replying: Map<string, string> | undefined = undefined
@@ -37,26 +37,26 @@ export class HandledCall implements Ambient {
   /** Undefined until the first listener is added, which also subscribes to the caller's disconnect. */
   private listeners: ((why: NitroError) => void)[] | undefined = undefined
 
-  constructor(arrival: Arrival, route: Route, codec: Codec, clock: Clock, patienceMs: number) {
-    this.arrival = arrival
+  constructor(inbound: InboundCall, route: Route, codec: Codec, clock: Clock, timeoutMs: number) {
+    this.inbound = inbound
     this.route = route
     this.codec = codec
     this.clock = clock
     this.arrivedMs = clock.monotonicMs()
-    this.deadlineMs = this.arrivedMs + patienceMs
+    this.deadlineMs = this.arrivedMs + timeoutMs
   }
 
   get signal(): AbortSignal {
     if (this.controller === undefined) {
       const controller = new AbortController()
       this.controller = controller
-      this.whenGivenUp((why) => controller.abort(why))
+      this.whenCancelled((why) => controller.abort(why))
     }
     return this.controller.signal
   }
 
   get traceparent(): string | undefined {
-    return this.arrival.head.headers.get('traceparent')
+    return this.inbound.head.headers.get('traceparent')
   }
 
   get replyHeaders(): Map<string, string> {
@@ -69,19 +69,19 @@ export class HandledCall implements Ambient {
   }
 
   /** Calls `run` when the call is cancelled, or immediately if it already is. */
-  whenGivenUp(run: (why: NitroError) => void): void {
-    if (this.givenUp !== undefined) return run(this.givenUp)
+  whenCancelled(run: (why: NitroError) => void): void {
+    if (this.cancelReason !== undefined) return run(this.cancelReason)
     if (this.listeners !== undefined) {
       this.listeners.push(run)
       return
     }
     this.listeners = [run]
-    this.arrival.whenGone((error) => this.giveUp(error))
+    this.inbound.whenGone((error) => this.cancel(error))
   }
 
-  giveUp(why: NitroError): void {
-    if (this.givenUp !== undefined || this.hasEnded) return
-    this.givenUp = why
+  cancel(why: NitroError): void {
+    if (this.cancelReason !== undefined || this.hasEnded) return
+    this.cancelReason = why
     for (const run of this.listeners ?? []) run(why)
   }
 }

@@ -10,7 +10,11 @@ import { createStore } from '../../../store/index.ts'
 /** Begins a transaction, which can be built before there is an engine. */
 export type BeginTxn = () => StoreTxn
 
-export function beginsLate(engine: (() => Promise<Engine>) | undefined, clock: Clock, scheduler: Scheduler): BeginTxn {
+export function lazyTxnFactory(
+  engine: (() => Promise<Engine>) | undefined,
+  clock: Clock,
+  scheduler: Scheduler,
+): BeginTxn {
   if (engine === undefined) {
     return () => {
       throw new NitroError('Unavailable', 'this app has no cluster for transactions')

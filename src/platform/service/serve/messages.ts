@@ -3,23 +3,23 @@
  * for asynchronous schemas.
  */
 import { NitroError } from '../../../../base/index.ts'
-import { check, inputRefused, isPromise } from '../definition/check.ts'
+import { check, invalidInput, isPromise } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'
-import { outputRefused } from './outcome.ts'
+import { invalidOutput } from './outcome.ts'
 
 /** What the handler gets for a message. */
 export function inputOf({ codec, route }: HandledCall, message: Uint8Array, bytesMax: number): unknown {
   if (message.length > bytesMax) throw tooLarge('a message', message, bytesMax)
   const { schema, place } = route.input
   const value = codec.decode(message, place)
-  return schema === undefined ? value : check(schema, value, inputRefused)
+  return schema === undefined ? value : check(schema, value, invalidInput)
 }
 
 /** The message for what a handler gave. */
 export function outputOf(call: HandledCall, result: unknown, bytesMax: number): Uint8Array | PromiseLike<Uint8Array> {
   const { schema } = call.route.output
   if (schema === undefined) return encoded(call, result, bytesMax)
-  const value = check(schema, result, outputRefused)
+  const value = check(schema, result, invalidOutput)
   return isPromise(value) ? value.then((late) => encoded(call, late, bytesMax)) : encoded(call, value, bytesMax)
 }
 

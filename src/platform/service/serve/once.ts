@@ -20,7 +20,7 @@ export interface KeyedCall {
 export type KeyedTxn = (result: () => Uint8Array) => StoreTxn
 
 /** Lets each keyed call run once. */
-export interface Once {
+export interface Idempotency {
   /**
    * Runs `handle`, or returns the stored response. Passes on the errors of `handle`. Rejects with `InvalidArgument` if
    * the key was used with a different input.

@@ -2,11 +2,11 @@
 import { asNitroError, isNitroError, messageOf, NitroError, stackOf } from '../../../../base/index.ts'
 import type { ErrorCode, Logger } from '../../../../base/index.ts'
 import type { SchemaIssue } from '../definition/contract.ts'
-import { textsOf } from '../definition/check.ts'
+import { formatIssues } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'
 
 /** The errors that are passed on to callers. The messages of other errors could reveal internals. */
-const forCallers: ReadonlySet<ErrorCode> = new Set([
+const exposedCodes: ReadonlySet<ErrorCode> = new Set([
   'ServiceError',
   'InvalidArgument',
   'NotFound',
@@ -17,8 +17,8 @@ const forCallers: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /** An answer that does not follow its schema is a mistake of the handler. The issues are for the log. */
-export function outputRefused(issues: readonly SchemaIssue[]): Error {
-  return new Error(`the answer does not follow its schema: ${textsOf(issues).join('; ')}`)
+export function invalidOutput(issues: readonly SchemaIssue[]): Error {
+  return new Error(`the answer does not follow its schema: ${formatIssues(issues).join('; ')}`)
 }
 
 /** Returns the error to send to the caller. Once the handler has started, `executed` is never `no`. */
@@ -33,7 +33,7 @@ export function errorFor(call: HandledCall, thrown: unknown, logger: Logger): Ni
     )
     return new NitroError('Internal', 'the call failed before its handler ran', { executed: 'no' })
   }
-  if (isNitroError(thrown) && forCallers.has(thrown.code)) {
+  if (isNitroError(thrown) && exposedCodes.has(thrown.code)) {
     // Return the same object, because a ServiceError is also recognized by its class.
     if (thrown.executed === 'yes') return thrown
     const { code, message, retryable, details } = thrown
@@ -41,8 +41,8 @@ export function errorFor(call: HandledCall, thrown: unknown, logger: Logger): Ni
   }
   // After a cancellation, most errors are just the handler stopping. Subscribing here detects a disconnect even if
   // nothing has listened for it yet.
-  call.whenGivenUp(() => undefined)
-  const level = call.givenUp === undefined ? 'error' : 'debug'
+  call.whenCancelled(() => undefined)
+  const level = call.cancelReason === undefined ? 'error' : 'debug'
   logger[level]({ service, endpoint, reason: messageOf(thrown), stack: stackOf(thrown) }, 'a handler failed')
   return new NitroError('HandlerFailed', `the handler of ${service}.${endpoint} failed; the reason is in its log`)
 }

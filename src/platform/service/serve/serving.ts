@@ -8,11 +8,11 @@ import type { Around, Handlers, ServiceLimits } from '../api.ts'
 import type { Codec } from '../codecs/codec.ts'
 import type { Definition } from '../definition/contract.ts'
 import type { Description } from '../definition/describe.ts'
-import type { Rights } from '../rights/rights.ts'
-import type { Arrival } from '../wire/arrival.ts'
-import type { Once } from './once.ts'
+import type { Authorizer } from '../rights/rights.ts'
+import type { InboundCall } from '../wire/arrival.ts'
+import type { Idempotency } from './once.ts'
 
-export interface ServingOptions {
+export interface DispatcherOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly limits: ServiceLimits
@@ -21,8 +21,8 @@ export interface ServingOptions {
   readonly version: string
   /** Codecs in addition to the built-in ones. */
   readonly codecs: readonly Codec[]
-  readonly rights: Rights
-  readonly around: readonly Around[]
+  readonly authorizer: Authorizer
+  readonly interceptors: readonly Around[]
   readonly logger: Logger
   readonly metrics: Metrics | undefined
   /**
@@ -31,11 +31,11 @@ export interface ServingOptions {
    */
   readonly engine?: (() => Promise<Engine>) | undefined
   /** Without it, calls with an idempotency key are refused. */
-  readonly once?: Once | undefined
+  readonly once?: Idempotency | undefined
 }
 
 /** The handlers of one app. */
-export interface Serving {
+export interface Dispatcher {
   /**
    * Adds all handlers or none. Throws `InvalidArgument` for names that collide, for endpoints without a handler, and for handlers without
    * an endpoint. `isQueued` says that the handlers only put their inputs into queues.
@@ -44,12 +44,12 @@ export interface Serving {
   /** Names of all services that have handlers. */
   readonly services: readonly string[]
   /** Dispatches one call. Never throws. */
-  take(arrival: Arrival): void
+  take(inbound: InboundCall): void
   describe(service: string): Description | undefined
   /** Calls that run at this moment. */
   readonly running: number
   /** Rejects new calls with `Unavailable`, waits for running ones, and aborts them after `graceMs`. */
-  drain(patienceMs: number): Promise<void>
+  drain(graceMs: number): Promise<void>
   /** Called after each call that a handler has seen. */
   onDone: (() => void) | undefined
 }

@@ -10,38 +10,38 @@
  * a promise or timer.
  */
 import { asNitroError } from '../../../../base/index.ts'
-import type { SharedTurns } from '../../../../base/index.ts'
-import { within } from '../ambient.ts'
+import type { TurnBudget } from '../../../../base/index.ts'
+import { withParentCall } from '../ambient.ts'
 import { isPromise } from '../definition/check.ts'
-import { passAround } from './around.ts'
+import { interceptHandler } from './around.ts'
 import { HandlerContext } from './context.ts'
 import type { HandledCall } from './handled-call.ts'
 import { runOnce } from './keyed.ts'
 import type { BeginTxn } from './late-store.ts'
 import { inputOf, outputOf } from './messages.ts'
 import { errorFor } from './outcome.ts'
-import type { ServingOptions } from './serving.ts'
-import { answersOf, inputsOf, onlyInput, sendAll } from './streams.ts'
-import type { UnderWay } from './under-way.ts'
+import type { DispatcherOptions } from './serving.ts'
+import { responseStreamOf, inputsOf, onlyInput, sendAll } from './streams.ts'
+import type { InFlightCalls } from './under-way.ts'
 
 /** What the steps of all calls share. */
-export interface Host {
-  readonly options: ServingOptions
-  readonly underWay: UnderWay
+export interface StepContext {
+  readonly options: DispatcherOptions
+  readonly inFlight: InFlightCalls
   /** The event loop time budget that response streams share. */
-  readonly turns: SharedTurns
+  readonly turns: TurnBudget
   readonly beginTxn: BeginTxn
   /** Called when the handler has finished and the caller has its result. Idempotent. */
   end(call: HandledCall): void
 }
 
-type Step<T> = (host: Host, call: HandledCall, value: T) => void
+type Step<T> = (host: StepContext, call: HandledCall, value: T) => void
 
 /** The first step. Never throws. */
-export function admit(host: Host, call: HandledCall): void {
-  const { arrival, route } = call
+export function admit(host: StepContext, call: HandledCall): void {
+  const { inbound, route } = call
   try {
-    const user = host.options.rights.admit(arrival.shown, route.service, route.endpoint)
+    const user = host.options.authorizer.admit(inbound.credentials, route.service, route.endpoint)
     if (isPromise(user)) wait(host, call, user, admitted)
     else admitted(host, call, user)
   } catch (error) {
@@ -49,25 +49,25 @@ export function admit(host: Host, call: HandledCall): void {
   }
 }
 
-function admitted(host: Host, call: HandledCall, user: string | undefined): void {
-  const { arrival, route } = call
+function admitted(host: StepContext, call: HandledCall, user: string | undefined): void {
+  const { inbound, route } = call
   call.user = user
   if (route.input.isMany) begin(host, call, inputsOf(call, host.options.limits.messageBytesMax))
-  else if (arrival.input === undefined) wait(host, call, onlyInput(arrival), read)
-  else read(host, call, arrival.input)
+  else if (inbound.input === undefined) wait(host, call, onlyInput(inbound), read)
+  else read(host, call, inbound.input)
 }
 
-function read(host: Host, call: HandledCall, message: Uint8Array | undefined): void {
+function read(host: StepContext, call: HandledCall, message: Uint8Array | undefined): void {
   call.message = message
   const input = message === undefined ? undefined : inputOf(call, message, host.options.limits.messageBytesMax)
   if (isPromise(input)) wait(host, call, input, begin)
   else begin(host, call, input)
 }
 
-function begin(host: Host, call: HandledCall, input: unknown): void {
+function begin(host: StepContext, call: HandledCall, input: unknown): void {
   // The deadline may have passed while waiting for authorization or for the input.
-  if (call.givenUp !== undefined) return host.end(call)
-  if (call.arrival.head.idempotencyKey !== undefined) {
+  if (call.cancelReason !== undefined) return host.end(call)
+  if (call.inbound.head.idempotencyKey !== undefined) {
     const answer = runOnce(host.options, call, () => run(host, call, input))
     return wait(host, call, answer, reply, refuse)
   }
@@ -77,24 +77,24 @@ function begin(host: Host, call: HandledCall, input: unknown): void {
 }
 
 /** Runs plugins and the handler. */
-function run(host: Host, call: HandledCall, input: unknown): unknown {
+function run(host: StepContext, call: HandledCall, input: unknown): unknown {
   call.hasBegun = true
-  const { around } = host.options
-  const { route, arrival } = call
+  const { interceptors } = host.options
+  const { route, inbound } = call
   const context = new HandlerContext(call, host.beginTxn)
   const handle = (): unknown => route.handler(input, context)
-  if (around.length === 0 || route.isQueued) return within(call, handle)
+  if (interceptors.length === 0 || route.isQueued) return withParentCall(call, handle)
   const { service, endpoint } = route
-  const passing = { service, endpoint, input, headers: new Map(arrival.head.headers) }
-  return within(call, () => passAround(around, passing, handle))
+  const passing = { service, endpoint, input, headers: new Map(inbound.head.headers) }
+  return withParentCall(call, () => interceptHandler(interceptors, passing, handle))
 }
 
-function handled(host: Host, call: HandledCall, result: unknown): void {
+function handled(host: StepContext, call: HandledCall, result: unknown): void {
   const { messageBytesMax } = host.options.limits
-  const answers = answersOf(call.route.output, result)
+  const answers = responseStreamOf(call.route.output, result)
   if (answers !== undefined) {
     // A generator runs in the async context of the code that calls `next()`.
-    const sending = within(call, () => sendAll(call, answers, messageBytesMax, host.turns))
+    const sending = withParentCall(call, () => sendAll(call, answers, messageBytesMax, host.turns))
     return wait(host, call, sending, sent)
   }
   const message = outputOf(call, result, messageBytesMax)
@@ -102,35 +102,35 @@ function handled(host: Host, call: HandledCall, result: unknown): void {
   else reply(host, call, message)
 }
 
-function sent(host: Host, call: HandledCall): void {
-  call.arrival.end(call.answerHeaders)
+function sent(host: StepContext, call: HandledCall): void {
+  call.inbound.end(call.answerHeaders)
   host.end(call)
 }
 
-function reply(host: Host, call: HandledCall, message: Uint8Array): void {
-  call.arrival.reply(message, call.answerHeaders)
+function reply(host: StepContext, call: HandledCall, message: Uint8Array): void {
+  call.inbound.reply(message, call.answerHeaders)
   host.end(call)
 }
 
-function failed(host: Host, call: HandledCall, thrown: unknown): void {
+function failed(host: StepContext, call: HandledCall, thrown: unknown): void {
   refuse(host, call, errorFor(call, thrown, host.options.logger))
 }
 
-function refuse(host: Host, call: HandledCall, error: unknown): void {
-  call.arrival.fail(asNitroError(error), call.answerHeaders)
+function refuse(host: StepContext, call: HandledCall, error: unknown): void {
+  call.inbound.fail(asNitroError(error), call.answerHeaders)
   call.hasFailed = true
   host.end(call)
 }
 
 /** Goes on with the next step when the promise is settled. */
 function wait<T>(
-  host: Host,
+  host: StepContext,
   call: HandledCall,
   promise: PromiseLike<T>,
   next: Step<T>,
   otherwise: Step<unknown> = failed,
 ): void {
-  host.underWay.add(call)
+  host.inFlight.add(call)
   promise.then(
     (value) => {
       try {

@@ -3,29 +3,29 @@
  * backpressure.
  */
 import { NitroError, plainBytes } from '../../../../base/index.ts'
-import type { SharedTurns } from '../../../../base/index.ts'
+import type { TurnBudget } from '../../../../base/index.ts'
 import { isPromise } from '../definition/check.ts'
-import type { Arrival } from '../wire/arrival.ts'
+import type { InboundCall } from '../wire/arrival.ts'
 import type { Side } from './endpoints.ts'
 import type { HandledCall } from './handled-call.ts'
 import { inputOf, outputOf } from './messages.ts'
 
 /** A handler's response stream, which may be synchronous or asynchronous. */
-export type Answers = AsyncIterable<unknown> | Iterable<unknown>
+export type ResponseStream = AsyncIterable<unknown> | Iterable<unknown>
 
 /** Yields the decoded inputs of a call. An invalid message throws in the handler's loop. */
 export async function* inputsOf(call: HandledCall, bytesMax: number): AsyncGenerator {
-  const { arrival } = call
-  for await (const message of arrival.input === undefined ? arrival.messages() : [arrival.input]) {
+  const { inbound } = call
+  for await (const message of inbound.input === undefined ? inbound.messages() : [inbound.input]) {
     const input = inputOf(call, message, bytesMax)
     yield isPromise(input) ? await input : input
   }
 }
 
 /** Reads the single input of a unary endpoint from a caller that streams. Returns undefined if it sent none. */
-export async function onlyInput(arrival: Arrival): Promise<Uint8Array | undefined> {
+export async function onlyInput(inbound: InboundCall): Promise<Uint8Array | undefined> {
   let only: Uint8Array | undefined
-  for await (const message of arrival.messages()) {
+  for await (const message of inbound.messages()) {
     if (only !== undefined)
       throw new NitroError('InvalidArgument', 'this endpoint takes one message, and there are more')
     only = plainBytes(message).slice()
@@ -37,11 +37,11 @@ export async function onlyInput(arrival: Arrival): Promise<Uint8Array | undefine
  * Returns the result as a response stream, or undefined if it is a single response. Without a schema, a generator is a
  * stream and an array is not.
  */
-export function answersOf(side: Side, result: unknown): Answers | undefined {
+export function responseStreamOf(side: Side, result: unknown): ResponseStream | undefined {
   if (!side.isMany && side.schema !== undefined) return undefined
   if (typeof result === 'object' && result !== null) {
-    if (Symbol.asyncIterator in result) return result as Answers
-    if (Symbol.iterator in result && (side.isMany || 'next' in result)) return result as Answers
+    if (Symbol.asyncIterator in result) return result as ResponseStream
+    if (Symbol.iterator in result && (side.isMany || 'next' in result)) return result as ResponseStream
   }
   if (side.isMany)
     throw new TypeError('the endpoint has many answers, but its handler gave nothing that can be iterated')
@@ -55,24 +55,24 @@ export function answersOf(side: Side, result: unknown): Answers | undefined {
  */
 export async function sendAll(
   call: HandledCall,
-  answers: Answers,
+  answers: ResponseStream,
   bytesMax: number,
-  turns: SharedTurns,
+  turns: TurnBudget,
 ): Promise<void> {
-  const { arrival } = call
+  const { inbound } = call
   const iterator = Symbol.asyncIterator in answers ? answers[Symbol.asyncIterator]() : answers[Symbol.iterator]()
   let wake: (() => void) | undefined
-  call.whenGivenUp(() => {
-    void leave(iterator)
+  call.whenCancelled(() => {
+    void closeIterator(iterator)
     wake?.()
   })
   for (;;) {
     const step = await iterator.next()
-    if (call.givenUp !== undefined) return leave(iterator)
+    if (call.cancelReason !== undefined) return closeIterator(iterator)
     if (step.done === true) break
     try {
       const message = outputOf(call, step.value, bytesMax)
-      const slow = arrival.send(isPromise(message) ? await message : message)
+      const slow = inbound.send(isPromise(message) ? await message : message)
       if (slow === undefined && turns.hasTime) continue
       await new Promise<void>((resolve) => {
         wake = resolve
@@ -80,14 +80,14 @@ export async function sendAll(
         else void slow.then(resolve)
       })
     } catch (error) {
-      await leave(iterator)
+      await closeIterator(iterator)
       throw error
     }
   }
 }
 
 /** Closes a generator and ignores any error from that. */
-async function leave(iterator: Iterator<unknown> | AsyncIterator<unknown>): Promise<void> {
+async function closeIterator(iterator: Iterator<unknown> | AsyncIterator<unknown>): Promise<void> {
   try {
     await iterator.return?.()
   } catch {

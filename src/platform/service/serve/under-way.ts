@@ -7,7 +7,7 @@ import type { HandledCall } from './handled-call.ts'
  * Uses a single timer for the earliest deadline, since most calls finish long before theirs. When it fires, all calls
  * are scanned. The concurrency limit bounds their number.
  */
-export class UnderWay {
+export class InFlightCalls {
   private readonly calls = new Set<HandledCall>()
   private readonly clock: Clock
   private readonly scheduler: Scheduler
@@ -21,7 +21,7 @@ export class UnderWay {
 
   add(call: HandledCall): void {
     this.calls.add(call)
-    if (call.deadlineMs < this.timerAtMs && call.givenUp === undefined)
+    if (call.deadlineMs < this.timerAtMs && call.cancelReason === undefined)
       this.wakeAt(call.deadlineMs, this.clock.monotonicMs())
   }
 
@@ -45,15 +45,15 @@ export class UnderWay {
     this.timer?.cancel()
     this.timerAtMs = atMs
     const delayMs = Math.min(Math.max(0, atMs - nowMs), timerMsMax)
-    this.timer = this.scheduler.after(delayMs, () => this.look())
+    this.timer = this.scheduler.after(delayMs, () => this.expire())
   }
 
-  private look(): void {
+  private expire(): void {
     this.close()
     const nowMs = this.clock.monotonicMs()
     let nextMs = Infinity
     for (const call of this.calls) {
-      if (call.givenUp !== undefined) continue
+      if (call.cancelReason !== undefined) continue
       if (call.deadlineMs <= nowMs) fail(call, timedOut(call))
       else if (call.deadlineMs < nextMs) nextMs = call.deadlineMs
     }
@@ -63,9 +63,9 @@ export class UnderWay {
 
 /** Sends the error to the caller, then aborts the handler. */
 function fail(call: HandledCall, error: NitroError): void {
-  if (call.givenUp !== undefined) return
-  call.arrival.fail(error, call.answerHeaders)
-  call.giveUp(error)
+  if (call.cancelReason !== undefined) return
+  call.inbound.fail(error, call.answerHeaders)
+  call.cancel(error)
 }
 
 function timedOut({ route, hasBegun }: HandledCall): NitroError {

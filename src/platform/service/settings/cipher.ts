@@ -14,8 +14,13 @@ export function deriveKey(key: Uint8Array, purpose: string): Uint8Array {
 }
 
 /** Returns the ciphertext followed by its tag, which also authenticates `associatedData`. */
-export function encrypt(key: Uint8Array, nonce: Uint8Array, message: Uint8Array, place: Uint8Array): Uint8Array {
-  const to = createCipheriv(cipher, key, nonce).setAAD(place)
+export function encrypt(
+  key: Uint8Array,
+  nonce: Uint8Array,
+  message: Uint8Array,
+  associatedData: Uint8Array,
+): Uint8Array {
+  const to = createCipheriv(cipher, key, nonce).setAAD(associatedData)
   return concatBytes([to.update(message), to.final(), to.getAuthTag()])
 }
 
@@ -24,10 +29,10 @@ export function decrypt(
   key: Uint8Array,
   nonce: Uint8Array,
   encrypted: Uint8Array,
-  place: Uint8Array,
+  associatedData: Uint8Array,
 ): Uint8Array | undefined {
   if (encrypted.length < tagBytes) return undefined
-  const from = createDecipheriv(cipher, key, nonce, { authTagLength: tagBytes }).setAAD(place)
+  const from = createDecipheriv(cipher, key, nonce, { authTagLength: tagBytes }).setAAD(associatedData)
   from.setAuthTag(encrypted.subarray(-tagBytes))
   try {
     return concatBytes([from.update(encrypted.subarray(0, -tagBytes)), from.final()])

@@ -19,7 +19,7 @@ import { decrypt, deriveKey, encrypt, nonceBytes } from './cipher.ts'
 const format = 1
 const keyIdBytes = 4
 
-export interface SealPorts {
+export interface SecretCipherPorts {
   readonly random: Random
   /** Asks the cluster for the key of the namespace. */
   readonly namespaceKey: () => Promise<Uint8Array>
@@ -32,26 +32,26 @@ interface Key {
 }
 
 /** Seals and opens the secrets of one namespace. */
-export class Seals {
-  private readonly ports: SealPorts
+export class SecretCipher {
+  private readonly ports: SecretCipherPorts
   private known: Key | undefined
 
-  constructor(ports: SealPorts) {
+  constructor(ports: SecretCipherPorts) {
     this.ports = ports
   }
 
   /** Encrypts a value for a location. Throws `EncryptionRequired`, `PermissionDenied`. */
-  async seal(place: string, value: Value): Promise<Uint8Array> {
+  async seal(location: string, value: Value): Promise<Uint8Array> {
     const message = encodeValue(value)
     // Always fetch the key. If the authority has been replaced, a secret encrypted with the cached key would be
     // unreadable.
     const { bytes, id } = await this.fetch()
     const nonce = this.ports.random.bytes(nonceBytes)
-    return concatBytes([Uint8Array.of(format), id, nonce, encrypt(bytes, nonce, message, utf8(place))])
+    return concatBytes([Uint8Array.of(format), id, nonce, encrypt(bytes, nonce, message, utf8(location))])
   }
 
   /** Decrypts a secret. Throws `DataCorrupt` if it was modified, moved, or encrypted under another authority. */
-  async open(place: string, sealed: Uint8Array): Promise<Value> {
+  async open(location: string, sealed: Uint8Array): Promise<Value> {
     const reader = new ByteReader(sealed)
     const version = reader.u8()
     if (version !== format) throw new NitroError('UnsupportedFormat', `a secret of format ${version}`)
@@ -64,7 +64,7 @@ export class Seals {
         'the secret was encrypted under an earlier authority of the cluster: it must be set anew',
       )
     }
-    const message = decrypt(key.bytes, nonce, reader.raw(reader.remaining), utf8(place))
+    const message = decrypt(key.bytes, nonce, reader.raw(reader.remaining), utf8(location))
     if (message === undefined)
       throw new NitroError('DataCorrupt', 'the secret was changed, or moved from another place')
     return decodeValue(message)

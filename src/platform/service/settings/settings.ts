@@ -8,7 +8,7 @@ import { requestRules } from '../../../api/codec.ts'
 import type { Auth, Entry, RequestOptions, Store } from '../../../api/index.ts'
 import { del, key as testOf, put } from '../../../store/index.ts'
 import { followKeys } from '../config/keys.ts'
-import { childOf, over, treeOf } from '../config/merge.ts'
+import { childOf, deepMerge, treeOf } from '../config/merge.ts'
 import type { Layer, Secrets, SourcePorts } from '../config/source.ts'
 import { serviceName } from '../definition/names.ts'
 import type { SetOptions, Settings, SettingsChange, SettingsVersion } from './api.ts'
@@ -24,7 +24,7 @@ import {
   settingsPrefix,
 } from './record.ts'
 import type { Change, State } from './record.ts'
-import { Seals } from './seals.ts'
+import { SecretCipher } from './seals.ts'
 
 const setRules = new OptionRules<SetOptions>({ secret: 'truthy', ...requestRules.types }, { strict: true })
 
@@ -41,7 +41,7 @@ export interface SettingsPorts {
 }
 
 /** The settings as they were read, and where. */
-interface Found extends State {
+interface LoadedState extends State {
   readonly prefix: string
   readonly store: Store
   /** The revision of the last change; 0 before the first. */
@@ -51,7 +51,7 @@ interface Found extends State {
 export class StoredSettings implements Settings {
   private readonly ports: SettingsPorts
   private readonly given: string | undefined
-  private readonly seals: Seals
+  private readonly cipher: SecretCipher
 
   /** Without a name, these are the settings of the app. */
   constructor(ports: SettingsPorts, name: string | undefined) {
@@ -61,7 +61,7 @@ export class StoredSettings implements Settings {
       const [{ auth }, { namespace }] = await Promise.all([ports.state(), ports.names()])
       return auth.namespaceKey(namespace)
     }
-    this.seals = new Seals({ random: ports.random, namespaceKey })
+    this.cipher = new SecretCipher({ random: ports.random, namespaceKey })
   }
 
   async get<T = unknown>(typed?: string, options?: RequestOptions): Promise<T | undefined> {
@@ -80,7 +80,7 @@ export class StoredSettings implements Settings {
     const { secret = false, ...options } = given
     if (value === undefined) throw new NitroError('InvalidArgument', `${typed} has no value; use delete to remove it`)
     if (!secret) return this.change((leaves) => replaced(leaves, path, leavesOf(path, value)), options)
-    const sealed = await this.seals.seal(placeOf(await this.prefix(), path), checkedValue(path, value))
+    const sealed = await this.cipher.seal(locationOf(await this.prefix(), path), checkedValue(path, value))
     return this.change((leaves) => replaced(leaves, path, [{ path, content: { sealed } }]), options)
   }
 
@@ -118,7 +118,7 @@ export class StoredSettings implements Settings {
       const { leaves } = stateOf([...entries.values()][0])
       const tree = treeOf(await this.opened(prefix, [...leaves.values()]))
       const secrets = [...leaves.values()].flatMap(({ path, content }) => ('sealed' in content ? [path] : []))
-      take((below) => over(below, tree), secrets)
+      take((below) => deepMerge(below, tree), secrets)
     }
     await followKeys({ prefix: `${prefix}now`, what: 'the settings', take: taken }, ports)
   }
@@ -128,7 +128,7 @@ export class StoredSettings implements Settings {
     return settingsPrefix(namespace, this.given ?? name)
   }
 
-  private async read(options: RequestOptions | undefined): Promise<Found> {
+  private async read(options: RequestOptions | undefined): Promise<LoadedState> {
     const [{ store }, prefix] = await Promise.all([this.ports.state(), this.prefix()])
     const entry = await store.get(`${prefix}now`, options)
     return { ...stateOf(entry), prefix, store, revision: entry?.modRevision ?? 0 }
@@ -152,7 +152,7 @@ export class StoredSettings implements Settings {
   }
 
   private async change(
-    make: (leaves: Leaves, found: Found) => Leaves | Promise<Leaves>,
+    make: (leaves: Leaves, found: LoadedState) => Leaves | Promise<Leaves>,
     options: RequestOptions | undefined,
   ): Promise<SettingsChange> {
     requestRules.check(options, 'a change of settings')
@@ -174,7 +174,7 @@ export class StoredSettings implements Settings {
           .commit(options)
         if (succeeded) return { version }
       } catch (error) {
-        throw explained(error)
+        throw explainError(error)
       }
     }
     throw new NitroError('Conflict', 'others change the settings all the time')
@@ -184,14 +184,14 @@ export class StoredSettings implements Settings {
     return Promise.all(
       leaves.map(async ({ path, content }) => {
         if ('value' in content) return [path, content.value] as const
-        return [path, await this.seals.open(placeOf(prefix, path), content.sealed)] as const
+        return [path, await this.cipher.open(locationOf(prefix, path), content.sealed)] as const
       }),
     )
   }
 }
 
 /** The associated data that binds a secret to its location. */
-function placeOf(prefix: string, path: Path): string {
+function locationOf(prefix: string, path: Path): string {
   return prefix + nameOf(path)
 }
 
@@ -200,7 +200,7 @@ function stateOf(entry: Entry | undefined): State {
 }
 
 /** Rewrites an error to name the missing permission or flag. */
-function explained(error: unknown): unknown {
+function explainError(error: unknown): unknown {
   if (isNitroError(error, 'PermissionDenied')) {
     const message = 'this user may not change settings: services only read them; people with the role root change them'
     return new NitroError('PermissionDenied', message, { details: error.details, cause: error })

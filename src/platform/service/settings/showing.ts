@@ -6,7 +6,7 @@ import { isBelow, pathOf } from './leaves.ts'
 import { decodeState, settingsPrefix } from './record.ts'
 
 /** The settings to read. Without a path, all of them. */
-interface Place {
+interface SettingsLocation {
   readonly namespace: string
   readonly service: string
   readonly path: string | undefined
@@ -18,7 +18,7 @@ interface Place {
  */
 export async function withoutSecrets(
   store: Store,
-  { namespace, service, path: typed }: Place,
+  { namespace, service, path: typed }: SettingsLocation,
   options?: RequestOptions,
 ): Promise<{ readonly value: unknown; readonly isSecret: boolean }> {
   const path = typed === undefined ? [] : pathOf(typed)

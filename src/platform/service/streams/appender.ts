@@ -9,9 +9,9 @@
 import { NitroError, timerMsMax } from '../../../../base/index.ts'
 import type { Clock, Executed, Metrics, Scheduler, Timer } from '../../../../base/index.ts'
 import type { NewStreamEvent, RequestOptions } from '../../../api/index.ts'
-import { Aborts } from '../call/aborts.ts'
+import { AbortListeners } from '../call/aborts.ts'
 import type { Abortable } from '../call/aborts.ts'
-import type { Encoded } from './events.ts'
+import type { EncodedEvents } from './events.ts'
 
 const commandsMax = 2
 /** Stands for no deadline: twelve days. */
@@ -37,7 +37,7 @@ export interface AppenderPorts {
 }
 
 /** The arguments of one append. */
-export interface AppendWish extends Encoded {
+export interface AppendRequest extends EncodedEvents {
   readonly key: string | undefined
   readonly timeoutMs: number
   readonly signal: AbortSignal | undefined
@@ -46,7 +46,7 @@ export interface AppendWish extends Encoded {
 }
 
 interface Append extends Abortable {
-  readonly wish: AppendWish
+  readonly request: AppendRequest
   readonly deadlineMs: number
   readonly resolve: (answer: { readonly sequence: number }) => void
   readonly reject: (reason: unknown) => void
@@ -57,7 +57,7 @@ interface Append extends Abortable {
 export class Appender {
   private readonly ports: AppenderPorts
   private readonly limits: AppenderLimits
-  private readonly aborts = new Aborts()
+  private readonly aborts = new AbortListeners()
   private readonly ending = new AbortController()
   /** All pending appends, in call order. `waiting` is the subset that has not been sent. */
   private readonly open = new Set<Append>()
@@ -75,12 +75,20 @@ export class Appender {
     this.limits = ports.limits ?? defaultLimits
   }
 
-  append(wish: AppendWish): Promise<{ readonly sequence: number }> {
+  append(request: AppendRequest): Promise<{ readonly sequence: number }> {
     return new Promise((resolve, reject) => {
-      const { signal, after, bytes } = wish
-      const deadlineMs = this.ports.clock.monotonicMs() + wish.timeoutMs
+      const { signal, after, bytes } = request
+      const deadlineMs = this.ports.clock.monotonicMs() + request.timeoutMs
       const stopped = (reason: unknown): void => this.fail(append, reason)
-      const append: Append = { wish, deadlineMs, resolve, reject, stopped, isReady: after === undefined, isSent: false }
+      const append: Append = {
+        request,
+        deadlineMs,
+        resolve,
+        reject,
+        stopped,
+        isReady: after === undefined,
+        isSent: false,
+      }
       after?.then(() => {
         append.isReady = true
         this.plan()
@@ -128,12 +136,12 @@ export class Appender {
     const passed = new Set<string>()
     let bytes = 0
     for (const append of this.waiting) {
-      const { key } = append.wish
+      const { key } = append.request
       if (!append.isReady || (key !== undefined && (this.busy.has(key) || passed.has(key)))) {
         if (key !== undefined) passed.add(key)
         continue
       }
-      bytes += append.wish.bytes
+      bytes += append.request.bytes
       if (batch.length > 0 && bytes > this.limits.commandBytes) break
       batch.push(append)
     }
@@ -145,8 +153,8 @@ export class Appender {
     for (const append of batch) {
       append.isSent = true
       this.waiting.delete(append)
-      if (append.wish.key !== undefined) this.busy.add(append.wish.key)
-      for (const event of append.wish.events) events.push(event)
+      if (append.request.key !== undefined) this.busy.add(append.request.key)
+      for (const event of append.request.events) events.push(event)
     }
     this.commands++
     try {
@@ -154,13 +162,13 @@ export class Appender {
       this.ports.metrics?.add('nitrostate_stream_events_appended_total', events.length)
       let count = 0
       for (const append of batch) {
-        count += append.wish.events.length
+        count += append.request.events.length
         if (this.settle(append)) append.resolve({ sequence: sequences[count - 1] as number })
       }
     } catch (error) {
       for (const append of batch) this.fail(append, error)
     }
-    for (const { wish } of batch) if (wish.key !== undefined) this.busy.delete(wish.key)
+    for (const { request } of batch) if (request.key !== undefined) this.busy.delete(request.key)
     this.commands--
     this.plan()
   }
@@ -175,7 +183,7 @@ export class Appender {
   /** Removes an append from the pending set. Returns false if it has already settled. */
   private settle(append: Append): boolean {
     if (!this.open.delete(append)) return false
-    const { bytes, signal } = append.wish
+    const { bytes, signal } = append.request
     this.bytes -= bytes
     if (signal !== undefined) this.aborts.leave(signal, append)
     if (this.open.size === 0) {

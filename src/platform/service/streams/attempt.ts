@@ -5,12 +5,12 @@
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Condition, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
-import type { Ambient } from '../ambient.ts'
+import type { ParentCall } from '../ambient.ts'
 import type { Context } from '../api.ts'
-import { handlerTxn, ownResult, withNote } from '../noting-txn.ts'
+import { handlerTxn, handlerResult, withMarker } from '../noting-txn.ts'
 
 /** What the attempts in one partition have in common. */
-export interface Tenure {
+export interface PartitionScope {
   /** The consumer. */
   readonly owner: object
   readonly name: string
@@ -21,14 +21,14 @@ export interface Tenure {
   /** By the monotonic clock; Infinity until the consumer leaves its group. */
   deadlineMs: number
   /** Returns the operation that moves the group's offset past an event. */
-  readonly behind: (sequence: number) => Op
+  readonly movePast: (sequence: number) => Op
 }
 
-export class Attempt implements Context, Ambient {
+export class Attempt implements Context, ParentCall {
   readonly service = 'streams'
   readonly user = undefined
   readonly traceparent = undefined
-  readonly #tenure: Tenure
+  readonly #scope: PartitionScope
   readonly #sequence: number
   #headers: Map<string, string> | undefined
   #replyHeaders: Map<string, string> | undefined
@@ -36,14 +36,14 @@ export class Attempt implements Context, Ambient {
   #isOver = false
   #place: 'before' | 'behind' | 'unknown' = 'before'
 
-  constructor(tenure: Tenure, sequence: number) {
-    this.#tenure = tenure
+  constructor(scope: PartitionScope, sequence: number) {
+    this.#scope = scope
     this.#sequence = sequence
   }
 
   /** Whether `context` belongs to a running handler of this consumer. */
   static isOf(context: unknown, owner: object): boolean {
-    return context instanceof Attempt && context.#tenure.owner === owner && !context.#isOver
+    return context instanceof Attempt && context.#scope.owner === owner && !context.#isOver
   }
 
   /** Rejects further transactions, and returns the commit in flight, if any. */
@@ -61,19 +61,19 @@ export class Attempt implements Context, Ambient {
   }
 
   get endpoint(): string {
-    return this.#tenure.name
+    return this.#scope.name
   }
 
   get signal(): AbortSignal {
-    return this.#tenure.signal
+    return this.#scope.signal
   }
 
   get deadlineMs(): number {
-    return this.#tenure.deadlineMs
+    return this.#scope.deadlineMs
   }
 
   get remainingMs(): number {
-    return Math.max(0, this.deadlineMs - this.#tenure.clock.monotonicMs())
+    return Math.max(0, this.deadlineMs - this.#scope.clock.monotonicMs())
   }
 
   get headers(): ReadonlyMap<string, string> {
@@ -87,14 +87,14 @@ export class Attempt implements Context, Ambient {
 
   /** A getter instead of a method, so that handlers can destructure it. */
   get txn(): () => StoreTxn {
-    return () => handlerTxn((asked, options) => this.#begin(asked, options))
+    return () => handlerTxn((userTxn, options) => this.#begin(userTxn, options))
   }
 
-  async #begin(asked: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
+  async #begin(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
     if (this.#isOver) throw refused('the handler of this event has ended: await its transaction')
     if (this.#place === 'behind' || this.#committing !== undefined) throw refused('an event has one transaction')
     if (this.#place === 'unknown') throw lost()
-    const committing = this.#commit(asked, options)
+    const committing = this.#commit(userTxn, options)
     this.#committing = committing
     try {
       return await committing
@@ -103,12 +103,12 @@ export class Attempt implements Context, Ambient {
     }
   }
 
-  async #commit(asked: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
-    const { store, guard, behind } = this.#tenure
+  async #commit(userTxn: Txn, options: RequestOptions | undefined): Promise<TxnResult<[], []>> {
+    const { store, guard, movePast } = this.#scope
     const all = store
       .txn()
       .if(guard)
-      .then(withNote(asked, behind(this.#sequence)))
+      .then(withMarker(userTxn, movePast(this.#sequence)))
     this.#place = 'unknown'
     const done = await all.commit(options).catch((error: unknown) => {
       if (isNitroError(error, 'NotHeld')) throw lost()
@@ -117,7 +117,7 @@ export class Attempt implements Context, Ambient {
       throw error
     })
     if (!done.succeeded) throw lost()
-    const { isNoted, result } = ownResult(asked, done.results[0], done.revision)
+    const { isNoted, result } = handlerResult(userTxn, done.results[0], done.revision)
     this.#place = isNoted ? 'behind' : 'before'
     return result
   }

@@ -9,29 +9,29 @@ import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../../bas
 import type { Timer } from '../../../../base/index.ts'
 import type { OwnedItem, StreamStatus } from '../../../api/index.ts'
 import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
-import { ambient } from '../ambient.ts'
+import { parentCall } from '../ambient.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
-import type { ConsumeTerms } from './input.ts'
-import { Partition, partingMs } from './partition.ts'
-import type { Work } from './partition.ts'
-import { Places } from './places.ts'
+import type { ConsumerSettings } from './input.ts'
+import { Partition, finalCommitMs } from './partition.ts'
+import type { ConsumerContext } from './partition.ts'
+import { OffsetCommitter } from './places.ts'
 import { firstFrom, waitMs } from './reading.ts'
-import type { Described } from './reading.ts'
-import { Persistence, checkPartitions, fullName, isOutage, setStream } from './site.ts'
-import type { Site, StreamPorts } from './site.ts'
+import type { StreamSpec } from './reading.ts'
+import { Retrier, checkPartitions, fullName, isOutage, setStream } from './site.ts'
+import type { StreamBackend, StreamPorts } from './site.ts'
 
 /** The read-ahead budget in bytes, divided among all partitions of the stream. */
 const aheadBytes = 2 << 20
 const lagEveryMs = 1_000
-const startOverMs = 100
+const rejoinDelayMs = 100
 
-export interface ConsumerFacts
+export interface ConsumerParams
   extends
     StreamPorts,
-    Described,
-    ConsumeTerms,
-    Pick<Work, 'group' | 'handler' | 'around' | 'drainMs' | 'turns' | 'alone'> {
+    StreamSpec,
+    ConsumerSettings,
+    Pick<ConsumerContext, 'group' | 'handler' | 'interceptors' | 'drainMs' | 'turns' | 'alone'> {
   /** The lag may have changed. */
   readonly lagged: () => void
 }
@@ -41,13 +41,13 @@ export class GroupConsumer implements Consumer {
   readonly tried: Promise<void>
   /** Resolves when the consumer has stopped, or the time to wait for it has run out. */
   readonly ended: Promise<void>
-  private readonly facts: ConsumerFacts
-  private readonly persistence: Persistence
+  private readonly params: ConsumerParams
+  private readonly retrier: Retrier
   private readonly closing = new AbortController()
   private readonly partitions = new Set<Partition>()
   private readonly begun: Promise<void>
-  private tellTried!: () => void
-  private tellBegun!: { readonly resolve: () => void; readonly reject: (error: unknown) => void }
+  private resolveTried!: () => void
+  private settleBegun!: { readonly resolve: () => void; readonly reject: (error: unknown) => void }
   private hasBegun = false
   /**
    * The id of the stream that `from` applies to: the first one seen, or 0 if it did not exist. A recreated stream is
@@ -55,18 +55,18 @@ export class GroupConsumer implements Consumer {
    */
   private firstNumber: number | undefined
 
-  constructor(facts: ConsumerFacts) {
-    this.facts = { ...facts, logger: facts.logger.child({ stream: facts.name, group: facts.group }) }
-    this.persistence = new Persistence(this.facts)
-    this.tried = new Promise((resolve) => (this.tellTried = resolve))
-    this.begun = new Promise((resolve, reject) => (this.tellBegun = { resolve, reject }))
+  constructor(params: ConsumerParams) {
+    this.params = { ...params, logger: params.logger.child({ stream: params.name, group: params.group }) }
+    this.retrier = new Retrier(this.params)
+    this.tried = new Promise((resolve) => (this.resolveTried = resolve))
+    this.begun = new Promise((resolve, reject) => (this.settleBegun = { resolve, reject }))
     this.begun.catch(() => undefined)
     const living = this.live()
     this.ended = new Promise((resolve) => {
       void living.then(resolve)
       onAbort(
         this.closing.signal,
-        () => void atMost(facts.scheduler, facts.drainMs + 2 * partingMs, living).then(() => resolve()),
+        () => void atMost(params.scheduler, params.drainMs + 2 * finalCommitMs, living).then(() => resolve()),
       )
     })
   }
@@ -81,9 +81,9 @@ export class GroupConsumer implements Consumer {
 
   close(): Promise<void> {
     this.closing.abort(new NitroError('Closed', 'the consumer was closed'))
-    this.tellBegun.resolve()
-    this.tellTried()
-    return Attempt.isOf(ambient(), this) ? Promise.resolve() : this.ended
+    this.settleBegun.resolve()
+    this.resolveTried()
+    return Attempt.isOf(parentCall(), this) ? Promise.resolve() : this.ended
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -92,22 +92,22 @@ export class GroupConsumer implements Consumer {
 
   private async live(): Promise<void> {
     const { signal } = this.closing
-    const { scheduler, logger } = this.facts
+    const { scheduler, logger } = this.params
     while (!signal.aborted) {
       try {
-        const site = await this.facts.site()
-        const status = await this.makeGroup(site)
+        const backend = await this.params.backend()
+        const status = await this.makeGroup(backend)
         this.begin()
-        await this.takePart(site, status)
-        await pause(scheduler, startOverMs, signal)
+        await this.takePart(backend, status)
+        await pause(scheduler, rejoinDelayMs, signal)
       } catch (error) {
-        this.tellTried()
+        this.resolveTried()
         if (signal.aborted) return
         const mayPass = this.hasBegun || isOutage(error) || isNitroError(error, 'NotFound')
-        if (mayPass && !isNitroError(error, 'Closed')) await this.persistence.failed(error, signal)
+        if (mayPass && !isNitroError(error, 'Closed')) await this.retrier.failed(error, signal)
         else {
           logger.error({ reason: messageOf(error) }, 'a consumer has ended')
-          return this.tellBegun.reject(error)
+          return this.settleBegun.reject(error)
         }
       }
     }
@@ -115,47 +115,53 @@ export class GroupConsumer implements Consumer {
 
   private begin(): void {
     this.hasBegun = true
-    this.tellBegun.resolve()
-    this.tellTried()
+    this.settleBegun.resolve()
+    this.resolveTried()
   }
 
-  private async makeGroup(site: Site): Promise<StreamStatus> {
-    const { name, group, settings } = this.facts
-    const { streams } = site.state
+  private async makeGroup(backend: StreamBackend): Promise<StreamStatus> {
+    const { name, group, settings } = this.params
+    const { streams } = backend.state
     const { signal } = this.closing
-    const stream = fullName(site, name)
+    const stream = fullName(backend, name)
     for (;;) {
       const status = await streams.status(stream, { group, signal })
       this.firstNumber ??= status?.number ?? 0
       if (status === undefined) {
-        await this.makeStream(site)
+        await this.makeStream(backend)
         continue
       }
       checkPartitions(name, settings, status.partitions)
-      if (status.groups.length === 0) await streams.begin(stream, group, await this.beginning(site, status), { signal })
+      if (status.groups.length === 0)
+        await streams.begin(stream, group, await this.beginning(backend, status), { signal })
       return status
     }
   }
 
   /** Creates the stream. Without permission to do so, waits for another app to create it. */
-  private async makeStream(site: Site): Promise<void> {
-    const { name, settings } = this.facts
+  private async makeStream(backend: StreamBackend): Promise<void> {
+    const { name, settings } = this.params
     try {
-      await setStream(site, name, settings)
+      await setStream(backend, name, settings)
     } catch (error) {
       if (!isNitroError(error, 'PermissionDenied')) throw error
       this.begin()
-      await site.state.streams.read(fullName(site, name), { from: 1, maxBytes: 1, waitMs, signal: this.closing.signal })
+      await backend.state.streams.read(fullName(backend, name), {
+        from: 1,
+        maxBytes: 1,
+        waitMs,
+        signal: this.closing.signal,
+      })
     }
   }
 
-  private async beginning(site: Site, { name, number, first }: StreamStatus): Promise<number | 'end'> {
-    const isNews = number !== this.firstNumber && (this.firstNumber !== 0 || this.facts.from === 'latest')
-    const from: From = isNews ? 'earliest' : this.facts.from
+  private async beginning(backend: StreamBackend, { name, number, first }: StreamStatus): Promise<number | 'end'> {
+    const isNews = number !== this.firstNumber && (this.firstNumber !== 0 || this.params.from === 'latest')
+    const from: From = isNews ? 'earliest' : this.params.from
     if (from === 'earliest') return first
     if (from === 'latest') return 'end'
     if (typeof from === 'number') return from
-    return firstFrom(site.state.streams, name, { from, signal: this.closing.signal })
+    return firstFrom(backend.state.streams, name, { from, signal: this.closing.signal })
   }
 
   /**
@@ -163,31 +169,31 @@ export class GroupConsumer implements Consumer {
    * closed.
    */
   private async takePart(
-    { state, namespace }: Site,
+    { state, namespace }: StreamBackend,
     { name: stream, number, partitions }: StreamStatus,
   ): Promise<void> {
-    const { facts, persistence } = this
+    const { params, retrier } = this
     const leaving = new AbortController()
     const left = new AbortController()
-    const startOver = (why: unknown): void => leaving.abort(why)
+    const rejoin = (why: unknown): void => leaving.abort(why)
     const broken = (why: unknown): void => {
       if (left.signal.aborted) return
-      startOver(why)
+      rejoin(why)
       for (const partition of this.partitions) partition.giveUp(why)
     }
-    const places = new Places({ ...facts, persistence, state, stream, number, signal: left.signal, broken })
+    const places = new OffsetCommitter({ ...params, retrier, state, stream, number, signal: left.signal, broken })
     const pageBytes = Math.min(256 * 1024, Math.ceil(aheadBytes / partitions))
-    const resource = `streams/${facts.name}/${facts.group}/${number}/`
-    const work: Work = {
-      ...facts,
+    const resource = `streams/${params.name}/${params.group}/${number}/`
+    const work: ConsumerContext = {
+      ...params,
       owner: this,
-      persistence,
+      retrier,
       places,
       state,
       stream,
       number,
       pageBytes,
-      startOver,
+      rejoin,
       leaving: leaving.signal,
       barrierOf: (partition) => state.sync.barrier(`${resource}${partition}`, { namespace }),
     }
@@ -195,11 +201,11 @@ export class GroupConsumer implements Consumer {
       {
         namespace,
         group: resource,
-        ttl: facts.ttlMs,
+        ttl: params.ttlMs,
         items: Array.from({ length: partitions }, (_, at) => String(at)),
         // Each partition decides for itself how long its handler may take.
         grace: timerMsMax,
-        onError: (error) => (isNitroError(error, 'Closed') ? broken(error) : persistence.tell(error)),
+        onError: (error) => (isNitroError(error, 'Closed') ? broken(error) : retrier.warn(error)),
       },
       (owned) => this.own(work, owned),
     )
@@ -209,13 +215,13 @@ export class GroupConsumer implements Consumer {
     for (const one of stop) one()
     await assignment.leave()
     left.abort()
-    facts.lagged()
+    params.lagged()
     if (this.closing.signal.aborted) return
     if (isNitroError(leaving.signal.reason, 'Closed')) throw leaving.signal.reason
-    facts.logger.warn({ reason: messageOf(leaving.signal.reason) }, 'a consumer joins its group anew')
+    params.logger.warn({ reason: messageOf(leaving.signal.reason) }, 'a consumer joins its group anew')
   }
 
-  private async own(work: Work, owned: OwnedItem): Promise<void> {
+  private async own(work: ConsumerContext, owned: OwnedItem): Promise<void> {
     const partition = new Partition(work, owned)
     this.partitions.add(partition)
     await partition.run()
@@ -223,12 +229,12 @@ export class GroupConsumer implements Consumer {
   }
 
   /** Polls the end of the stream to update the lag while handlers are busy. Returns a function that stops polling. */
-  private followEnd({ state, stream, number, group, startOver }: Work, signal: AbortSignal): () => void {
-    const { scheduler, lagged } = this.facts
+  private followEnd({ state, stream, number, group, rejoin }: ConsumerContext, signal: AbortSignal): () => void {
+    const { scheduler, lagged } = this.params
     let timer: Timer
     const ask = async (): Promise<void> => {
       const status = await state.streams.status(stream, { group, signal })
-      if (status?.number !== number) return startOver(new NitroError('NotFound', 'the stream was removed'))
+      if (status?.number !== number) return rejoin(new NitroError('NotFound', 'the stream was removed'))
       for (const partition of this.partitions) partition.grown(status.next)
     }
     const look = async (): Promise<void> => {

@@ -10,7 +10,7 @@ import type { Op, StreamEvent } from '../../../api/index.ts'
 import { newDate } from '../codecs/dates.ts'
 import { decodeMsgpack } from '../codecs/msgpack-decoder.ts'
 import { encodeMsgpack } from '../codecs/msgpack-encoder.ts'
-import { check, inputRefused, isPromise } from '../definition/check.ts'
+import { check, invalidInput, isPromise } from '../definition/check.ts'
 import type { Schema, SchemaIssue } from '../definition/contract.ts'
 import { wrongOption } from '../wrong-option.ts'
 import type { AppendOptions, Event } from './api.ts'
@@ -21,14 +21,14 @@ const framingBytes = 8
 const commandBytesMax = maxCommandBytes - 2048
 
 /** The events of one append. */
-export interface Encoded {
+export interface EncodedEvents {
   readonly events: readonly StreamRecord[]
   /** An upper bound on their size in a command. */
   readonly bytes: number
 }
 
 /** Throws `ValueTooLarge`, `KeyTooLarge`, `RequestTooLarge`, `NotCanonical`, `InvalidArgument`. */
-export function encodeEvents(values: readonly unknown[], options: Pick<AppendOptions, 'key' | 'id'>): Encoded {
+export function encodeEvents(values: readonly unknown[], options: Pick<AppendOptions, 'key' | 'id'>): EncodedEvents {
   const key = nameBytes(options.key, 'key')
   const first = nameBytes(options.id, 'id')
   const events: StreamRecord[] = []
@@ -47,7 +47,7 @@ export function encodeEvents(values: readonly unknown[], options: Pick<AppendOpt
 }
 
 /** Builds an append operation for a transaction. It does not use the client, which may not be connected yet. */
-export function appendOp(stream: string, { events }: Encoded): Op<{ readonly sequence: number }> {
+export function appendOp(stream: string, { events }: EncodedEvents): Op<{ readonly sequence: number }> {
   return {
     operation: { kind: 'stream', method: 'append', args: encodeAppendArgs(utf8(stream), events) },
     result(answer) {
@@ -62,7 +62,7 @@ export function appendOp(stream: string, { events }: Encoded): Op<{ readonly seq
 export function checkValues(schema: Schema, values: readonly unknown[]): Promise<unknown> | undefined {
   const late: Promise<unknown>[] = []
   for (const value of values) {
-    const checked = check(schema, value, inputRefused)
+    const checked = check(schema, value, invalidInput)
     if (!isPromise(checked)) continue
     const promise = Promise.resolve(checked)
     // Avoid an unhandled rejection if a later value throws synchronously.
@@ -73,7 +73,7 @@ export function checkValues(schema: Schema, values: readonly unknown[]): Promise
 }
 
 /** The error for an event that can't be decoded or validated. Retrying does not help. */
-export class Unreadable extends NitroError {
+export class UnreadableEvent extends NitroError {
   constructor(sequence: number, why: string) {
     super('InvalidArgument', `event ${sequence} can't be read: ${why}`, { details: { sequence } })
   }
@@ -88,11 +88,11 @@ export function decodeEvent(event: StreamEvent, schema: Schema | undefined): Eve
   try {
     stored = decodeMsgpack(event.value)
   } catch (error) {
-    throw new Unreadable(event.sequence, messageOf(error))
+    throw new UnreadableEvent(event.sequence, messageOf(error))
   }
   if (schema === undefined) return eventOf(event, stored)
-  const refuse = (issues: readonly SchemaIssue[]): Unreadable =>
-    new Unreadable(event.sequence, inputRefused(issues).message)
+  const refuse = (issues: readonly SchemaIssue[]): UnreadableEvent =>
+    new UnreadableEvent(event.sequence, invalidInput(issues).message)
   const value = check(schema, stored, refuse)
   return isPromise(value) ? Promise.resolve(value).then((late) => eventOf(event, late)) : eventOf(event, value)
 }

@@ -50,13 +50,13 @@ export function readStreamOptions(options: StreamOptions): {
 }
 
 /** Options of a consumer, with their defaults. */
-export interface ConsumeTerms {
+export interface ConsumerSettings {
   readonly from: From
   readonly attempts: number
   readonly ttlMs: number
 }
 
-export function readConsumeOptions(options: ConsumeOptions): ConsumeTerms {
+export function readConsumeOptions(options: ConsumeOptions): ConsumerSettings {
   checkObject(options, 'the third argument of consume()', "{ from: 'earliest' }")
   consumeRules.check(options, 'consume()')
   const { from, attempts = 5 } = options

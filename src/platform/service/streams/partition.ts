@@ -8,64 +8,64 @@
  * running it.
  */
 import { NitroError, messageOf, stackOf } from '../../../../base/index.ts'
-import type { SharedTurns, Timer } from '../../../../base/index.ts'
+import type { TurnBudget, Timer } from '../../../../base/index.ts'
 import type { Barrier, OwnedItem, StreamEvent, StreamPlace } from '../../../api/index.ts'
 import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
-import { within } from '../ambient.ts'
+import { withParentCall } from '../ambient.ts'
 import type { Around, Context } from '../api.ts'
-import { passAround } from '../serve/around.ts'
+import { interceptHandler } from '../serve/around.ts'
 import type { Event } from './api.ts'
 import { Attempt } from './attempt.ts'
-import type { Tenure } from './attempt.ts'
-import { Unreadable, decodeEvent } from './events.ts'
-import type { Place, Places } from './places.ts'
+import type { PartitionScope } from './attempt.ts'
+import { UnreadableEvent, decodeEvent } from './events.ts'
+import type { Place, OffsetCommitter } from './places.ts'
 import { waitMs } from './reading.ts'
-import type { Described } from './reading.ts'
-import type { Persistence, Site, StreamPorts } from './site.ts'
+import type { StreamSpec } from './reading.ts'
+import type { Retrier, StreamBackend, StreamPorts } from './site.ts'
 
 /** After a crash, attempts are recorded in advance for this many events. */
 const carefulEvents = 1_000
 /** With fewer crashes, an event may merely have run concurrently with the one that caused them. */
-const deathsLeast = 3
+const crashesMin = 3
 const firstPauseMs = 100
 const longestPauseMs = 30_000
 /** How often a handover that waits for a handler checks that the consumer is still healthy. */
 const healthCheckMs = 50
 /** The timeout for the final offset commit. */
-export const partingMs = 1_000
+export const finalCommitMs = 1_000
 
 /** What the partitions of a consumer have in common. */
-export interface Work extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, Described {
+export interface ConsumerContext extends Pick<StreamPorts, 'clock' | 'scheduler' | 'logger' | 'metrics'>, StreamSpec {
   readonly owner: object
   readonly handler: (event: Event<unknown>, context: Context) => unknown
-  readonly around: readonly Around[]
+  readonly interceptors: readonly Around[]
   readonly attempts: number
   readonly drainMs: number
   /** Aborts when the consumer leaves its group, to close or to start over. */
   readonly leaving: AbortSignal
-  readonly turns: SharedTurns
+  readonly turns: TurnBudget
   /** Runs an attempt in isolation from this app's other events that are suspected of causing a crash. */
   readonly alone: <T>(attempt: () => Promise<T>) => Promise<T>
-  readonly persistence: Persistence
-  readonly places: Places
-  readonly state: Site['state']
+  readonly retrier: Retrier
+  readonly places: OffsetCommitter
+  readonly state: StreamBackend['state']
   readonly stream: string
   readonly number: number
   readonly group: string
   readonly pageBytes: number
   readonly barrierOf: (partition: number) => Barrier
   /** Makes the consumer rejoin, because its view of its grants or offsets is no longer valid. */
-  readonly startOver: (why: unknown) => void
+  readonly rejoin: (why: unknown) => void
 }
 
 /** How an attempt has ended; undefined if the event is handled. */
 type Failure = { readonly error: unknown } | undefined
 
 export class Partition {
-  private readonly work: Work
+  private readonly work: ConsumerContext
   private readonly owned: OwnedItem
   private readonly place: Place
-  private readonly tenure: Tenure
+  private readonly scope: PartitionScope
   /**
    * Aborts when the running handler is out of time. `owned.signal` aborts earlier, and only prevents new events from
    * starting.
@@ -86,7 +86,7 @@ export class Partition {
   private isAttempting = false
   private windDownTimer: Timer | undefined
 
-  constructor(work: Work, owned: OwnedItem) {
+  constructor(work: ConsumerContext, owned: OwnedItem) {
     const { owner, name, clock, state, stream, number, group } = work
     const partition = Number(owned.item)
     const guard = owned.guard()
@@ -94,7 +94,7 @@ export class Partition {
     this.work = work
     this.owned = owned
     this.place = { partition, guard, next: 0, attempts: 0, lost }
-    this.tenure = {
+    this.scope = {
       owner,
       name,
       clock,
@@ -102,7 +102,7 @@ export class Partition {
       guard,
       signal: this.over.signal,
       deadlineMs: Infinity,
-      behind: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }], { number }),
+      movePast: (sequence) => state.streams.moved(stream, group, [{ partition, next: sequence + 1 }], { number }),
     }
   }
 
@@ -128,7 +128,7 @@ export class Partition {
     this.windDownTimer?.cancel()
     const isCutShort = over.signal.aborted
     over.abort(owned.signal.reason)
-    if (this.isTaken) await atMost(scheduler, partingMs, this.handOver(isCutShort))
+    if (this.isTaken) await atMost(scheduler, finalCommitMs, this.handOver(isCutShort))
   }
 
   private async handOver(isCutShort: boolean): Promise<void> {
@@ -136,7 +136,7 @@ export class Partition {
     const { place } = this
     const isInOrder = !isCutShort && !this.isCareful(place.next)
     place.attempts = this.begun
-    await Promise.all([places.write(place), isInOrder && barrierOf(place.partition).lift({ timeoutMs: partingMs })])
+    await Promise.all([places.write(place), isInOrder && barrierOf(place.partition).lift({ timeoutMs: finalCommitMs })])
   }
 
   /** Stops immediately, without committing anything. */
@@ -144,7 +144,7 @@ export class Partition {
     if (this.over.signal.aborted) return
     this.isTaken = false
     this.over.abort(why)
-    if (!this.owned.signal.aborted) this.work.startOver(why)
+    if (!this.owned.signal.aborted) this.work.rejoin(why)
   }
 
   /**
@@ -165,7 +165,7 @@ export class Partition {
       this.windDownTimer = scheduler.after(healthCheckMs, () => this.windDown(isOverdue ? Infinity : warnAtMs))
       return
     }
-    this.tenure.deadlineMs = clock.monotonicMs() + drainMs
+    this.scope.deadlineMs = clock.monotonicMs() + drainMs
     this.windDownTimer = scheduler.after(drainMs, () => this.over.abort(this.owned.signal.reason))
   }
 
@@ -184,7 +184,7 @@ export class Partition {
   }
 
   private async handleAll(): Promise<void> {
-    const { state, stream, number, pageBytes, persistence, places, turns } = this.work
+    const { state, stream, number, pageBytes, retrier, places, turns } = this.work
     const { place } = this
     const { signal } = this.owned
     await this.takeOver()
@@ -193,7 +193,7 @@ export class Partition {
       // The remaining events may all belong to other partitions. Don't wait then, so that the offset skips them
       // immediately.
       const wait = this.lag > 0 ? 0 : waitMs
-      const { events, first, next, upTo, hasGap } = await persistence.run(signal, () =>
+      const { events, first, next, upTo, hasGap } = await retrier.run(signal, () =>
         state.streams.read(stream, { ...options, waitMs: wait }),
       )
       this.end = next
@@ -208,16 +208,16 @@ export class Partition {
   }
 
   private async takeOver(): Promise<void> {
-    const { state, stream, number, group, persistence, barrierOf } = this.work
+    const { state, stream, number, group, retrier, barrierOf } = this.work
     const { signal } = this.owned
-    const status = await persistence.run(signal, () => state.streams.status(stream, { group, signal }))
+    const status = await retrier.run(signal, () => state.streams.status(stream, { group, signal }))
     const found: StreamPlace | undefined = status?.groups[0]?.places[this.place.partition]
     if (found === undefined || status?.number !== number) throw new NitroError('NotFound', 'the group was removed')
     this.place.next = found.next
     this.end = status.next
     this.begun = found.attempts
     // The request is not cancelled by the signal, because a raised barrier must be lifted again.
-    const wasLifted = await persistence.run(signal, () => barrierOf(this.place.partition).raise())
+    const wasLifted = await retrier.run(signal, () => barrierOf(this.place.partition).raise())
     this.carefulBelow = wasLifted ? 0 : status.next
     this.isTaken = !this.over.signal.aborted
   }
@@ -245,11 +245,11 @@ export class Partition {
     const { attempts, scheduler, alone } = this.work
     const isCareful = this.isCareful(event.sequence)
     if (isCareful) this.carefulLeft--
-    if (this.begun >= Math.max(attempts, deathsLeast)) return this.bury(event, 'its process ended while it was handled')
+    if (this.begun >= Math.max(attempts, crashesMin)) return this.bury(event, 'its process ended while it was handled')
     let failure = await (this.begun > 0 ? alone(() => this.suspect(event)) : this.attempt(event, isCareful))
     while (failure !== undefined && !this.over.signal.aborted) {
       const { error } = failure
-      if (error instanceof Unreadable || this.begun >= attempts) return this.bury(event, messageOf(error))
+      if (error instanceof UnreadableEvent || this.begun >= attempts) return this.bury(event, messageOf(error))
       await pause(scheduler, Math.min(longestPauseMs, firstPauseMs * 2 ** (this.begun - 1)), this.owned.signal)
       if (this.isEnding) return false
       failure = await this.attempt(event, true)
@@ -279,13 +279,13 @@ export class Partition {
       if (over.signal.aborted) return undefined
     }
     this.begun++
-    const attempt = new Attempt(this.tenure, event.sequence)
+    const attempt = new Attempt(this.scope, event.sequence)
     let failure: Failure
     try {
-      await within(attempt, () => this.call(event, attempt))
+      await withParentCall(attempt, () => this.call(event, attempt))
     } catch (error) {
       failure = { error }
-      this.tell(event, error)
+      this.logFailure(event, error)
     }
     const committing = Attempt.end(attempt)
     if (committing !== undefined) await committing
@@ -302,30 +302,30 @@ export class Partition {
   }
 
   private call(stored: StreamEvent, attempt: Attempt): unknown {
-    const { schema, handler, around } = this.work
+    const { schema, handler, interceptors } = this.work
     const pass = (event: Event<unknown>): unknown => {
-      if (around.length === 0) return handler(event, attempt)
+      if (interceptors.length === 0) return handler(event, attempt)
       const passing = { service: attempt.service, endpoint: attempt.endpoint, input: event.value, headers: new Map() }
-      return passAround(around, passing, () => handler(event, attempt))
+      return interceptHandler(interceptors, passing, () => handler(event, attempt))
     }
     const event = decodeEvent(stored, schema)
     return event instanceof Promise ? event.then(pass) : pass(event)
   }
 
-  private tell({ sequence }: StreamEvent, error: unknown): void {
+  private logFailure({ sequence }: StreamEvent, error: unknown): void {
     const { logger, metrics } = this.work
     // After an abort, an error is just the handler stopping.
-    if (this.over.signal.aborted || error instanceof Unreadable) return
+    if (this.over.signal.aborted || error instanceof UnreadableEvent) return
     metrics?.add('nitrostate_stream_handlers_failed_total')
     const fields = { sequence, attempt: this.begun, reason: messageOf(error), stack: stackOf(error) }
     logger.error(fields, 'the handler of an event failed')
   }
 
   private async bury(event: StreamEvent, reason: string): Promise<boolean> {
-    const { state, stream, number, name, group, persistence, logger, metrics } = this.work
-    const { guard, signal } = this.tenure
+    const { state, stream, number, name, group, retrier, logger, metrics } = this.work
+    const { guard, signal } = this.scope
     const why = { attempts: this.begun, reason }
-    await persistence.run(signal, () => state.streams.bury(stream, group, event, why, { guard, number, signal }))
+    await retrier.run(signal, () => state.streams.bury(stream, group, event, why, { guard, number, signal }))
     metrics?.add('nitrostate_stream_dead_letters_total')
     logger.error({ sequence: event.sequence, ...why }, `an event has become a dead letter in ${name}.dead.${group}`)
     this.moveTo(event.sequence + 1, true)

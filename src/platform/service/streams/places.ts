@@ -6,7 +6,7 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
 import type { Condition } from '../../../api/index.ts'
 import { nextTurn } from '../../../waiting/index.ts'
-import type { Persistence, Site } from './site.ts'
+import type { Retrier, StreamBackend } from './site.ts'
 
 /** The maximum delay before a changed offset is sent. */
 const everyMs = 50
@@ -21,11 +21,11 @@ export interface Place {
   readonly lost: () => void
 }
 
-export interface PlacesPorts {
+export interface OffsetCommitterPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  readonly persistence: Persistence
-  readonly state: Site['state']
+  readonly retrier: Retrier
+  readonly state: StreamBackend['state']
   readonly stream: string
   readonly number: number
   readonly group: string
@@ -39,7 +39,7 @@ export interface PlacesPorts {
 }
 
 /** The offsets for one command, and the callbacks waiting for it. */
-class Round {
+class OffsetBatch {
   readonly places = new Set<Place>()
   readonly whenSent: (() => void)[] = []
   readonly whenWritten: (() => void)[] = []
@@ -48,34 +48,34 @@ class Round {
   isWanted = false
 }
 
-export class Places {
-  private readonly ports: PlacesPorts
-  private round = new Round()
+export class OffsetCommitter {
+  private readonly ports: OffsetCommitterPorts
+  private batch = new OffsetBatch()
   private isWriting = false
 
-  constructor(ports: PlacesPorts) {
+  constructor(ports: OffsetCommitterPorts) {
     this.ports = ports
-    ports.signal.addEventListener('abort', () => this.round.timer?.cancel())
+    ports.signal.addEventListener('abort', () => this.batch.timer?.cancel())
   }
 
   /** Whether a commit is overdue. If so, no event may start until {@link sent} resolves. */
   get isDue(): boolean {
-    return this.ports.clock.monotonicMs() >= this.round.dueMs
+    return this.ports.clock.monotonicMs() >= this.batch.dueMs
   }
 
   /** Adds an offset to the next batch. */
   changed(place: Place): void {
-    const { round } = this
-    round.places.add(place)
-    if (round.timer !== undefined || this.ports.signal.aborted) return
-    round.dueMs = this.ports.clock.monotonicMs() + everyMs
-    round.timer = this.ports.scheduler.after(everyMs, () => this.want())
+    const { batch } = this
+    batch.places.add(place)
+    if (batch.timer !== undefined || this.ports.signal.aborted) return
+    batch.dueMs = this.ports.clock.monotonicMs() + everyMs
+    batch.timer = this.ports.scheduler.after(everyMs, () => this.want())
   }
 
   /** Resolves when all changed offsets have been sent. */
   sent(): Promise<void> {
     return new Promise((resolve) => {
-      this.round.whenSent.push(resolve)
+      this.batch.whenSent.push(resolve)
       this.want()
     })
   }
@@ -83,14 +83,14 @@ export class Places {
   /** Resolves when the offset is committed, or its grant was rejected. */
   write(place: Place): Promise<void> {
     return new Promise((resolve) => {
-      this.round.places.add(place)
-      this.round.whenWritten.push(resolve)
+      this.batch.places.add(place)
+      this.batch.whenWritten.push(resolve)
       this.want()
     })
   }
 
   private want(): void {
-    this.round.isWanted = true
+    this.batch.isWanted = true
     if (this.isWriting) return
     this.isWriting = true
     this.work().catch(this.ports.broken)
@@ -98,10 +98,10 @@ export class Places {
 
   private async work(): Promise<void> {
     const { scheduler } = this.ports
-    while (this.round.isWanted) {
+    while (this.batch.isWanted) {
       await nextTurn(scheduler)
-      const { places, timer, whenSent, whenWritten } = this.round
-      this.round = new Round()
+      const { places, timer, whenSent, whenWritten } = this.batch
+      this.batch = new OffsetBatch()
       timer?.cancel()
       const written = this.commit([...places])
       scheduler.endOfTurn(() => whenSent.forEach((resolve) => resolve()))
@@ -112,13 +112,11 @@ export class Places {
   }
 
   private async commit(places: readonly Place[]): Promise<void> {
-    const { state, stream, number, group, persistence, signal } = this.ports
+    const { state, stream, number, group, retrier, signal } = this.ports
     const moves = places.map(({ partition, next, attempts }) => ({ partition, next, attempts }))
     for (const [at, { guard, lost }] of places.entries()) {
       try {
-        await persistence.run(signal, () =>
-          state.streams.move(stream, group, moves.slice(at), { guard, number, signal }),
-        )
+        await retrier.run(signal, () => state.streams.move(stream, group, moves.slice(at), { guard, number, signal }))
         return
       } catch (error) {
         if (!isNitroError(error, 'NotHeld')) throw error

@@ -9,7 +9,7 @@ import type { Schema } from '../definition/contract.ts'
 import type { Event, From, GroupStatus, ReadEventsOptions, StreamSummary } from './api.ts'
 import { decodeEvent } from './events.ts'
 import { checkPartitions, fullName, isOutage } from './site.ts'
-import type { Site, StreamPorts } from './site.ts'
+import type { StreamBackend, StreamPorts } from './site.ts'
 
 /** The long-poll timeout of a read at the end of the stream. */
 export const waitMs = 10_000
@@ -17,7 +17,7 @@ const pageBytes = 256 * 1024
 const retryMs = 250
 
 /** The arguments of one `app.stream` call. */
-export interface Described {
+export interface StreamSpec {
   readonly name: string
   readonly schema: Schema | undefined
   readonly settings: Partial<StreamSettings>
@@ -26,7 +26,7 @@ export interface Described {
 /** The events of a stream. When `ending` aborts, a reader that follows ends, and any other throws `Closed`. */
 export async function* readEvents(
   ports: StreamPorts,
-  stream: Described,
+  stream: StreamSpec,
   { from, follow = false, signal }: ReadEventsOptions,
   ending: AbortSignal,
 ): AsyncGenerator<Event<unknown>> {
@@ -51,7 +51,7 @@ export async function* readEvents(
 
 async function* pages(
   ports: StreamPorts,
-  { name, settings }: Described,
+  { name, settings }: StreamSpec,
   from: From,
   follow: boolean,
   signal: AbortSignal,
@@ -59,8 +59,8 @@ async function* pages(
   const ask = async <T>(request: (streams: EventStreams, stream: string) => Promise<T>): Promise<T> => {
     for (;;) {
       try {
-        const site = await ports.site()
-        return await request(site.state.streams, fullName(site, name))
+        const backend = await ports.backend()
+        return await request(backend.state.streams, fullName(backend, name))
       } catch (error) {
         if (!follow || signal.aborted || !isOutage(error)) throw error
         await pause(ports.scheduler, retryMs, signal)
@@ -101,12 +101,12 @@ export async function firstFrom(
 }
 
 export async function summaryOf(
-  site: Site,
-  { name, settings }: Described,
+  backend: StreamBackend,
+  { name, settings }: StreamSpec,
   options: RequestOptions,
 ): Promise<StreamSummary> {
-  const { streams } = site.state
-  const stream = fullName(site, name)
+  const { streams } = backend.state
+  const stream = fullName(backend, name)
   const status = await streams.status(stream, options)
   if (status === undefined) return { first: 1, last: 0, bytes: 0, partitions: 0, groups: [] }
   const { first, next, bytes, partitions } = status

@@ -8,7 +8,7 @@ import type { EventStreams, Store, StreamSettings, Sync } from '../../../api/ind
 import { pause } from '../../../waiting/index.ts'
 
 /** The cluster of an app. */
-export interface Site {
+export interface StreamBackend {
   readonly namespace: string
   readonly state: { readonly streams: EventStreams; readonly store: Store; readonly sync: Sync }
 }
@@ -19,11 +19,11 @@ export interface StreamPorts {
   readonly logger: Logger
   readonly metrics: Metrics | undefined
   /** Throws if the cluster is out of reach, and `Closed` after the end of the app. */
-  readonly site: () => Promise<Site>
+  readonly backend: () => Promise<StreamBackend>
 }
 
 /** The name that the cluster knows a stream by. */
-export function fullName({ namespace }: Pick<Site, 'namespace'>, name: string): string {
+export function fullName({ namespace }: Pick<StreamBackend, 'namespace'>, name: string): string {
   return `${namespace}/${name}`
 }
 
@@ -35,14 +35,14 @@ export function checkPartitions(name: string, wanted: Partial<StreamSettings>, p
 }
 
 /** Applies the settings, creating the stream if it does not exist. */
-export async function setStream(site: Site, name: string, wanted: Partial<StreamSettings>): Promise<void> {
-  const { streams } = site.state
+export async function setStream(backend: StreamBackend, name: string, wanted: Partial<StreamSettings>): Promise<void> {
+  const { streams } = backend.state
   try {
-    await streams.set(fullName(site, name), wanted)
+    await streams.set(fullName(backend, name), wanted)
   } catch (error) {
     if (!isNitroError(error, 'InvalidArgument')) throw error
     // The cluster returns only an error code. Look up the stream for a better message, if the user may read it.
-    const found = await streams.status(fullName(site, name)).catch(() => undefined)
+    const found = await streams.status(fullName(backend, name)).catch(() => undefined)
     checkPartitions(name, wanted, found?.partitions ?? 0)
     throw error
   }
@@ -54,12 +54,12 @@ export function isOutage(error: unknown): boolean {
 }
 
 const retryMs = 250
-const tellEveryMs = 60_000
+const warnEveryMs = 60_000
 
 /** Logs and retries the failed requests of a consumer, which runs in the background and has no caller to throw to. */
-export class Persistence {
+export class Retrier {
   private readonly ports: Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'>
-  private toldMs = -Infinity
+  private warnedMs = -Infinity
 
   constructor(ports: Pick<StreamPorts, 'clock' | 'scheduler' | 'logger'>) {
     this.ports = ports
@@ -81,15 +81,15 @@ export class Persistence {
 
   /** Logs an error and waits until the next attempt is due. */
   failed(error: unknown, signal: AbortSignal): Promise<void> {
-    this.tell(error)
+    this.warn(error)
     return pause(this.ports.scheduler, isOutage(error) ? retryMs : 4 * retryMs, signal)
   }
 
   /** Logs an error, at most once a minute. */
-  tell(error: unknown): void {
+  warn(error: unknown): void {
     const nowMs = this.ports.clock.monotonicMs()
-    if (nowMs - this.toldMs < tellEveryMs) return
-    this.toldMs = nowMs
+    if (nowMs - this.warnedMs < warnEveryMs) return
+    this.warnedMs = nowMs
     const code = isNitroError(error) ? error.code : undefined
     this.ports.logger.warn({ code, reason: messageOf(error) }, 'a consumer is held up, and tries again')
   }

@@ -2,7 +2,7 @@
  * Implements `app.stream()`. It shares one appender among all handles with the same name, tracks consumers, and drains
  * both at shutdown.
  */
-import { NitroError, OptionRules, SharedTurns, checkObject, messageOf } from '../../../../base/index.ts'
+import { NitroError, OptionRules, TurnBudget, checkObject, messageOf } from '../../../../base/index.ts'
 import type { Op, RequestOptions } from '../../../api/index.ts'
 import { atMost } from '../../../waiting/index.ts'
 import type { Around, Context } from '../api.ts'
@@ -19,11 +19,11 @@ import {
   readStreamOptions,
   streamName,
 } from './input.ts'
-import { partingMs } from './partition.ts'
+import { finalCommitMs } from './partition.ts'
 import { readEvents, summaryOf } from './reading.ts'
-import type { Described } from './reading.ts'
+import type { StreamSpec } from './reading.ts'
 import { fullName, setStream } from './site.ts'
-import type { Site, StreamPorts } from './site.ts'
+import type { StreamBackend, StreamPorts } from './site.ts'
 
 const appendRules = new OptionRules<AppendOptions>(
   { key: 'any', id: 'any', signal: 'any', timeoutMs: 'any' },
@@ -38,18 +38,18 @@ const readEventsRules = new OptionRules<ReadEventsOptions>(
 )
 
 /** How long an event suspected of a crash may run before the next suspect starts anyway. */
-const aloneMs = 10_000
+const isolationMs = 10_000
 
 export interface StreamsOptions extends StreamPorts {
   /** The parts of the backend that are already resolved. */
-  readonly known: { readonly [Part in keyof Site]: Site[Part] | undefined }
-  readonly around: readonly Around[]
+  readonly known: { readonly [Part in keyof StreamBackend]: StreamBackend[Part] | undefined }
+  readonly interceptors: readonly Around[]
   readonly timeoutMs: number
   readonly drainMs: number
 }
 
 /** What all streams of one name share. */
-interface Shared {
+interface SharedStream {
   readonly appender: Appender
   /** Keyed by the requested settings. The value is true once the cluster has applied them. */
   readonly prepared: Map<string, Promise<void> | true>
@@ -62,9 +62,9 @@ interface Shared {
 
 export class Streams {
   private readonly options: StreamsOptions
-  private readonly shared = new Map<string, Shared>()
+  private readonly shared = new Map<string, SharedStream>()
   private readonly consumers = new Set<GroupConsumer>()
-  private readonly turns: SharedTurns
+  private readonly turns: TurnBudget
   private readonly ending = new AbortController()
   private suspects: Promise<unknown> = Promise.resolve()
   /** The drain deadline. Undefined until shutdown begins. */
@@ -72,19 +72,19 @@ export class Streams {
 
   constructor(options: StreamsOptions) {
     this.options = options
-    this.turns = new SharedTurns(options)
+    this.turns = new TurnBudget(options)
   }
 
   /** Throws `InvalidArgument`. */
   stream(name: string, options: StreamOptions): Stream {
     const described = { name: streamName(name), ...readStreamOptions(options) }
-    const asked = JSON.stringify(described.settings)
+    const settingsKey = JSON.stringify(described.settings)
     return {
-      append: (event, given = {}) => this.append(described, asked, event, given),
-      appended: (event, given = {}) => this.appended(described, asked, event, given),
+      append: (event, given = {}) => this.append(described, settingsKey, event, given),
+      appended: (event, given = {}) => this.appended(described, settingsKey, event, given),
       read: (given) => this.read(described, given),
       consume: (group, handler, given) => this.consume(described, group, handler, given),
-      status: async (given: RequestOptions = {}) => summaryOf(await this.options.site(), described, given),
+      status: async (given: RequestOptions = {}) => summaryOf(await this.options.backend(), described, given),
     }
   }
 
@@ -104,15 +104,15 @@ export class Streams {
   async close(): Promise<void> {
     const { clock, scheduler } = this.options
     const appenders = [...this.shared.values()].map(({ appender }) => appender)
-    const leftMs = Math.max(partingMs, (this.drainedMs ?? 0) - clock.monotonicMs())
+    const leftMs = Math.max(finalCommitMs, (this.drainedMs ?? 0) - clock.monotonicMs())
     if (appenders.length > 0) await atMost(scheduler, leftMs, Promise.all(appenders.map((one) => one.drained())))
     this.ending.abort()
     for (const { appender } of this.shared.values()) appender.close()
   }
 
   private async append(
-    stream: Described,
-    asked: string,
+    stream: StreamSpec,
+    settingsKey: string,
     event: unknown,
     options: AppendOptions,
   ): Promise<{ readonly sequence: number }> {
@@ -128,15 +128,15 @@ export class Streams {
     checked?.catch(() => undefined)
     const { events, bytes } = encodeEvents(values, options)
     const shared = this.sharedOf(stream.name)
-    const prepared = this.prepare(shared, stream, asked)
+    const prepared = this.prepare(shared, stream, settingsKey)
     const isFree = checked === undefined && shared.beginning.size === 0
     const after = isFree ? prepared : Promise.all([checked, prepared, ...shared.beginning])
     return shared.appender.append({ events, bytes, key, timeoutMs, signal, after })
   }
 
   private appended(
-    stream: Described,
-    asked: string,
+    stream: StreamSpec,
+    settingsKey: string,
     event: unknown,
     options: Pick<AppendOptions, 'key' | 'id'>,
   ): Op<{ readonly sequence: number }> {
@@ -154,7 +154,7 @@ export class Streams {
     }
     const op = appendOp(fullName({ namespace }, name), encodeEvents([event], options))
     // Send the settings now, ahead of the transaction, which would otherwise create the stream with defaults.
-    this.prepare(this.sharedOf(name), stream, asked)?.catch((error: unknown) => {
+    this.prepare(this.sharedOf(name), stream, settingsKey)?.catch((error: unknown) => {
       this.options.logger.error(
         { stream: name, reason: messageOf(error) },
         'the settings of a stream could not be applied',
@@ -163,7 +163,7 @@ export class Streams {
     return op
   }
 
-  private read(stream: Described, options: ReadEventsOptions): AsyncIterable<Event<unknown>> {
+  private read(stream: StreamSpec, options: ReadEventsOptions): AsyncIterable<Event<unknown>> {
     checkObject(options, 'what read() is given', "{ from: 'earliest' }")
     readEventsRules.check(options, 'read()')
     checkSignal(options.signal)
@@ -171,7 +171,7 @@ export class Streams {
   }
 
   private consume(
-    stream: Described,
+    stream: StreamSpec,
     group: string,
     handler: (event: Event<unknown>, context: Context) => unknown,
     options: ConsumeOptions,
@@ -201,9 +201,9 @@ export class Streams {
   }
 
   private alone<T>(attempt: () => Promise<T>): Promise<T> {
-    const turn = this.suspects
-    const running = turn.then(attempt)
-    this.suspects = turn.then(() => atMost(this.options.scheduler, aloneMs, running, this.ending.signal))
+    const previous = this.suspects
+    const running = previous.then(attempt)
+    this.suspects = previous.then(() => atMost(this.options.scheduler, isolationMs, running, this.ending.signal))
     return running
   }
 
@@ -214,12 +214,13 @@ export class Streams {
     )
   }
 
-  private sharedOf(name: string): Shared {
+  private sharedOf(name: string): SharedStream {
     let shared = this.shared.get(name)
     if (shared === undefined) {
       const appender = new Appender({
         ...this.options,
-        send: (events, options) => this.at((site) => site.state.streams.append(fullName(site, name), events, options)),
+        send: (events, options) =>
+          this.at((backend) => backend.state.streams.append(fullName(backend, name), events, options)),
       })
       shared = { appender, prepared: new Map(), beginning: new Set() }
       this.shared.set(name, shared)
@@ -231,25 +232,29 @@ export class Streams {
    * Connects to the cluster and applies the settings, if any. Returns undefined once that is done. After a failure, the
    * next call retries.
    */
-  private prepare({ prepared }: Shared, { name, settings }: Described, asked: string): Promise<void> | undefined {
-    let state = prepared.get(asked)
+  private prepare(
+    { prepared }: SharedStream,
+    { name, settings }: StreamSpec,
+    settingsKey: string,
+  ): Promise<void> | undefined {
+    let state = prepared.get(settingsKey)
     if (state === undefined) {
-      state = this.at(async (site) =>
-        Object.keys(settings).length === 0 ? undefined : setStream(site, name, settings),
+      state = this.at(async (backend) =>
+        Object.keys(settings).length === 0 ? undefined : setStream(backend, name, settings),
       )
-      prepared.set(asked, state)
+      prepared.set(settingsKey, state)
       state.then(
-        () => prepared.set(asked, true),
-        () => prepared.delete(asked),
+        () => prepared.set(settingsKey, true),
+        () => prepared.delete(settingsKey),
       )
     }
     return state === true ? undefined : state
   }
 
   /** Runs a request on the backend, starting it synchronously if the backend is already resolved. */
-  private async at<T>(request: (site: Site) => Promise<T>): Promise<T> {
+  private async at<T>(request: (backend: StreamBackend) => Promise<T>): Promise<T> {
     const { namespace, state } = this.options.known
-    return request(namespace === undefined || state === undefined ? await this.options.site() : { namespace, state })
+    return request(namespace === undefined || state === undefined ? await this.options.backend() : { namespace, state })
   }
 }
 

@@ -5,45 +5,45 @@
 import { ByteReader, NitroError, type Scheduler, serviceFrames } from '../../../../base/index.ts'
 import type { Session } from '../../../../net/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import type { CallHead, Shown, TakeCall } from './arrival.ts'
+import type { CallHead, CallerCredentials, CallListener } from './arrival.ts'
 import { HeadReader } from './heads.ts'
-import { type AnsweringLink, Incoming, tooLarge } from './incoming.ts'
-import { Outlet } from './outlet.ts'
-import { type Terms, termsFor } from './terms.ts'
+import { type ServerCallOwner, ServerCall, tooLarge } from './incoming.ts'
+import { SendQueue } from './outlet.ts'
+import { type ConnectionLimits, sendLimitsFor } from './terms.ts'
 
-export interface AnsweringOptions {
+export interface ServerConnectionOptions {
   readonly scheduler: Scheduler
   readonly limits: ServiceLimits
-  readonly take: TakeCall
+  readonly take: CallListener
   /** The credentials of the connection's peer. */
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   /** Called when the connection has closed. `error` is undefined after an orderly close. */
   readonly closed: (error: NitroError | undefined) => void
 }
 
-export class AnsweringEnd implements AnsweringLink {
-  readonly outlet: Outlet
+export class ServerConnection implements ServerCallOwner {
+  readonly sendQueue: SendQueue
   readonly messageBytesMax: number
   readonly creditBytes: number
-  readonly theirs: Terms
+  readonly theirs: ConnectionLimits
   private readonly session: Session
-  private readonly options: AnsweringOptions
+  private readonly options: ServerConnectionOptions
   private readonly heads = new HeadReader()
-  private readonly calls = new Map<number, Incoming>()
+  private readonly calls = new Map<number, ServerCall>()
   /** Calls are numbered as they come, from 1 on. */
   private last = 0
   private drainState: 'no' | 'asked' | 'done' = 'no'
 
-  constructor(session: Session, options: AnsweringOptions) {
+  constructor(session: Session, options: ServerConnectionOptions) {
     this.session = session
     this.options = options
     this.messageBytesMax = options.limits.messageBytesMax
     this.creditBytes = options.limits.creditBytes
-    this.theirs = termsFor(session.remote, options.limits)
-    this.outlet = new Outlet(session, options.scheduler, (isFull) => this.slowed(isFull))
+    this.theirs = sendLimitsFor(session.remote, options.limits)
+    this.sendQueue = new SendQueue(session, options.scheduler, (isFull) => this.slowed(isFull))
     session.start({
       message: (kind, payload) => this.message(kind, payload),
-      drain: () => this.outlet.drain(),
+      drain: () => this.sendQueue.drain(),
       close: (error) => this.ended(error),
     })
   }
@@ -52,7 +52,7 @@ export class AnsweringEnd implements AnsweringLink {
   drain(): void {
     if (this.drainState !== 'no') return
     this.drainState = 'asked'
-    this.outlet.signal(serviceFrames.drain)
+    this.sendQueue.signal(serviceFrames.drain)
   }
 
   close(error?: NitroError): void {
@@ -65,7 +65,7 @@ export class AnsweringEnd implements AnsweringLink {
   }
 
   private message(kind: number, payload: Uint8Array): void {
-    this.outlet.gather()
+    this.sendQueue.gather()
     const reader = new ByteReader(payload)
     if (kind === serviceFrames.call) return this.begin(reader)
     if (kind === serviceFrames.drained) return this.drained(reader)
@@ -94,7 +94,7 @@ export class AnsweringEnd implements AnsweringLink {
     const input = this.heads.hasInput ? reader.raw(reader.remaining) : undefined
     if (input === undefined) reader.finish()
     const id = ++this.last
-    const call = new Incoming(this, id, head, this.shownBy(head), input)
+    const call = new ServerCall(this, id, head, this.credentialsOf(head), input)
     this.calls.set(id, call)
     const { callsMax } = this.options.limits
     if (this.calls.size > callsMax) {
@@ -105,14 +105,14 @@ export class AnsweringEnd implements AnsweringLink {
   }
 
   /** Combines the connection's credentials with those in the call's headers. */
-  private shownBy({ headers }: CallHead): Shown {
-    const { shown } = this.options
-    if (headers.size === 0) return shown
+  private credentialsOf({ headers }: CallHead): CallerCredentials {
+    const { credentials } = this.options
+    if (headers.size === 0) return credentials
     const authorization = headers.get('authorization')
     const onBehalfOf = headers.get(onBehalfOfHeader)
-    if (authorization === undefined && onBehalfOf === undefined) return shown
+    if (authorization === undefined && onBehalfOf === undefined) return credentials
     const token = authorization === undefined ? undefined : /^bearer +(\S+)$/i.exec(authorization)?.[1]
-    return { ...shown, token, onBehalfOf }
+    return { ...credentials, token, onBehalfOf }
   }
 
   /** Backpressure: stops reading calls while responses can't be sent. */
@@ -130,11 +130,11 @@ export class AnsweringEnd implements AnsweringLink {
   }
 
   private leaveIfIdle(): void {
-    if (this.calls.size === 0 && !this.outlet.isFull) this.session.close()
+    if (this.calls.size === 0 && !this.sendQueue.isFull) this.session.close()
   }
 
   private ended(error: NitroError | undefined): void {
-    this.outlet.drop()
+    this.sendQueue.drop()
     const reason = error ?? new NitroError('ConnectionClosed', 'the caller has closed its link')
     for (const call of this.calls.values()) call.gone(reason)
     this.options.closed(error)

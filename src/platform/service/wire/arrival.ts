@@ -22,7 +22,7 @@ export interface CallHead {
 }
 
 /** The credentials that a caller presented. They are only claims until the authorizer has verified them. */
-export interface Shown {
+export interface CallerCredentials {
   /** The certificate of the connection, DER, issued by the cluster's authority. */
   readonly certificate?: Uint8Array | undefined
   /** The token from `Authorization: Bearer`. */
@@ -36,9 +36,9 @@ export interface Shown {
 }
 
 /** One call. Its methods may be called in any turn; after its end, or when the caller has left, they do nothing. */
-export interface Arrival {
+export interface InboundCall {
   readonly head: CallHead
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   /** The input of a unary request. Undefined if inputs are streamed: see `messages`. */
   readonly input: Uint8Array | undefined
   /** The inputs, to be iterated once. A slow reader makes the sender wait. Throws when the caller has left. */
@@ -58,4 +58,4 @@ export interface Arrival {
 }
 
 /** Takes a call as it arrives. Never throws. */
-export type TakeCall = (arrival: Arrival) => void
+export type CallListener = (inbound: InboundCall) => void

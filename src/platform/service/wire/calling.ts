@@ -7,51 +7,51 @@ import type { Session } from '../../../../net/index.ts'
 import type { CallHead } from './arrival.ts'
 import { HeadWriter } from './heads.ts'
 import { tooLarge } from './incoming.ts'
-import type { AnswerTaker, Line, Outgoing } from './line.ts'
-import { type CallingLine, OutgoingCall } from './outgoing.ts'
-import { Outlet } from './outlet.ts'
-import { type Terms, termsFor } from './terms.ts'
+import type { ResponseListener, RpcConnection, CallHandle } from './line.ts'
+import { type ClientCallOwner, ClientCall } from './outgoing.ts'
+import { SendQueue } from './outlet.ts'
+import { type ConnectionLimits, sendLimitsFor } from './terms.ts'
 
-export class CallingEnd implements Line, CallingLine {
-  readonly outlet: Outlet
-  readonly mine: Terms
-  readonly theirs: Terms
+export class ClientConnection implements RpcConnection, ClientCallOwner {
+  readonly sendQueue: SendQueue
+  readonly mine: ConnectionLimits
+  readonly theirs: ConnectionLimits
   isDraining = false
   isClosed = false
   private readonly session: Session
   private readonly scheduler: Scheduler
   private readonly heads = new HeadWriter()
-  private readonly calls = new Map<number, OutgoingCall>()
+  private readonly calls = new Map<number, ClientCall>()
   private last = 0
   private isRetired = false
   private leaving: (() => void)[] = []
 
-  constructor(session: Session, mine: Terms, scheduler: Scheduler) {
+  constructor(session: Session, mine: ConnectionLimits, scheduler: Scheduler) {
     this.session = session
     this.scheduler = scheduler
     this.mine = mine
-    this.theirs = termsFor(session.remote, mine)
-    this.outlet = new Outlet(session, scheduler)
+    this.theirs = sendLimitsFor(session.remote, mine)
+    this.sendQueue = new SendQueue(session, scheduler)
     session.start({
       message: (kind, payload) => this.message(kind, payload),
-      drain: () => this.outlet.drain(),
+      drain: () => this.sendQueue.drain(),
       close: (error) => this.ended(error),
     })
   }
 
-  call(head: CallHead, input: Uint8Array | undefined, taker: AnswerTaker): Outgoing {
+  call(head: CallHead, input: Uint8Array | undefined, listener: ResponseListener): CallHandle {
     const refusal = this.refusal(input)
-    if (refusal !== undefined) return this.refuse(taker, refusal)
-    const { outlet } = this
+    if (refusal !== undefined) return this.refuse(listener, refusal)
+    const { sendQueue } = this
     try {
-      this.heads.write(outlet.writer, head, input !== undefined)
+      this.heads.write(sendQueue.writer, head, input !== undefined)
     } catch (thrown) {
-      outlet.writer.clear()
+      sendQueue.writer.clear()
       if (!isNitroError(thrown, 'RequestTooLarge')) throw thrown
-      return this.refuse(taker, thrown)
+      return this.refuse(listener, thrown)
     }
-    outlet.send(serviceFrames.call, input)
-    const call = new OutgoingCall(this, ++this.last, taker, input === undefined)
+    sendQueue.send(serviceFrames.call, input)
+    const call = new ClientCall(this, ++this.last, listener, input === undefined)
     this.calls.set(call.id, call)
     return call
   }
@@ -94,20 +94,20 @@ export class CallingEnd implements Line, CallingLine {
     if (this.isClosed) return new NitroError('ConnectionClosed', 'the connection is closed', { executed: 'no' })
     if (this.isDraining)
       return new NitroError('ConnectionClosed', 'the instance takes no new calls', { executed: 'no' })
-    if (this.outlet.isFull) return new NitroError('Overloaded', 'the instance reads too slowly')
+    if (this.sendQueue.isFull) return new NitroError('Overloaded', 'the instance reads too slowly')
     return undefined
   }
 
-  private refuse(taker: AnswerTaker, error: NitroError): Outgoing {
+  private refuse(listener: ResponseListener, error: NitroError): CallHandle {
     let isWanted = true
     this.later(() => {
-      if (isWanted) taker.failed(error)
+      if (isWanted) listener.failed(error)
     })
     return { send: () => undefined, end() {}, cancel: () => (isWanted = false), consumed() {} }
   }
 
   private message(kind: number, payload: Uint8Array): void {
-    this.outlet.gather()
+    this.sendQueue.gather()
     const reader = new ByteReader(payload)
     if (kind === serviceFrames.drain) return this.drain(reader)
     const id = reader.uint()
@@ -121,13 +121,13 @@ export class CallingEnd implements Line, CallingLine {
     reader.finish()
     if (this.isDraining) throw new NitroError('MalformedFrame', 'a second drain')
     this.isDraining = true
-    this.outlet.signal(serviceFrames.drained)
+    this.sendQueue.signal(serviceFrames.drained)
     this.leave()
   }
 
   private ended(error: NitroError | undefined): void {
     this.isClosed = true
-    this.outlet.drop()
+    this.sendQueue.drop()
     const why = error === undefined ? 'the other end closed the link' : `${error.code}: ${error.message}`
     const calls = [...this.calls.values()]
     for (const call of calls)

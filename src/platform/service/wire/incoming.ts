@@ -3,16 +3,16 @@
  * flow control.
  */
 import { type ByteReader, isNitroError, NitroError, serviceFrames } from '../../../../base/index.ts'
-import type { Arrival, CallHead, Headers, Shown } from './arrival.ts'
+import type { InboundCall, CallHead, Headers, CallerCredentials } from './arrival.ts'
 import { writeFailure } from './failures.ts'
 import { checkHeaders, noHeaders, writeHeaders } from './heads.ts'
-import { Inputs } from './inputs.ts'
-import type { Outlet } from './outlet.ts'
-import { Receiving, Sending } from './window.ts'
+import { InputQueue } from './inputs.ts'
+import type { SendQueue } from './outlet.ts'
+import { ReceiveWindow, SendWindow } from './window.ts'
 
 /** State shared by the calls of one connection. */
-export interface AnsweringLink {
-  readonly outlet: Outlet
+export interface ServerCallOwner {
+  readonly sendQueue: SendQueue
   /** Bounds of this end. */
   readonly messageBytesMax: number
   readonly creditBytes: number
@@ -22,32 +22,38 @@ export interface AnsweringLink {
   forget(id: number): void
 }
 
-export class Incoming implements Arrival {
+export class ServerCall implements InboundCall {
   readonly id: number
   readonly head: CallHead
-  readonly shown: Shown
+  readonly credentials: CallerCredentials
   readonly input: Uint8Array | undefined
-  private readonly link: AnsweringLink
+  private readonly link: ServerCallOwner
   private isOver = false
   private isEnding = false
   private hasInputs = true
-  private inputs: Inputs | undefined
-  private receiving: Receiving | undefined
-  private sending: Sending | undefined
+  private inputs: InputQueue | undefined
+  private receiveWindow: ReceiveWindow | undefined
+  private sendWindow: SendWindow | undefined
   /** Why the caller is gone. */
   private reason: NitroError | undefined
   private listener: ((error: NitroError) => void) | undefined
 
-  constructor(link: AnsweringLink, id: number, head: CallHead, shown: Shown, input: Uint8Array | undefined) {
+  constructor(
+    link: ServerCallOwner,
+    id: number,
+    head: CallHead,
+    credentials: CallerCredentials,
+    input: Uint8Array | undefined,
+  ) {
     this.link = link
     this.id = id
     this.head = head
-    this.shown = shown
+    this.credentials = credentials
     this.input = input
   }
 
-  get outlet(): Outlet {
-    return this.link.outlet
+  get sendQueue(): SendQueue {
+    return this.link.sendQueue
   }
 
   messages(): AsyncIterableIterator<Uint8Array> {
@@ -62,19 +68,19 @@ export class Incoming implements Arrival {
   reply(message: Uint8Array, headers: Headers): void {
     if (this.isOver || this.isEnding) return
     if (!this.canSend(message, headers)) return
-    const { outlet } = this.link
-    outlet.writer.uint(this.id)
-    writeHeaders(outlet.writer, headers)
-    outlet.send(serviceFrames.reply, message)
+    const { sendQueue } = this.link
+    sendQueue.writer.uint(this.id)
+    writeHeaders(sendQueue.writer, headers)
+    sendQueue.send(serviceFrames.reply, message)
     this.finish()
   }
 
   send(message: Uint8Array): Promise<void> | undefined {
     if (this.isOver || this.isEnding || !this.canSend(message, noHeaders)) return undefined
     const { theirs } = this.link
-    this.sending ??= new Sending(this, theirs.creditBytes, 2 * theirs.messageBytesMax)
+    this.sendWindow ??= new SendWindow(this, theirs.creditBytes, 2 * theirs.messageBytesMax)
     try {
-      return this.sending.send(message)
+      return this.sendWindow.send(message)
     } catch (thrown) {
       if (!isNitroError(thrown, 'Overloaded')) throw thrown
       this.fail(new NitroError('Overloaded', thrown.message, { executed: 'maybe' }))
@@ -86,22 +92,22 @@ export class Incoming implements Arrival {
     if (this.isOver || this.isEnding || !this.canSend(undefined, headers)) return
     this.isEnding = true
     const last = (): void => {
-      const { outlet } = this.link
-      outlet.writer.uint(this.id)
-      writeHeaders(outlet.writer, headers)
-      outlet.send(serviceFrames.end)
+      const { sendQueue } = this.link
+      sendQueue.writer.uint(this.id)
+      writeHeaders(sendQueue.writer, headers)
+      sendQueue.send(serviceFrames.end)
       this.finish()
     }
-    if (this.sending === undefined) last()
-    else this.sending.finish(last)
+    if (this.sendWindow === undefined) last()
+    else this.sendWindow.finish(last)
   }
 
   fail(error: NitroError): void {
     if (this.isOver) return
-    const { outlet } = this.link
-    outlet.writer.uint(this.id)
-    writeFailure(outlet.writer, error)
-    outlet.send(serviceFrames.error)
+    const { sendQueue } = this.link
+    sendQueue.writer.uint(this.id)
+    writeFailure(sendQueue.writer, error)
+    sendQueue.send(serviceFrames.error)
     this.finish()
   }
 
@@ -122,8 +128,8 @@ export class Incoming implements Arrival {
   data(message: Uint8Array): void {
     this.mustTakeInputs()
     const { messageBytesMax, creditBytes } = this.link
-    this.receiving ??= new Receiving(this, creditBytes)
-    this.receiving.came(message.length)
+    this.receiveWindow ??= new ReceiveWindow(this, creditBytes)
+    this.receiveWindow.received(message.length)
     if (message.length > messageBytesMax) this.fail(tooLarge(message.length, messageBytesMax, 'maybe'))
     else this.reading().push(message)
   }
@@ -139,9 +145,9 @@ export class Incoming implements Arrival {
   credit(reader: ByteReader): void {
     const bytes = reader.uint()
     reader.finish()
-    if (this.sending === undefined)
+    if (this.sendWindow === undefined)
       throw new NitroError('MalformedFrame', `credit for call ${this.id}, which sent nothing`)
-    this.sending.granted(bytes)
+    this.sendWindow.granted(bytes)
   }
 
   /** The caller has left. */
@@ -154,14 +160,14 @@ export class Incoming implements Arrival {
     listener?.(error)
   }
 
-  private reading(): Inputs {
-    this.inputs ??= new Inputs(this.input === undefined ? (bytes) => this.taken(bytes) : undefined)
+  private reading(): InputQueue {
+    this.inputs ??= new InputQueue(this.input === undefined ? (bytes) => this.taken(bytes) : undefined)
     if (this.reason !== undefined) this.inputs.end(this.reason)
     return this.inputs
   }
 
   private taken(bytes: number): void {
-    if (!this.isOver) this.receiving?.taken(bytes)
+    if (!this.isOver) this.receiveWindow?.consumed(bytes)
   }
 
   private mustTakeInputs(): void {
@@ -190,7 +196,7 @@ export class Incoming implements Arrival {
   private finish(error?: NitroError): void {
     this.isOver = true
     this.link.forget(this.id)
-    this.sending?.drop()
+    this.sendWindow?.drop()
     this.inputs?.end(error)
   }
 }

@@ -12,8 +12,8 @@ interface Reader {
   readonly reject: (error: NitroError) => void
 }
 
-export class Inputs implements AsyncIterableIterator<Uint8Array> {
-  private readonly taken: ((bytes: number) => void) | undefined
+export class InputQueue implements AsyncIterableIterator<Uint8Array> {
+  private readonly onConsumed: ((bytes: number) => void) | undefined
   private held: Uint8Array[] = []
   private at = 0
   private readers: Reader[] = []
@@ -26,19 +26,19 @@ export class Inputs implements AsyncIterableIterator<Uint8Array> {
   private hasLeft = false
 
   /** `onConsumed` is called with the length of each message that is read. */
-  constructor(taken?: (bytes: number) => void) {
-    this.taken = taken
+  constructor(onConsumed?: (bytes: number) => void) {
+    this.onConsumed = onConsumed
   }
 
   push(message: Uint8Array): void {
-    if (this.hasLeft) return this.taken?.(message.length)
+    if (this.hasLeft) return this.onConsumed?.(message.length)
     const reader = this.readers.shift()
     if (reader === undefined) {
       this.held.push(message.length > copiedBytesMax ? message : briefCopy(message))
       return
     }
     reader.resolve({ done: false, value: message })
-    this.taken?.(message.length)
+    this.onConsumed?.(message.length)
   }
 
   /** No more messages come. With an error, the loop throws it next. */
@@ -58,7 +58,7 @@ export class Inputs implements AsyncIterableIterator<Uint8Array> {
         this.held.splice(0, this.at)
         this.at = 0
       }
-      this.taken?.(message.length)
+      this.onConsumed?.(message.length)
       return Promise.resolve({ done: false, value: message })
     }
     return new Promise((resolve, reject) => {
@@ -70,7 +70,7 @@ export class Inputs implements AsyncIterableIterator<Uint8Array> {
 
   return(): Promise<IteratorResult<Uint8Array>> {
     this.hasLeft = true
-    for (const message of this.held.splice(0).slice(this.at)) this.taken?.(message.length)
+    for (const message of this.held.splice(0).slice(this.at)) this.onConsumed?.(message.length)
     this.at = 0
     this.end()
     return Promise.resolve({ done: true, value: undefined })

@@ -6,7 +6,7 @@ import type { CallHead, Headers } from './arrival.ts'
  * Receives the responses to one call. `reply`, `end` and `failed` are final. No method is called synchronously from
  * `RpcConnection.call`.
  */
-export interface AnswerTaker {
+export interface ResponseListener {
   /** A unary response. */
   reply(message: Uint8Array, headers: Headers): void
   /** One message of a response stream. Call {@link CallHandle.consumed} after it has been read, to allow more. */
@@ -17,7 +17,7 @@ export interface AnswerTaker {
 }
 
 /** The caller's handle to a call in flight. */
-export interface Outgoing {
+export interface CallHandle {
   /** Sends one streamed input. Under backpressure it returns a promise, which must be awaited and never rejects. */
   send(message: Uint8Array): Promise<void> | undefined
   /** No more inputs follow. */
@@ -28,12 +28,12 @@ export interface Outgoing {
   consumed(bytes: number): void
 }
 
-export interface Line {
+export interface RpcConnection {
   /** The instance accepts no new calls. Calls in flight continue. */
   readonly isDraining: boolean
   readonly isClosed: boolean
   /** With `input`, the call has this one input; without, inputs follow by `send`. */
-  call(head: CallHead, input: Uint8Array | undefined, taker: AnswerTaker): Outgoing
+  call(head: CallHead, input: Uint8Array | undefined, listener: ResponseListener): CallHandle
   /** Calls `run` once, when the connection starts draining or closes. */
   whenLeaving(run: () => void): void
   /** Closes the connection after its calls in flight have finished. No new calls may be started on it. */

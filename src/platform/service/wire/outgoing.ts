@@ -6,54 +6,54 @@ import { type ByteReader, isNitroError, NitroError, serviceFrames } from '../../
 import { readFailure } from './failures.ts'
 import { readHeaders } from './heads.ts'
 import { tooLarge } from './incoming.ts'
-import type { AnswerTaker, Outgoing } from './line.ts'
-import type { Outlet } from './outlet.ts'
-import type { Terms } from './terms.ts'
-import { Receiving, Sending } from './window.ts'
+import type { ResponseListener, CallHandle } from './line.ts'
+import type { SendQueue } from './outlet.ts'
+import type { ConnectionLimits } from './terms.ts'
+import { ReceiveWindow, SendWindow } from './window.ts'
 
 /** State shared by the calls of one connection. */
-export interface CallingLine {
-  readonly outlet: Outlet
-  readonly mine: Terms
-  readonly theirs: Terms
+export interface ClientCallOwner {
+  readonly sendQueue: SendQueue
+  readonly mine: ConnectionLimits
+  readonly theirs: ConnectionLimits
   /** Removes a finished call from the connection. */
   forget(id: number): void
   /** Defers `run` until the current call into the connection has returned. */
   later(run: () => void): void
 }
 
-export class OutgoingCall implements Outgoing {
+export class ClientCall implements CallHandle {
   readonly id: number
-  private readonly line: CallingLine
+  private readonly connection: ClientCallOwner
   /** Undefined after the call has ended. */
-  private taker: AnswerTaker | undefined
+  private listener: ResponseListener | undefined
   private isOver = false
   /** Whether more inputs may follow. */
   private hasInputs: boolean
-  private sending: Sending | undefined
-  private receiving: Receiving | undefined
+  private sendWindow: SendWindow | undefined
+  private receiveWindow: ReceiveWindow | undefined
 
-  constructor(line: CallingLine, id: number, taker: AnswerTaker, hasInputs: boolean) {
-    this.line = line
+  constructor(connection: ClientCallOwner, id: number, listener: ResponseListener, hasInputs: boolean) {
+    this.connection = connection
     this.id = id
-    this.taker = taker
+    this.listener = listener
     this.hasInputs = hasInputs
   }
 
-  get outlet(): Outlet {
-    return this.line.outlet
+  get sendQueue(): SendQueue {
+    return this.connection.sendQueue
   }
 
   send(message: Uint8Array): Promise<void> | undefined {
     if (this.isOver || !this.hasInputs) return undefined
-    const { theirs } = this.line
+    const { theirs } = this.connection
     if (message.length > theirs.messageBytesMax) {
       this.abandon(tooLarge(message.length, theirs.messageBytesMax, 'maybe'))
       return undefined
     }
-    this.sending ??= new Sending(this, theirs.creditBytes, 2 * theirs.messageBytesMax)
+    this.sendWindow ??= new SendWindow(this, theirs.creditBytes, 2 * theirs.messageBytesMax)
     try {
-      return this.sending.send(message)
+      return this.sendWindow.send(message)
     } catch (thrown) {
       if (!isNitroError(thrown, 'Overloaded')) throw thrown
       this.abandon(new NitroError('Overloaded', thrown.message, { executed: 'maybe' }))
@@ -64,19 +64,19 @@ export class OutgoingCall implements Outgoing {
   end(): void {
     if (this.isOver || !this.hasInputs) return
     this.hasInputs = false
-    const last = (): void => this.tell(serviceFrames.end)
-    if (this.sending === undefined) last()
-    else this.sending.finish(last)
+    const last = (): void => this.sendControl(serviceFrames.end)
+    if (this.sendWindow === undefined) last()
+    else this.sendWindow.finish(last)
   }
 
   cancel(): void {
     if (this.isOver) return
     this.finish()
-    this.tell(serviceFrames.cancel)
+    this.sendControl(serviceFrames.cancel)
   }
 
   consumed(bytes: number): void {
-    if (!this.isOver) this.receiving?.taken(bytes)
+    if (!this.isOver) this.receiveWindow?.consumed(bytes)
   }
 
   /** Handles a frame from the server. Throws `MalformedFrame`. */
@@ -96,7 +96,7 @@ export class OutgoingCall implements Outgoing {
       case serviceFrames.credit: {
         const bytes = reader.uint()
         reader.finish()
-        if (this.sending !== undefined) return this.sending.granted(bytes)
+        if (this.sendWindow !== undefined) return this.sendWindow.granted(bytes)
         throw new NitroError('MalformedFrame', `credit for call ${this.id}, which sent nothing`)
       }
       default:
@@ -112,44 +112,44 @@ export class OutgoingCall implements Outgoing {
 
   private reply(reader: ByteReader): void {
     const headers = readHeaders(reader)
-    const { messageBytesMax } = this.line.mine
+    const { messageBytesMax } = this.connection.mine
     if (reader.remaining > messageBytesMax) return this.fail(tooLarge(reader.remaining, messageBytesMax, 'yes'))
     const message = reader.raw(reader.remaining)
     this.finish()?.reply(message, headers)
   }
 
   private data(message: Uint8Array): void {
-    const { messageBytesMax, creditBytes } = this.line.mine
-    this.receiving ??= new Receiving(this, creditBytes)
-    this.receiving.came(message.length)
-    if (message.length <= messageBytesMax) return this.taker?.message(message)
-    this.tell(serviceFrames.cancel)
+    const { messageBytesMax, creditBytes } = this.connection.mine
+    this.receiveWindow ??= new ReceiveWindow(this, creditBytes)
+    this.receiveWindow.received(message.length)
+    if (message.length <= messageBytesMax) return this.listener?.message(message)
+    this.sendControl(serviceFrames.cancel)
     this.fail(tooLarge(message.length, messageBytesMax, 'maybe'))
   }
 
   /** Cancels the call on both ends. The listener is notified later, because its own code is on the stack. */
   private abandon(error: NitroError): void {
-    const { taker } = this
+    const { listener } = this
     this.cancel()
-    this.line.later(() => taker?.failed(error))
+    this.connection.later(() => listener?.failed(error))
   }
 
-  private tell(kind: number): void {
-    const { outlet } = this.line
-    outlet.writer.uint(this.id)
-    outlet.send(kind)
+  private sendControl(kind: number): void {
+    const { sendQueue } = this.connection
+    sendQueue.writer.uint(this.id)
+    sendQueue.send(kind)
   }
 
   /**
    * Drops the reference to the listener. Outgrown backing tables of the connection's Map retain this call, and
    * everything it references, until a full garbage collection.
    */
-  private finish(): AnswerTaker | undefined {
-    const { taker } = this
-    this.taker = undefined
+  private finish(): ResponseListener | undefined {
+    const { listener } = this
+    this.listener = undefined
     this.isOver = true
-    this.line.forget(this.id)
-    this.sending?.drop()
-    return taker
+    this.connection.forget(this.id)
+    this.sendWindow?.drop()
+    return listener
   }
 }

@@ -8,17 +8,17 @@ import type { Session } from '../../../../net/index.ts'
 /** Frames up to this size are assembled in a reused buffer, which is cheaper than sending their parts separately. */
 const copiedBytesMax = 2048
 
-interface Waiting {
+interface QueuedFrame {
   readonly kind: number
   readonly parts: readonly Uint8Array[]
 }
 
 /** A sender that is blocked by backpressure. */
-export interface Stalled {
+export interface BlockedSender {
   resume(): void
 }
 
-export class Outlet {
+export class SendQueue {
   /** Holds the part of a frame before its message. Call {@link SendQueue.send} right after writing to it. */
   readonly writer: ByteWriter = new ByteWriter(2 * copiedBytesMax)
   private readonly session: Session
@@ -26,8 +26,8 @@ export class Outlet {
   private readonly changed: ((isFull: boolean) => void) | undefined
   private isGathering = false
   /** Frames that the link had no room for, oldest first. */
-  private waiting: Waiting[] = []
-  private stalled = new Set<Stalled>()
+  private waiting: QueuedFrame[] = []
+  private stalled = new Set<BlockedSender>()
 
   /** `changed` is called when backpressure starts and when it ends. */
   constructor(session: Session, scheduler: Scheduler, changed?: (isFull: boolean) => void) {
@@ -97,7 +97,7 @@ export class Outlet {
   }
 
   /** Resumes `one` when the link has room again. */
-  whenFree(one: Stalled): void {
+  whenFree(one: BlockedSender): void {
     this.stalled.add(one)
   }
 

@@ -19,11 +19,11 @@ import {
   type Transport,
 } from '../../../../net/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import { AnsweringEnd } from './answering.ts'
-import type { Shown, TakeCall } from './arrival.ts'
-import { CallingEnd } from './calling.ts'
-import type { Line } from './line.ts'
-import { appHello, linkLimitsOf, readTerms } from './terms.ts'
+import { ServerConnection } from './answering.ts'
+import type { CallerCredentials, CallListener } from './arrival.ts'
+import { ClientConnection } from './calling.ts'
+import type { RpcConnection } from './line.ts'
+import { appHello, linkLimitsOf, readLimits } from './terms.ts'
 
 export { linkLimitsOf } from './terms.ts'
 
@@ -37,16 +37,16 @@ export interface WireOptions {
 }
 
 export interface AcceptOptions extends WireOptions {
-  readonly take: TakeCall
+  readonly take: CallListener
   /** Returns the credentials of a link's peer. Default: its certificate, if the cluster's authority issued it. */
-  readonly shown?: ((link: Link) => Shown) | undefined
+  readonly credentials?: ((link: Link) => CallerCredentials) | undefined
   readonly logger?: Logger | undefined
 }
 
 /** The incoming connections of an app, from any port. */
-export class AcceptedCalls {
+export class AcceptedConnections {
   private readonly options: AcceptOptions
-  private readonly ends = new Set<AnsweringEnd>()
+  private readonly ends = new Set<ServerConnection>()
   /** Links whose handshake is not done. */
   private readonly beginning = new Set<Link>()
   private isDraining = false
@@ -61,7 +61,7 @@ export class AcceptedCalls {
     const { scheduler, random, limits, logger } = this.options
     const answer = (theirs: Hello): Hello | NitroError => {
       try {
-        if (theirs.role === 'service') readTerms(theirs)
+        if (theirs.role === 'service') readLimits(theirs)
         return appHello(random.bytes(startIdBytes), limits)
       } catch (thrown) {
         return asNitroError(thrown)
@@ -76,10 +76,10 @@ export class AcceptedCalls {
             const { message: reason } = error ?? {}
             if (error?.code === 'MalformedFrame')
               logger?.warn({ remote: link.remote, reason }, 'a connection sent a malformed frame')
-            this.tellIdle()
+            this.notifyIfIdle()
           }
-          const shown = (this.options.shown ?? shownBy)(link)
-          const end = new AnsweringEnd(session, { ...this.options, shown, closed })
+          const credentials = (this.options.credentials ?? credentialsOf)(link)
+          const end = new ServerConnection(session, { ...this.options, credentials, closed })
           this.ends.add(end)
           if (this.isDraining) end.drain()
         },
@@ -87,7 +87,7 @@ export class AcceptedCalls {
       )
       .finally(() => {
         this.beginning.delete(link)
-        this.tellIdle()
+        this.notifyIfIdle()
       })
   }
 
@@ -95,16 +95,16 @@ export class AcceptedCalls {
    * Asks all callers, including those that connect later, to stop sending calls. Resolves when no call is in flight and
    * none can arrive. After `graceMs` the connections are closed regardless.
    */
-  drain(patienceMs: number): Promise<void> {
+  drain(graceMs: number): Promise<void> {
     this.isDraining = true
     for (const end of this.ends) end.drain()
     return new Promise((resolve) => {
-      const timer = this.options.scheduler.after(patienceMs, () => this.close())
+      const timer = this.options.scheduler.after(graceMs, () => this.close())
       this.idle.push(() => {
         timer.cancel()
         resolve()
       })
-      this.tellIdle()
+      this.notifyIfIdle()
     })
   }
 
@@ -115,7 +115,7 @@ export class AcceptedCalls {
     for (const end of this.ends) end.close(reason)
   }
 
-  private tellIdle(): void {
+  private notifyIfIdle(): void {
     if (this.ends.size + this.beginning.size === 0) for (const run of this.idle.splice(0)) run()
   }
 }
@@ -127,25 +127,25 @@ export interface CallPort {
   /**
    * Stops accepting calls, waits up to `graceMs` for those in flight, and closes. The drain handshake loses no calls.
    */
-  drain(patienceMs: number): Promise<void>
+  drain(graceMs: number): Promise<void>
   close(): Promise<void>
 }
 
 /** Listens for calls. Throws what {@link Transport.listen} throws. */
 export async function openCallPort(transport: Transport, address: string, options: AcceptOptions): Promise<CallPort> {
-  const calls = new AcceptedCalls(options)
+  const calls = new AcceptedConnections(options)
   const listener = await transport.listen(address, (link) => calls.take(link))
   return {
     address: listener.address,
-    async drain(patienceMs) {
-      await calls.drain(patienceMs)
+    async drain(graceMs) {
+      await calls.drain(graceMs)
       await listener.close()
     },
     close: () => listener.close(),
   }
 }
 
-export interface DialLineOptions extends WireOptions {
+export interface DialAppOptions extends WireOptions {
   /** For the connection, and the same again for the handshake. */
   readonly timeoutMs: number
   readonly signal?: AbortSignal | undefined
@@ -154,14 +154,14 @@ export interface DialLineOptions extends WireOptions {
 /**
  * Connects to an app. Throws what {@link Transport.dial} and {@link connectSession} throw; `InvalidArgument` if there is a node and no app.
  */
-export async function dialLine(transport: Transport, address: string, options: DialLineOptions): Promise<Line> {
+export async function dialApp(transport: Transport, address: string, options: DialAppOptions): Promise<RpcConnection> {
   const { timeoutMs, signal } = options
   const link = await transport.dial(address, { timeoutMs, ...(signal === undefined ? {} : { signal }) })
-  return lineOver(link, options)
+  return connectOver(link, options)
 }
 
 /** Runs the client handshake on a link. */
-export async function lineOver(link: Link, options: DialLineOptions): Promise<Line> {
+export async function connectOver(link: Link, options: DialAppOptions): Promise<RpcConnection> {
   const { scheduler, random, limits, timeoutMs, signal } = options
   const abort = (): void =>
     link.close(new NitroError('Cancelled', `dialing ${link.remote} was cancelled`, { executed: 'no' }))
@@ -169,7 +169,7 @@ export async function lineOver(link: Link, options: DialLineOptions): Promise<Li
   signal?.addEventListener('abort', abort, { once: true })
   const verify = (theirs: Hello): NitroError | undefined => {
     try {
-      readTerms(theirs)
+      readLimits(theirs)
       return undefined
     } catch (thrown) {
       return asNitroError(thrown)
@@ -181,7 +181,7 @@ export async function lineOver(link: Link, options: DialLineOptions): Promise<Li
       timeoutMs,
       verify,
     })
-    return new CallingEnd(session, limits, scheduler)
+    return new ClientConnection(session, limits, scheduler)
   } catch (thrown) {
     const { code, message, retryable, details } = asNitroError(thrown)
     throw new NitroError(code, message, { retryable, details, executed: 'no', cause: thrown })
@@ -191,13 +191,13 @@ export async function lineOver(link: Link, options: DialLineOptions): Promise<Li
 }
 
 /** Connects an app to itself, in process. */
-export function ownLine(options: AcceptOptions): Promise<Line> {
+export function inProcessConnection(options: AcceptOptions): Promise<RpcConnection> {
   const [near, far] = linkPair({ scheduler: options.scheduler, limits: linkLimitsOf(options.limits) })
-  new AcceptedCalls({ ...options, shown: () => ({ remote: far.remote, isOwn: true }) }).take(far)
-  return lineOver(near, { ...options, timeoutMs: handshakeTimeoutMs })
+  new AcceptedConnections({ ...options, credentials: () => ({ remote: far.remote, isOwn: true }) }).take(far)
+  return connectOver(near, { ...options, timeoutMs: handshakeTimeoutMs })
 }
 
-function shownBy({ remote, security }: Link): Shown {
+function credentialsOf({ remote, security }: Link): CallerCredentials {
   const certificate = security?.isIssued === true ? security.certificates[0] : undefined
   return { remote, certificate }
 }

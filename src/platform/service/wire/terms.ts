@@ -7,13 +7,13 @@ import { clientHello, defaultLinkLimits, type Hello, type LinkLimits } from '../
 import type { ServiceLimits } from '../api.ts'
 import { headBytesMax } from './heads.ts'
 
-export type Terms = Pick<ServiceLimits, 'messageBytesMax' | 'creditBytes'>
+export type ConnectionLimits = Pick<ServiceLimits, 'messageBytesMax' | 'creditBytes'>
 
 /** The protocol version that introduced the hello of apps. */
 const protocolMin = 2
 
 /** The hello of an app. */
-export function appHello(startId: Uint8Array, { messageBytesMax, creditBytes }: Terms): Hello {
+export function appHello(startId: Uint8Array, { messageBytesMax, creditBytes }: ConnectionLimits): Hello {
   const writer = new ByteWriter(16)
   writer.uint(messageBytesMax)
   writer.uint(creditBytes)
@@ -24,22 +24,22 @@ export function appHello(startId: Uint8Array, { messageBytesMax, creditBytes }: 
  * Returns the limits for sending to a peer. The sender's own message limit also applies, because its links may be sized
  * for that.
  */
-export function termsFor(theirs: Hello, mine: Terms): Terms {
-  const { messageBytesMax, creditBytes } = readTerms(theirs)
+export function sendLimitsFor(theirs: Hello, mine: ConnectionLimits): ConnectionLimits {
+  const { messageBytesMax, creditBytes } = readLimits(theirs)
   return { messageBytesMax: Math.min(messageBytesMax, mine.messageBytesMax), creditBytes }
 }
 
 /** What links need so that every allowed message fits. */
-export function linkLimitsOf({ messageBytesMax }: Terms): LinkLimits {
+export function linkLimitsOf({ messageBytesMax }: ConnectionLimits): LinkLimits {
   const maxFrameBytes = Math.max(defaultLinkLimits.maxFrameBytes, messageBytesMax + 2 * headBytesMax)
   return { maxFrameBytes, maxBufferedBytes: Math.max(defaultLinkLimits.maxBufferedBytes, 2 * maxFrameBytes) }
 }
 
 /** Throws `MalformedFrame`. Ignores extra fields, which later releases may add. */
-export function readTerms({ extra }: Pick<Hello, 'extra'>): Terms {
+export function readLimits({ extra }: Pick<Hello, 'extra'>): ConnectionLimits {
   const reader = new ByteReader(extra)
-  const terms = { messageBytesMax: reader.uint(), creditBytes: reader.uint() }
-  if (terms.messageBytesMax === 0 || terms.creditBytes === 0)
+  const limits = { messageBytesMax: reader.uint(), creditBytes: reader.uint() }
+  if (limits.messageBytesMax === 0 || limits.creditBytes === 0)
     throw new NitroError('MalformedFrame', 'the peer announced a message limit or credit of 0')
-  return terms
+  return limits
 }

@@ -7,20 +7,20 @@
  * has been consumed.
  */
 import { NitroError, serviceFrames } from '../../../../base/index.ts'
-import type { Outlet } from './outlet.ts'
+import type { SendQueue } from './outlet.ts'
 
 /** What a message costs beside its length: about what it takes in memory. */
 const messageCost = 128
 
 /** Where frames of one call go. */
-export interface CallOutlet {
-  readonly outlet: Outlet
+export interface CallSink {
+  readonly sendQueue: SendQueue
   readonly id: number
 }
 
 /** The sending side of one direction of a call. */
-export class Sending {
-  private readonly to: CallOutlet
+export class SendWindow {
+  private readonly to: CallSink
   private readonly creditBytes: number
   private readonly waitingMax: number
   private room: number
@@ -28,10 +28,10 @@ export class Sending {
   private waiting: Uint8Array[] = []
   private waitingBytes = 0
   private last: (() => void) | undefined
-  private patience: Promise<void> | undefined
+  private writable: Promise<void> | undefined
   private wake: (() => void) | undefined
 
-  constructor(to: CallOutlet, creditBytes: number, waitingMax: number) {
+  constructor(to: CallSink, creditBytes: number, waitingMax: number) {
     this.to = to
     this.creditBytes = creditBytes
     this.room = creditBytes
@@ -56,10 +56,10 @@ export class Sending {
       this.waiting.push(message)
       this.waitingBytes += message.length + messageCost
     }
-    const { outlet } = this.to
-    if (outlet.isFull) outlet.whenFree(this)
-    this.patience ??= new Promise((resolve) => (this.wake = resolve))
-    return this.patience
+    const { sendQueue } = this.to
+    if (sendQueue.isFull) sendQueue.whenFree(this)
+    this.writable ??= new Promise((resolve) => (this.wake = resolve))
+    return this.writable
   }
 
   /** Calls `last` when every message was sent: at once, unless some wait. */
@@ -69,7 +69,7 @@ export class Sending {
   }
 
   private get isOpen(): boolean {
-    return this.room > 0 && !this.to.outlet.isFull
+    return this.room > 0 && !this.to.sendQueue.isFull
   }
 
   /** Adds credit returned by the peer. Throws `MalformedFrame` if that is more than was spent. */
@@ -81,7 +81,7 @@ export class Sending {
 
   /** Sends what may be sent. */
   resume(): void {
-    const { outlet } = this.to
+    const { sendQueue } = this.to
     let sent = 0
     while (sent < this.waiting.length && this.isOpen) {
       const message = this.waiting[sent++] as Uint8Array
@@ -89,7 +89,7 @@ export class Sending {
       this.post(message)
     }
     if (sent > 0) this.waiting.splice(0, sent)
-    if (outlet.isFull) outlet.whenFree(this)
+    if (sendQueue.isFull) sendQueue.whenFree(this)
     if (this.waiting.length > 0) return
     if (this.isOpen) this.release()
     const { last } = this
@@ -106,22 +106,22 @@ export class Sending {
 
   private release(): void {
     const { wake } = this
-    this.patience = undefined
+    this.writable = undefined
     this.wake = undefined
     wake?.()
   }
 
   private post(message: Uint8Array): void {
     this.room -= message.length + messageCost
-    const { outlet, id } = this.to
-    outlet.writer.uint(id)
-    outlet.send(serviceFrames.data, message)
+    const { sendQueue, id } = this.to
+    sendQueue.writer.uint(id)
+    sendQueue.send(serviceFrames.data, message)
   }
 }
 
 /** The receiving side of one direction of a call. */
-export class Receiving {
-  private readonly to: CallOutlet
+export class ReceiveWindow {
+  private readonly to: CallSink
   private readonly creditBytes: number
   private room: number
   /** The total length and cost of the messages received but not yet consumed. */
@@ -129,14 +129,14 @@ export class Receiving {
   private heldCost = 0
   private owed = 0
 
-  constructor(to: CallOutlet, creditBytes: number) {
+  constructor(to: CallSink, creditBytes: number) {
     this.to = to
     this.creditBytes = creditBytes
     this.room = creditBytes
   }
 
   /** Accounts for a received message. Throws `MalformedFrame` if the peer had no credit. */
-  came(bytes: number): void {
+  received(bytes: number): void {
     if (this.room <= 0) throw new NitroError('MalformedFrame', `call ${this.to.id} got more than it had credit for`)
     this.room -= bytes + messageCost
     this.heldBytes += bytes
@@ -144,7 +144,7 @@ export class Receiving {
   }
 
   /** Accounts for consumed bytes, and returns credit when enough has accumulated. */
-  taken(bytes: number): void {
+  consumed(bytes: number): void {
     this.heldBytes = Math.max(0, this.heldBytes - bytes)
     // A reader may report the bytes of several messages at once, so release all remaining overhead when nothing is
     // held.
@@ -153,10 +153,10 @@ export class Receiving {
     this.owed += cost
     if (this.owed * 2 < this.creditBytes) return
     this.room += this.owed
-    const { outlet, id } = this.to
-    outlet.writer.uint(id)
-    outlet.writer.uint(this.owed)
+    const { sendQueue, id } = this.to
+    sendQueue.writer.uint(id)
+    sendQueue.writer.uint(this.owed)
     this.owed = 0
-    outlet.send(serviceFrames.credit)
+    sendQueue.send(serviceFrames.credit)
   }
 }

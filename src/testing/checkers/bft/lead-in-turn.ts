@@ -5,7 +5,7 @@
 import type { Checker, Report } from '../checker.ts'
 import type { BftAction } from './action.ts'
 
-export class LeadInTurn implements Checker {
+export class LeaderRotation implements Checker {
   readonly property = 'members lead in turn'
   private readonly led = new Set<string>()
   private readonly report: Report

@@ -5,7 +5,7 @@ import { BlocksShared } from './blocks-shared.ts'
 import { EntryLimits } from './entry-limits.ts'
 import { FinalIsDurable } from './final-is-durable.ts'
 import { HonestLinks } from './honest-links.ts'
-import { LeadInTurn } from './lead-in-turn.ts'
+import { LeaderRotation } from './lead-in-turn.ts'
 
 interface BftRun {
   readonly nowMs: () => number
@@ -17,7 +17,7 @@ interface BftRun {
 export function addBftCheckers(checkers: Checkers, { answerBytesPerSecond = Infinity, isHonest, nowMs }: BftRun): void {
   const report = checkers.reportOf.bind(checkers)
   checkers.add(new FinalIsDurable(report('final blocks are durable')))
-  checkers.add(new LeadInTurn(report('members lead in turn')))
+  checkers.add(new LeaderRotation(report('members lead in turn')))
   checkers.add(new BlocksShared(report('blocks are shared')))
   checkers.add(new EntryLimits(report('entries keep their limits')))
   checkers.add(new AnswersInQuota(nowMs, answerBytesPerSecond, report('answers keep their quota')))

@@ -41,11 +41,11 @@ export interface ChangesRefused {
  * A process has ended and lost the changes that were not on its disk. With `isLost` it has no disk or has lost it, so
  * all its pending changes are gone.
  */
-export interface WriterOver {
+export interface WriterEnded {
   readonly kind: 'writer over'
   readonly by: string
   readonly isLost: boolean
 }
 
 /** A fact about documents. */
-export type DocumentFact = DocumentChanged | DeviceWrote | ChangeAnchored | ChangesRefused | WriterOver
+export type DocumentFact = DocumentChanged | DeviceWrote | ChangeAnchored | ChangesRefused | WriterEnded

@@ -7,17 +7,17 @@ import type { Fact } from '../facts.ts'
 import type { DocumentLog } from './log.ts'
 import { hasChange } from './marks.ts'
 
-interface Open {
+interface PendingChange {
   readonly document: string
   readonly by: string
   /** Whether it is on a disk. */
   isWritten: boolean
 }
 
-export class RefusedChangesAreTold implements Checker {
+export class RefusalsReported implements Checker {
   readonly property = 'refused changes are told'
   /** By id, the changes that are neither committed nor refused, as far as their authors know. */
-  private readonly open = new Map<string, Open>()
+  private readonly open = new Map<string, PendingChange>()
   private readonly log: DocumentLog
   private readonly report: Report
 

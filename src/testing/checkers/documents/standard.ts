@@ -6,7 +6,7 @@ import { DeletedDocumentsStay } from './deleted-stay.ts'
 import { DocumentsConverge } from './documents-converge.ts'
 import { FoldsKeepValues } from './folds-keep.ts'
 import { DocumentLog } from './log.ts'
-import { RefusedChangesAreTold } from './refused-told.ts'
+import { RefusalsReported } from './refused-told.ts'
 
 /** The document checkers that the workload calls directly. */
 export interface DocumentCheckers {
@@ -14,7 +14,7 @@ export interface DocumentCheckers {
   readonly converge: DocumentsConverge
   readonly once: ChangesCountOnce
   readonly anchored: AnchoredChangesStay
-  readonly refused: RefusedChangesAreTold
+  readonly refused: RefusalsReported
   readonly folds: FoldsKeepValues
 }
 
@@ -24,7 +24,7 @@ export function addDocumentCheckers(checkers: Checkers): DocumentCheckers {
   const converge = log.add(new DocumentsConverge(log, report('documents converge')))
   const once = log.add(new ChangesCountOnce(report('changes count once')))
   const anchored = checkers.add(new AnchoredChangesStay(log, report('anchored changes stay')))
-  const refused = checkers.add(new RefusedChangesAreTold(log, report('refused changes are told')))
+  const refused = checkers.add(new RefusalsReported(log, report('refused changes are told')))
   checkers.add(log.add(new DeletedDocumentsStay(report('deleted documents stay deleted'))))
   const folds = log.add(new FoldsKeepValues(report('folds keep values')))
   return { log, converge, once, anchored, refused, folds }

@@ -6,7 +6,7 @@ import { equalBytes, latin1 } from '../../../../base/index.ts'
 import type { Report } from '../checker.ts'
 import type { DrawLog } from './log.ts'
 
-export class PartsWait {
+export class NoPartBeforeCommit {
   private readonly log: Pick<DrawLog, 'has'>
   private readonly report: Report
 

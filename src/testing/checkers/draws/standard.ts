@@ -2,7 +2,7 @@
 import type { Checkers } from '../checker.ts'
 import { DrawLog } from './log.ts'
 import { fewAreNotEnough, honestDealersStay } from './rounds.ts'
-import { PartsWait, SecretsAreErased } from './secrets.ts'
+import { NoPartBeforeCommit, SecretsAreErased } from './secrets.ts'
 
 /**
  * The checkers of draws that the members' ports report to. The checkers in `values.ts` need reports from callers
@@ -10,7 +10,7 @@ import { PartsWait, SecretsAreErased } from './secrets.ts'
  */
 export interface DrawCheckers {
   readonly log: DrawLog
-  readonly parts: PartsWait
+  readonly parts: NoPartBeforeCommit
   readonly erased: SecretsAreErased
 }
 
@@ -19,6 +19,6 @@ export function addDrawCheckers(checkers: Checkers): DrawCheckers {
   const log = checkers.add(new DrawLog())
   log.listen(fewAreNotEnough(report('too few know nothing')))
   log.listen(honestDealersStay(log, report('honest dealers stay')))
-  const parts = new PartsWait(log, report('no part before the commit'))
+  const parts = new NoPartBeforeCommit(log, report('no part before the commit'))
   return { log, parts, erased: new SecretsAreErased(report('old secrets are erased')) }
 }

@@ -57,7 +57,7 @@ export class OneValue {
 }
 
 /** Describes why a draw is invalid, given all keys that the log has had. Returns undefined if it is valid. */
-export function falseIn(name: string, { value, proof }: Draw, keys: readonly string[]): string | undefined {
+export function drawError(name: string, { value, proof }: Draw, keys: readonly string[]): string | undefined {
   const signature = proof.subarray(0, sharedSignatureBytes)
   const key = proof.subarray(sharedSignatureBytes)
   if (!keys.includes(hex(key))) return 'a key that the log never had'

@@ -2,8 +2,8 @@
  * Checks the results of calls and queries to deployed WebAssembly modules against the log. The comparison waits for the
  * end of the run, because a response may arrive before its entry is fully applied.
  */
-import { tooManyTurns } from '../../modules/probe.ts'
-import type { Found } from '../../modules/probe.ts'
+import { tooManyIterations } from '../../modules/probe.ts'
+import type { ProbeResult } from '../../modules/probe.ts'
 import type { Picture, Property } from '../checker.ts'
 import type { ModuleLog, Reports } from './log.ts'
 
@@ -23,21 +23,21 @@ interface Refusal {
   readonly mayHaveRun: boolean
 }
 
-const afresh = { global: 0, zero: 0, fill: 0 } as const
+const cleanState = { global: 0, zero: 0, fill: 0 } as const
 const canonicalNan = 0x7fc0_0000
 
 /** If a request must fail, returns the property that requires this and the allowed error codes. */
-function dueFailure({ args: { n = 1 }, isQuery, method }: Request): readonly [Property, ...string[]] | undefined {
+function expectedFailure({ args: { n = 1 }, isQuery, method }: Request): readonly [Property, ...string[]] | undefined {
   if (isQuery && method !== 'read') return ['queries of modules change nothing', 'ReadOnly']
   if (method === 'revoke') return ['modules keep to their folder', 'PermissionDenied', 'LeaseNotFound']
-  if (method === 'loop' && (n === 0 || n >= tooManyTurns)) return ['modules compute alike', 'OutOfFuel']
+  if (method === 'loop' && (n === 0 || n >= tooManyIterations)) return ['modules compute alike', 'OutOfFuel']
   return undefined
 }
 
 const described = ({ args, isQuery, method, name }: Request): string =>
   `${isQuery ? 'query' : 'call'} ${args.id} (${name}.${method})`
 
-export class ModuleAnswers implements Picture {
+export class ModuleResultChecker implements Picture {
   private readonly log: ModuleLog
   private readonly report: Reports
   private readonly waiting: (() => void)[] = []
@@ -49,12 +49,12 @@ export class ModuleAnswers implements Picture {
 
   /** Records that the method itself has failed. */
   failedWith(request: Request, code: string): void {
-    if (dueFailure(request)?.includes(code) !== true)
+    if (expectedFailure(request)?.includes(code) !== true)
       this.report('modules compute alike', `${described(request)} has failed with ${code}`)
     this.got(request, { code, mayHaveRun: false })
   }
 
-  got(request: Request, outcome: { readonly found: Found } | Refusal): void {
+  got(request: Request, outcome: { readonly found: ProbeResult } | Refusal): void {
     const what = described(request)
     const { newest } = this.log
     if ('code' in outcome) {
@@ -62,26 +62,26 @@ export class ModuleAnswers implements Picture {
       return
     }
     const { found } = outcome
-    const [broken, code] = dueFailure(request) ?? []
+    const [broken, code] = expectedFailure(request) ?? []
     if (broken !== undefined) this.report(broken, `${what} has succeeded, and not failed with ${code}`)
-    for (const place of Object.keys(afresh) as (keyof typeof afresh)[])
-      if (found[place] !== afresh[place]) this.report('modules begin afresh', `${what} finds a leftover: ${place}`)
+    for (const place of Object.keys(cleanState) as (keyof typeof cleanState)[])
+      if (found[place] !== cleanState[place]) this.report('modules begin afresh', `${what} finds a leftover: ${place}`)
     if (found.nan !== canonicalNan)
       this.report('modules compute alike', `${what} sees the NaN ${found.nan.toString(16)}`)
     this.waiting.push(() => this.answered(request, found))
   }
 
   finished(): void {
-    for (const judge of this.waiting.splice(0)) judge()
+    for (const verify of this.waiting.splice(0)) verify()
   }
 
   /** The revision of the last deploy that had returned before a request. */
-  private floorOf({ after, name }: Request): number {
+  private lastDeployRevision({ after, name }: Request): number {
     const changes = this.log.changesOf(name)
     return Math.max(0, ...after.map((edition) => changes.find((one) => one.edition === edition)?.revision ?? 0))
   }
 
-  private answered(request: Request, { count, edition, revision, time }: Found): void {
+  private answered(request: Request, { count, edition, revision, time }: ProbeResult): void {
     const { log, report } = this
     const { args, isQuery, name } = request
     // A run that checks only safety may end before any node has finished the entry.
@@ -91,7 +91,7 @@ export class ModuleAnswers implements Picture {
     const due = log.inForce(name, before, time)
     if (edition !== due?.edition)
       report('the version in force answers', `${what} got edition ${edition}, not ${due?.edition}`)
-    else if (due.revision < this.floorOf(request))
+    else if (due.revision < this.lastDeployRevision(request))
       report('the version in force answers', `${what} got edition ${edition} after a later deploy had returned`)
     const calls = log.countAt(name, before)
     if (count !== calls) report('modules count each call once', `${what} finds ${count} of ${calls} calls`)
@@ -109,7 +109,7 @@ export class ModuleAnswers implements Picture {
     if (!mayHaveRun && log.counted.has(request.args.id))
       report('modules count each call once', `${what}, but has counted`)
     if (code !== 'UnknownProgram') return
-    const floor = this.floorOf(request)
+    const floor = this.lastDeployRevision(request)
     if (
       floor > 0 &&
       !log

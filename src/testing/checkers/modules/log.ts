@@ -17,7 +17,7 @@ export interface Change {
 }
 
 /** A call that has taken effect, with the other keys that it has written. */
-interface Counted {
+interface LoggedCall {
   readonly name: string
   readonly revision: number
   readonly time: number
@@ -30,13 +30,13 @@ export type Reports = (property: Property, what: string) => void
 export const programNames: readonly string[] = ['probe', 'probe2']
 
 /** The values of a revision by key; undefined for a key that it deletes. */
-type Written = Map<string, Uint8Array | undefined>
+type RevisionWrites = Map<string, Uint8Array | undefined>
 
 export class ModuleLog implements Picture {
   /** The newest revision that any node has applied. */
   revision = 0
   /** By id. */
-  readonly counted: Map<number, Counted> = new Map()
+  readonly counted: Map<number, LoggedCall> = new Map()
   private readonly changes = new Map<string, Change[]>(programNames.map((name) => [name, []]))
   private readonly machines = new Map<string, Machine>()
   private readonly report: Reports
@@ -70,9 +70,9 @@ export class ModuleLog implements Picture {
   applied(node: string, _entry: Entry, machine: Machine): void {
     this.machines.set(node, machine)
     if (machine.revision <= this.revision) return
-    const revisions = new Map<number, Written>()
+    const revisions = new Map<number, RevisionWrites>()
     const take = (view: EventView): boolean => {
-      const written = revisions.get(view.revision) ?? (new Map() as Written)
+      const written = revisions.get(view.revision) ?? (new Map() as RevisionWrites)
       revisions.set(view.revision, written.set(view.key, view.kind === 'put' ? view.value().slice() : undefined))
       return true
     }
@@ -82,7 +82,7 @@ export class ModuleLog implements Picture {
   }
 
   /** Records the next revision. */
-  add(revision: number, time: number, written: Written): void {
+  add(revision: number, time: number, written: RevisionWrites): void {
     this.revision = revision
     for (const [name, changes] of this.changes) {
       if (written.has(`${name}/id`)) this.called(name, revision, time, written)
@@ -99,7 +99,7 @@ export class ModuleLog implements Picture {
     }
   }
 
-  private called(name: string, revision: number, time: number, written: Written): void {
+  private called(name: string, revision: number, time: number, written: RevisionWrites): void {
     const own = ['id', 'count', 'edition'].map((key) => `${name}/${key}`)
     const [id = 0, count, edition] = own.map((key) => Number(latin1(written.get(key) ?? new Uint8Array())))
     const what = `call ${id} of ${name} at revision ${revision}`

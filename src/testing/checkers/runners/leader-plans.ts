@@ -5,7 +5,7 @@
  * timestamp in a value identifies its writer.
  */
 import { placedPrefix, plannerElection, progressPrefix } from '../../../platform/runner/codec.ts'
-import type { Placed, Progress } from '../../../platform/runner/codec.ts'
+import type { Placement, Progress } from '../../../platform/runner/codec.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { OneHistory, TrueEvent } from '../one-history.ts'
 import type { SyncLog } from '../sync/log.ts'
@@ -49,7 +49,7 @@ export class OnlyLeaderPlans implements Checker {
   /** Returns the timestamp that a planner has written with this event, if there is a new one. */
   private timeIn({ type, key, value }: TrueEvent, revision: number): number | undefined {
     if (type !== 'put') return undefined
-    if (key.startsWith(placedPrefix())) return (JSON.parse(value) as Placed).at
+    if (key.startsWith(placedPrefix())) return (JSON.parse(value) as Placement).at
     if (!key.startsWith(progressPrefix(key.slice(2, key.indexOf('/'))))) return undefined
     const { since } = JSON.parse(value) as Progress
     const before = this.history.get(key, revision - 1)

@@ -4,11 +4,11 @@ import type { OneHistory } from '../one-history.ts'
 import type { SyncLog } from '../sync/log.ts'
 import { OnlyLeaderPlans } from './leader-plans.ts'
 import { SingleRunsOnce } from './single-once.ts'
-import { StrangersLeftAlone } from './strangers.ts'
+import { UnrelatedProcessesUntouched } from './strangers.ts'
 
 export function addRunnerCheckers(checkers: Checkers, history: OneHistory, log: SyncLog): void {
   const report = checkers.reportOf.bind(checkers)
   checkers.add(new SingleRunsOnce(report('single services run once')))
-  checkers.add(new StrangersLeftAlone(report('strangers are left alone')))
+  checkers.add(new UnrelatedProcessesUntouched(report('strangers are left alone')))
   checkers.add(new OnlyLeaderPlans(history, log, report('only the leader plans')))
 }

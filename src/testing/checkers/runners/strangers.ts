@@ -5,7 +5,7 @@
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 
-export class StrangersLeftAlone implements Checker {
+export class UnrelatedProcessesUntouched implements Checker {
   readonly property = 'strangers are left alone'
   private readonly report: Report
 

@@ -3,7 +3,7 @@
  * state in the log.
  */
 import { drainedPrefix, progressKey, releaseKey, wantedKey } from '../../../platform/runner/codec.ts'
-import type { Progress, Release, ServicePlace, Wanted } from '../../../platform/runner/codec.ts'
+import type { Progress, Release, ServiceId, DesiredState } from '../../../platform/runner/codec.ts'
 import type { OneHistory } from '../one-history.ts'
 
 /**
@@ -22,14 +22,18 @@ export interface SeenMachine {
 type Keys = Pick<OneHistory, 'get' | 'revision'>
 
 /** Describes how a service's processes differ from its desired state. Returns undefined if they match. */
-export function unwanted(keys: Keys, service: ServicePlace, machines: readonly SeenMachine[]): string | undefined {
+export function desiredStateMismatch(
+  keys: Keys,
+  service: ServiceId,
+  machines: readonly SeenMachine[],
+): string | undefined {
   const id = `${service.namespace}/${service.name}`
   const starts = machines.flatMap(({ name, starts: all }) =>
     all.filter((one) => one.service === id).map((one) => ({ ...one, machine: name })),
   )
   const seen = starts.map(({ code, machine, isReady }) => `${code} on ${machine}${isReady ? '' : ' (not ready)'}`)
   const wrong = (what: string): string => `${id} ${what}; there is ${seen.join(', ') || 'no process'}`
-  const wanted = valueOf<Wanted>(keys, wantedKey(service))
+  const wanted = valueOf<DesiredState>(keys, wantedKey(service))
   if (wanted?.running !== true) return starts.length === 0 ? undefined : wrong('is not to run')
   const progress = valueOf<Progress>(keys, progressKey(service))
   if (progress === undefined || progress.revision !== keys.get(wantedKey(service), keys.revision)?.modRevision) {
@@ -56,8 +60,8 @@ export function unwanted(keys: Keys, service: ServicePlace, machines: readonly S
 }
 
 /** Whether the planner has given up a release that works, as it may when faults keep it from starting. */
-export function isGivenUp(keys: Keys, service: ServicePlace): boolean {
-  const wanted = valueOf<Wanted>(keys, wantedKey(service))
+export function isGivenUp(keys: Keys, service: ServiceId): boolean {
+  const wanted = valueOf<DesiredState>(keys, wantedKey(service))
   const progress = valueOf<Progress>(keys, progressKey(service))
   if (wanted === undefined || progress?.failure === undefined || progress.failure.code === 'NoRoom') return false
   const isAnswer = progress.revision === keys.get(wantedKey(service), keys.revision)?.modRevision
@@ -66,7 +70,7 @@ export function isGivenUp(keys: Keys, service: ServicePlace): boolean {
 
 export const isSound = (code: string): boolean => code.startsWith('sound')
 
-function codeOf(keys: Keys, service: ServicePlace, release: number): string {
+function codeOf(keys: Keys, service: ServiceId, release: number): string {
   return valueOf<Release>(keys, releaseKey(service, release))?.env[codeVariable] ?? `no release ${release}`
 }
 

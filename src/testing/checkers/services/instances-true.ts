@@ -12,7 +12,7 @@ import type { InstancesListed } from './facts.ts'
 const registryPrefix = '\0ndefault/services/'
 
 /** Compares lists of instances with the history, and with the apps that run. */
-export class InstancesAreTrue implements Checker {
+export class InstancesMatchRegistry implements Checker {
   readonly property = 'instances are those of the registry'
   /** The newest list of each app and service. */
   private readonly lists = new Map<string, InstancesListed>()

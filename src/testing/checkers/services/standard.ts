@@ -1,7 +1,7 @@
 /** Registers the checkers of calls between services and of service discovery. */
 import type { Checkers } from '../checker.ts'
 import type { OneHistory } from '../one-history.ts'
-import { InstancesAreTrue } from './instances-true.ts'
+import { InstancesMatchRegistry } from './instances-true.ts'
 import { KeyedEffectsOnce } from './keyed-effects.ts'
 import { RestartsFailNoCall } from './restarts.ts'
 import { RunsOnce } from './runs-once.ts'
@@ -9,7 +9,7 @@ import { UnexecutedIsUnseen } from './unexecuted-unseen.ts'
 
 /** The service checkers that the workload calls directly. */
 export interface ServiceCheckers {
-  readonly instances: InstancesAreTrue
+  readonly instances: InstancesMatchRegistry
   readonly restarts: RestartsFailNoCall
 }
 
@@ -18,7 +18,7 @@ export function addServiceCheckers(checkers: Checkers, history: OneHistory): Ser
   checkers.add(new UnexecutedIsUnseen(report('not executed is never seen')))
   checkers.add(new RunsOnce(report('calls run at most once')))
   checkers.add(new KeyedEffectsOnce(history, report('keyed effects are there once')))
-  const instances = checkers.add(new InstancesAreTrue(history, report('instances are those of the registry')))
+  const instances = checkers.add(new InstancesMatchRegistry(history, report('instances are those of the registry')))
   const restarts = checkers.add(new RestartsFailNoCall(report('restarts fail no call')))
   return { instances, restarts }
 }

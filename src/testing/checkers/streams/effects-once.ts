@@ -7,20 +7,20 @@ import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import { effectKey } from './facts.ts'
-import type { Handling } from './facts.ts'
-import type { Handled } from './handled.ts'
+import type { EventDelivery } from './facts.ts'
+import type { HandledEvents } from './handled.ts'
 import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from './log.ts'
 
 /** Counts effects and dead letters of the events that handlers have begun. */
 export class EffectsOnce implements Checker, StreamListener {
   readonly property = 'effects of events are there once'
   /** The events that handlers with effects have begun. */
-  private readonly begun = new Map<string, Handling>()
+  private readonly begun = new Map<string, EventDelivery>()
   private readonly log: StreamLog
-  private readonly handled: Handled
+  private readonly handled: HandledEvents
   private readonly report: Report
 
-  constructor(log: StreamLog, handled: Handled, report: Report) {
+  constructor(log: StreamLog, handled: HandledEvents, report: Report) {
     this.log = log
     this.handled = handled
     this.report = report
@@ -65,7 +65,7 @@ export class EffectsOnce implements Checker, StreamListener {
     }
   }
 
-  private count(event: Handling): number {
+  private count(event: EventDelivery): number {
     return this.handled.effects(event) + this.log.deadLetters(event.stream, event.group, event.sequence).length
   }
 }

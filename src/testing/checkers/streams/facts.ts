@@ -14,12 +14,12 @@ export function labelOf(value: string): number {
 }
 
 /** The key under which a transactional consumer group records that it has handled an event. */
-export function effectKey({ stream, group, sequence }: Handling): string {
+export function effectKey({ stream, group, sequence }: EventDelivery): string {
   return `streams/effects/${stream}/${group}/${sequence}`
 }
 
 /** Identifies the delivery of an event to a consumer group. */
-export interface Handling {
+export interface EventDelivery {
   readonly stream: string
   readonly group: string
   readonly sequence: number
@@ -48,7 +48,7 @@ export interface AppendEnded {
 }
 
 /** A handler receives an event, or has finished without an error. */
-export interface EventHandled extends Handling {
+export interface EventHandled extends EventDelivery {
   readonly kind: 'event begun' | 'event handled'
   readonly label: number
   /** Whether the handler writes {@link effectKey} by `context.txn()`. */

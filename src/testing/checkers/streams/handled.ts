@@ -6,10 +6,10 @@ import type { Picture } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { OneHistory } from '../one-history.ts'
 import { effectKey } from './facts.ts'
-import type { Handling } from './facts.ts'
+import type { EventDelivery } from './facts.ts'
 import type { StreamLog } from './log.ts'
 
-export class Handled implements Picture {
+export class HandledEvents implements Picture {
   /** How many reports of handled events there were so far. */
   reports = 0
   /** For each event, the number of the first such report. */
@@ -29,7 +29,7 @@ export class Handled implements Picture {
   }
 
   /** How often the effect of an event was written. */
-  effects(event: Handling): number {
+  effects(event: EventDelivery): number {
     return this.history.get(effectKey(event), this.history.revision)?.version ?? 0
   }
 
@@ -37,7 +37,7 @@ export class Handled implements Picture {
    * Whether a group may move past an event: it is handled, dead-lettered, dropped by retention, or older than the
    * group's start. Only the first `reports` reports of handlers count.
    */
-  isDone(event: Handling, reports: number = this.reports): boolean {
+  isDone(event: EventDelivery, reports: number = this.reports): boolean {
     const { stream, group, sequence } = event
     if ((this.reported.get(effectKey(event)) ?? Infinity) <= reports) return true
     const logged = this.log.streams.get(stream)

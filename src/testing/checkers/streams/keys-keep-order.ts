@@ -4,8 +4,8 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
-import type { Handling } from './facts.ts'
-import type { Handled } from './handled.ts'
+import type { EventDelivery } from './facts.ts'
+import type { HandledEvents } from './handled.ts'
 import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from './log.ts'
 
 /** Compares the log with the calls of producers, and handlers with the log. */
@@ -16,12 +16,12 @@ export class KeysKeepOrder implements Checker, StreamListener {
   /** The last event of each source, stream and key. */
   private readonly last = new Map<string, LoggedEvent>()
   /** Checked after the next entry, because a node may respond from an entry that it never finishes applying. */
-  private begun: { readonly event: Handling; readonly reports: number }[] = []
+  private begun: { readonly event: EventDelivery; readonly reports: number }[] = []
   private readonly log: StreamLog
-  private readonly handled: Handled
+  private readonly handled: HandledEvents
   private readonly report: Report
 
-  constructor(log: StreamLog, handled: Handled, report: Report) {
+  constructor(log: StreamLog, handled: HandledEvents, report: Report) {
     this.log = log
     this.handled = handled
     this.report = report

@@ -7,7 +7,7 @@ import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, FinishedRun, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { AppendBegan, EventRead } from './facts.ts'
-import type { Handled } from './handled.ts'
+import type { HandledEvents } from './handled.ts'
 import type { LoggedStream, Retention, StreamListener, StreamLog } from './log.ts'
 
 /** A producer, reader or group has seen an event under this sequence. */
@@ -38,10 +38,10 @@ export class NoneLost implements Checker, StreamListener {
   private readonly claims: Claim[] = []
   private readonly skipped: { readonly stream: string; readonly last: number; readonly what: string }[] = []
   private readonly log: StreamLog
-  private readonly handled: Handled
+  private readonly handled: HandledEvents
   private readonly report: Report
 
-  constructor(log: StreamLog, handled: Handled, report: Report) {
+  constructor(log: StreamLog, handled: HandledEvents, report: Report) {
     this.log = log
     this.handled = handled
     this.report = report

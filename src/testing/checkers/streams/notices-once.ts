@@ -6,7 +6,7 @@ import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 
 /** Remembers the recipient of each broadcast. */
-export class NoticesOnce implements Checker {
+export class BroadcastsOnce implements Checker {
   readonly property = 'notices come at most once'
   private readonly takers = new Map<string, string>()
   private readonly report: Report

@@ -3,12 +3,12 @@ import type { Checker, Checkers } from '../checker.ts'
 import type { OneHistory } from '../one-history.ts'
 import { AppendedOnce } from './appended-once.ts'
 import { EffectsOnce } from './effects-once.ts'
-import { Handled } from './handled.ts'
+import { HandledEvents } from './handled.ts'
 import { KeysKeepOrder } from './keys-keep-order.ts'
 import { StreamLog } from './log.ts'
 import type { StreamListener } from './log.ts'
 import { NoneLost } from './none-lost.ts'
-import { NoticesOnce } from './notices-once.ts'
+import { BroadcastsOnce } from './notices-once.ts'
 import { PlacesRise } from './places-rise.ts'
 import { SettingsEndEqual } from './settings-equal.ts'
 
@@ -22,13 +22,13 @@ export interface StreamCheckers {
 export function addStreamCheckers(checkers: Checkers, history: OneHistory): StreamCheckers {
   const report = checkers.reportOf.bind(checkers)
   const log = checkers.add(new StreamLog())
-  const handled = checkers.add(new Handled(log, history))
+  const handled = checkers.add(new HandledEvents(log, history))
   const add = (one: Checker & StreamListener): void => void checkers.add(log.add(one))
   add(new KeysKeepOrder(log, handled, report('keys keep their order')))
   add(new NoneLost(log, handled, report('no event is lost')))
   add(new AppendedOnce(report('events are appended once')))
   add(new EffectsOnce(log, handled, report('effects of events are there once')))
   add(new PlacesRise(report('places never go back')))
-  checkers.add(new NoticesOnce(report('notices come at most once')))
+  checkers.add(new BroadcastsOnce(report('notices come at most once')))
   return { log, settings: checkers.add(new SettingsEndEqual(report('settings end equal'))) }
 }

@@ -5,7 +5,7 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
-import { describeAcquisition, isUntold } from './log.ts'
+import { describeAcquisition, isUnreported } from './log.ts'
 import type { Acquisition, SyncLog } from './log.ts'
 
 /** The errors with which a request without an answer may end. */
@@ -55,7 +55,7 @@ export class EveryAcquireEnds implements Checker {
 
   /** The acquisitions that are in the cluster although nobody wants them. */
   leftBehind(): string[] {
-    const unwanted = (one: Acquisition): boolean => !this.wanted.has(one.label) && !isUntold(one)
+    const unwanted = (one: Acquisition): boolean => !this.wanted.has(one.label) && !isUnreported(one)
     return [...this.log.present()].filter(unwanted).map(describeAcquisition)
   }
 }

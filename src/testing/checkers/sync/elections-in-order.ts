@@ -5,10 +5,10 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
-import type { Observed } from './facts.ts'
+import type { LeaderObserved } from './facts.ts'
 import type { SyncLog } from './log.ts'
 
-interface Seen {
+interface ObserverState {
   readonly resource: string
   readonly client: string
   token: number
@@ -21,7 +21,7 @@ interface Seen {
 /** Compares the leaders that observers see with the log. */
 export class ElectionsInOrder implements Checker {
   readonly property = 'elections in order'
-  private readonly observers = new Map<string, Seen>()
+  private readonly observers = new Map<string, ObserverState>()
   private readonly log: SyncLog
   private readonly report: Report
 
@@ -53,7 +53,11 @@ export class ElectionsInOrder implements Checker {
     return behind
   }
 
-  private shown({ observer, resource }: Observed, leader: { token: number; value: string }, seen: Seen): void {
+  private shown(
+    { observer, resource }: LeaderObserved,
+    leader: { token: number; value: string },
+    seen: ObserverState,
+  ): void {
     const { token, value } = leader
     const where = `${observer} was shown ${JSON.stringify(value)} of token ${token} for ${resource}`
     const elected = this.log.byToken.get(token)

@@ -49,14 +49,14 @@ export interface GuardAnswered {
 }
 
 /** The holder releases its grant, or its client considers the grant lost. From then on the cluster must end it. */
-export interface GivenBack {
+export interface GrantReleased {
   readonly kind: 'given back'
   readonly client: string
   readonly label: string
 }
 
 /** An observer has seen the leader, or that there is none. Observers are numbered from one. */
-export interface Observed {
+export interface LeaderObserved {
   readonly kind: 'observed'
   readonly client: string
   readonly observer: string
@@ -65,10 +65,17 @@ export interface Observed {
 }
 
 /** A client's process has ended, and with it everything that it was doing. */
-export interface ClientOver {
+export interface ClientEnded {
   readonly kind: 'client over'
   readonly client: string
 }
 
 /** A fact about a client that uses locks and elections. */
-export type SyncFact = AcquireBegan | AcquireEnded | HolderStep | GuardAnswered | GivenBack | Observed | ClientOver
+export type SyncFact =
+  | AcquireBegan
+  | AcquireEnded
+  | HolderStep
+  | GuardAnswered
+  | GrantReleased
+  | LeaderObserved
+  | ClientEnded

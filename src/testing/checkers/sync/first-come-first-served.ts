@@ -4,7 +4,7 @@
  */
 import type { Report } from '../checker.ts'
 import { describeAcquisition } from './log.ts'
-import type { Acquisition, Held, SyncListener } from './log.ts'
+import type { Acquisition, ResourceState, SyncListener } from './log.ts'
 
 /** Compares each grant with the acquisitions that still wait. */
 export class FirstComeFirstServed implements SyncListener {
@@ -15,7 +15,7 @@ export class FirstComeFirstServed implements SyncListener {
     this.report = report
   }
 
-  granted(one: Acquisition, _revision: number, { waiting }: Held): void {
+  granted(one: Acquisition, _revision: number, { waiting }: ResourceState): void {
     const before = waiting.find(({ sequence }) => sequence < one.sequence)
     if (before === undefined) return
     this.report(`${describeAcquisition(one)} is granted while an earlier one waits: ${describeAcquisition(before)}`)

@@ -4,7 +4,7 @@
  */
 import type { Report } from '../checker.ts'
 import { describeAcquisition } from './log.ts'
-import type { Acquisition, Held, SyncListener } from './log.ts'
+import type { Acquisition, ResourceState, SyncListener } from './log.ts'
 
 /** Checks all holders of a resource after each new grant. */
 export class GrantsExclude implements SyncListener {
@@ -15,7 +15,7 @@ export class GrantsExclude implements SyncListener {
     this.report = report
   }
 
-  granted(one: Acquisition, _revision: number, { holders }: Held): void {
+  granted(one: Acquisition, _revision: number, { holders }: ResourceState): void {
     const others = holders.filter((other) => other !== one)
     const alone = holders.find(({ mode }) => mode === 'exclusive')
     const tooMany = one.capacity !== 0 && holders.length > one.capacity

@@ -33,7 +33,7 @@ export interface Acquisition {
 }
 
 /** The holders and waiters of a resource. */
-export interface Held {
+export interface ResourceState {
   readonly name: string
   /** In the order of arrival. */
   readonly waiting: Acquisition[]
@@ -52,7 +52,7 @@ export interface GuardedWrite {
 export interface SyncListener {
   queued?(one: Acquisition): void
   /** An acquisition was granted. `revision` is the revision of the grant, which should be its token. */
-  granted?(one: Acquisition, revision: number, held: Held): void
+  granted?(one: Acquisition, revision: number, held: ResourceState): void
   /** A holder has proclaimed a new value. */
   proclaimed?(one: Acquisition): void
   over?(one: Acquisition): void
@@ -60,7 +60,7 @@ export interface SyncListener {
   /** A cancel has come before its acquire, and is remembered. */
   cancelledAhead?(): void
   /** An entry is completely applied. `changed` has the resources that it changed. */
-  settled?(changed: ReadonlySet<Held>): void
+  settled?(changed: ReadonlySet<ResourceState>): void
 }
 
 const kindNames: ReadonlyMap<number, string> = new Map(Object.entries(syncKinds).map(([name, code]) => [code, name]))
@@ -70,12 +70,12 @@ export class SyncLog implements Picture {
   whole = true
   /** Acquisitions by label, in the order of the log. An acquisition that was repeated with another session is there twice. */
   readonly byLabel: Map<string, Acquisition[]> = new Map()
-  readonly resources: Map<string, Held> = new Map()
+  readonly resources: Map<string, ResourceState> = new Map()
   /** All grants so far, by token. */
   readonly byToken: Map<number, Acquisition> = new Map()
   private readonly listeners: SyncListener[] = []
   private readonly byKey = new Map<string, Acquisition>()
-  private readonly changed = new Set<Held>()
+  private readonly changed = new Set<ResourceState>()
   private readonly nowMs: () => number
   private revision = 0
 
@@ -138,7 +138,7 @@ export class SyncLog implements Picture {
     const content = decodeSyncEntry(value)
     const one = known ?? this.enqueue(key, content, lease)
     if (one === undefined) return
-    const held = this.heldOf(one.resource)
+    const held = this.resourceOf(one.resource)
     if (one.token !== content.token) {
       const at = held.waiting.indexOf(one)
       if (at >= 0) held.waiting.splice(at, 1)
@@ -172,13 +172,13 @@ export class SyncLog implements Picture {
     }
     this.byKey.set(key, one)
     this.byLabel.set(one.label, [...(this.byLabel.get(one.label) ?? []), one])
-    this.heldOf(one.resource).waiting.push(one)
+    this.resourceOf(one.resource).waiting.push(one)
     for (const each of this.listeners) each.queued?.(one)
     return one
   }
 
   private end(key: string, one: Acquisition): void {
-    const held = this.heldOf(one.resource)
+    const held = this.resourceOf(one.resource)
     const list = one.token === 0 ? held.waiting : held.holders
     const at = list.indexOf(one)
     if (at >= 0) list.splice(at, 1)
@@ -187,7 +187,7 @@ export class SyncLog implements Picture {
     for (const each of this.listeners) each.over?.(one)
   }
 
-  private heldOf(name: string): Held {
+  private resourceOf(name: string): ResourceState {
     const held = this.resources.get(name) ?? { name, waiting: [], holders: [] }
     this.resources.set(name, held)
     this.changed.add(held)
@@ -203,7 +203,7 @@ export function resourceText(kind: number, name: Uint8Array): string {
  * Whether an acquisition belongs to a stream consumer, a planner or a single service. These do not report their
  * requests to the checkers.
  */
-export function isUntold({ resource }: Acquisition): boolean {
+export function isUnreported({ resource }: Acquisition): boolean {
   return resource.startsWith('assign streams/') || resource.includes('\0n') || resource.includes('/single/')
 }
 

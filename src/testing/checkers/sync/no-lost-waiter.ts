@@ -4,7 +4,7 @@
  */
 import type { Report } from '../checker.ts'
 import { describeAcquisition } from './log.ts'
-import type { Held, SyncListener } from './log.ts'
+import type { ResourceState, SyncListener } from './log.ts'
 
 /** Checks the first waiter of each queue after every entry that changed the queue. */
 export class NoLostWaiter implements SyncListener {
@@ -15,7 +15,7 @@ export class NoLostWaiter implements SyncListener {
     this.report = report
   }
 
-  settled(changed: ReadonlySet<Held>): void {
+  settled(changed: ReadonlySet<ResourceState>): void {
     for (const held of changed) {
       const [next] = held.waiting
       if (next === undefined || !isFree(held)) continue
@@ -25,7 +25,7 @@ export class NoLostWaiter implements SyncListener {
   }
 }
 
-function isFree({ waiting: [next], holders }: Held): boolean {
+function isFree({ waiting: [next], holders }: ResourceState): boolean {
   if (next === undefined || holders.length === 0) return next !== undefined
   const isShared = next.mode === 'shared' && holders.every(({ mode }) => mode === 'shared')
   return isShared && (next.capacity === 0 || holders.length < next.capacity)

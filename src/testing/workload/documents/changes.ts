@@ -9,7 +9,7 @@ import type { DocumentChanges, LiveDocument } from '../../../api/index.ts'
 import { markChange } from '../../checkers/documents/marks.ts'
 import type { SeededRandom } from '../../random.ts'
 import { documentNames } from './pen.ts'
-import type { Pen } from './pen.ts'
+import type { DocumentWriter } from './pen.ts'
 
 export interface DocumentOperation {
   /** How often the operation is chosen, relative to the others. */
@@ -18,7 +18,7 @@ export interface DocumentOperation {
    * Runs the operation once. Resolves when it has ended, with or without success. Throws only for bugs in the
    * simulator.
    */
-  run(pen: Pen): Promise<void>
+  run(writer: DocumentWriter): Promise<void>
 }
 
 type Edit = (doc: DocumentChanges, change: string, random: SeededRandom) => void
@@ -37,7 +37,7 @@ const write: Edit = (doc, change, random) => {
   body.insert(random.pick(wordStarts(body.toString())), `${change} `)
 }
 
-const strike: Edit = (doc, _change, random) => {
+const deleteWord: Edit = (doc, _change, random) => {
   const body = doc.text('body')
   const starts = wordStarts(body.toString())
   const word = position(random, starts.length - 1)
@@ -77,21 +77,24 @@ const set: Edit = (doc, change, random) => {
   else doc.addWinsSet('tags').remove(random.pick(['old', 'new', 'blue']))
 }
 
-const edits: readonly Edit[] = [write, write, write, strike, mark, list, order, order, set]
+const edits: readonly Edit[] = [write, write, write, deleteWord, mark, list, order, order, set]
 
 /** Opens a random document and, if that succeeds, calls `run` with it. */
-async function withNote(pen: Pen, run: (note: LiveDocument) => Promise<void> | void): Promise<void> {
-  const note = await pen.open(pen.world.random.pick(documentNames))
-  if (note !== undefined) await run(note)
+async function withDocument(
+  writer: DocumentWriter,
+  run: (handle: LiveDocument) => Promise<void> | void,
+): Promise<void> {
+  const handle = await writer.open(writer.world.random.pick(documentNames))
+  if (handle !== undefined) await run(handle)
 }
 
 const change: DocumentOperation = {
   weight: 30,
-  run: (pen) =>
-    withNote(pen, (note) => {
-      const { random } = pen.world
+  run: (writer) =>
+    withDocument(writer, (handle) => {
+      const { random } = writer.world
       const chosen = Array.from({ length: 1 + position(random, 3) }, () => random.pick(edits))
-      pen.change(note, (doc, number) => {
+      writer.change(handle, (doc, number) => {
         for (const edit of new Set(chosen)) edit(doc, number, random)
       })
     }),
@@ -99,54 +102,54 @@ const change: DocumentOperation = {
 
 const exclusive: DocumentOperation = {
   weight: 2,
-  run: (pen) =>
-    withNote(pen, async (note) => {
-      const { name: by, world } = pen
-      const number = pen.number()
+  run: (writer) =>
+    withDocument(writer, async (handle) => {
+      const { name: by, world } = writer
+      const number = writer.number()
       const run = (doc: DocumentChanges): void => {
         doc.fence('register', 'state')
         doc.register('state').set(number)
         markChange(doc, number)
       }
-      const done = await pen.attempt(() => note.exclusive(run, { timeoutMs: 4_000 }))
+      const done = await writer.attempt(() => handle.exclusive(run, { timeoutMs: 4_000 }))
       if (done === undefined) return
       world.coverage.hit('document: changed alone')
-      world.tell({ kind: 'change anchored', by, document: note.key, created: note.createRevision, change: number })
+      world.tell({ kind: 'change anchored', by, document: handle.key, created: handle.createRevision, change: number })
     }),
 }
 
 const read: DocumentOperation = {
   weight: 2,
-  run: (pen) =>
-    withNote(pen, async (note) => {
-      const reading = await pen.attempt(() => note.read({ timeoutMs: 4_000 }))
-      const { once } = pen.world.checkers
-      if (reading !== undefined) once.check(`${note.key} at ${reading.revision}, as ${pen.name} read it`, reading)
-      once.check(`${note.key} as ${pen.name} has it`, note)
+  run: (writer) =>
+    withDocument(writer, async (handle) => {
+      const reading = await writer.attempt(() => handle.read({ timeoutMs: 4_000 }))
+      const { once } = writer.world.checkers
+      if (reading !== undefined) once.check(`${handle.key} at ${reading.revision}, as ${writer.name} read it`, reading)
+      once.check(`${handle.key} as ${writer.name} has it`, handle)
     }),
 }
 
 const reopen: DocumentOperation = {
   weight: 2,
-  run: (pen) => pen.close(pen.world.random.pick(documentNames)),
+  run: (writer) => writer.close(writer.world.random.pick(documentNames)),
 }
 
 const forget: DocumentOperation = {
   weight: 1,
-  async run(pen) {
-    const { world, connection } = pen
+  async run(writer) {
+    const { world, connection } = writer
     const document = world.random.pick(documentNames)
-    const done = await pen.attempt(() => connection.store.forgetDoc(document, { timeoutMs: 4_000 }))
+    const done = await writer.attempt(() => connection.store.forgetDoc(document, { timeoutMs: 4_000 }))
     if (done !== undefined) world.coverage.hit('document: history forgotten on request')
   },
 }
 
 const remove: DocumentOperation = {
   weight: 0.5,
-  async run(pen) {
-    const { world, connection } = pen
+  async run(writer) {
+    const { world, connection } = writer
     const document = world.random.pick(documentNames)
-    const done = await pen.attempt(() => connection.store.deleteDoc(document, { timeoutMs: 4_000 }))
+    const done = await writer.attempt(() => connection.store.deleteDoc(document, { timeoutMs: 4_000 }))
     if (done?.deleted === true) world.coverage.hit('document: deleted')
   },
 }
@@ -155,13 +158,13 @@ const remove: DocumentOperation = {
  * Bypasses the client library and sends a change before the one that it depends on. The log must refuse it until it has
  * the first.
  */
-const hasty: DocumentOperation = {
+const outOfOrder: DocumentOperation = {
   weight: 1,
-  async run(pen) {
-    const { connection, world } = pen
+  async run(writer) {
+    const { connection, world } = writer
     const document = world.random.pick(documentNames)
     const doc = new Doc({ replica: world.random.u32() })
-    const [first, second] = [0, 1].map(() => doc.transact(() => markChange(doc, pen.number())))
+    const [first, second] = [0, 1].map(() => doc.transact(() => markChange(doc, writer.number())))
     const send = async (update: Uint8Array = fromLatin1('')): Promise<boolean> => {
       const args = encodeMergeArgs({ key: utf8(document), created: 0, fresh: 0, only: 0, lease: 0, update })
       try {
@@ -177,4 +180,12 @@ const hasty: DocumentOperation = {
   },
 }
 
-export const documentOperations: readonly DocumentOperation[] = [change, exclusive, read, reopen, forget, remove, hasty]
+export const documentOperations: readonly DocumentOperation[] = [
+  change,
+  exclusive,
+  read,
+  reopen,
+  forget,
+  remove,
+  outOfOrder,
+]

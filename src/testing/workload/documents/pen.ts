@@ -29,7 +29,7 @@ export interface DocumentWorld {
 const unknownLease = 1
 
 /** Errors of requests that any fault can cause. */
-const passing: ReadonlySet<string> = new Set([
+const transientCodes: ReadonlySet<string> = new Set([
   'Closed',
   'Conflict',
   'DocumentGone',
@@ -41,13 +41,13 @@ const passing: ReadonlySet<string> = new Set([
   'UnknownProgram',
 ])
 
-export class Pen {
+export class DocumentWriter {
   readonly name: string
   readonly client: ClientProcess
   readonly connection: Client
   readonly world: DocumentWorld
   private readonly life: Life
-  private readonly notes = new Map<string, Promise<LiveDocument | undefined>>()
+  private readonly handles = new Map<string, Promise<LiveDocument | undefined>>()
   private readonly closings = new Set<Promise<void>>()
 
   constructor(client: ClientProcess, connection: Client, world: DocumentWorld) {
@@ -67,18 +67,18 @@ export class Pen {
     try {
       return await run()
     } catch (error) {
-      if (isNitroError(error) && passing.has(error.code)) return undefined
+      if (isNitroError(error) && transientCodes.has(error.code)) return undefined
       throw error
     }
   }
 
   /** Opens a document, unless it is open; undefined if that fails. */
   async open(document: string): Promise<LiveDocument | undefined> {
-    const opening = this.notes.get(document) ?? this.begin(document)
-    this.notes.set(document, opening)
-    const note = await opening
-    if (note === undefined) this.forget(document, opening)
-    return note
+    const opening = this.handles.get(document) ?? this.begin(document)
+    this.handles.set(document, opening)
+    const handle = await opening
+    if (handle === undefined) this.forget(document, opening)
+    return handle
   }
 
   private async begin(document: string): Promise<LiveDocument | undefined> {
@@ -86,24 +86,24 @@ export class Pen {
     const initial = random.chance(0.5) ? fillDocument : undefined
     // If the document does not exist yet, the log refuses to create it on an unknown lease.
     const lease = random.chance(0.03) ? unknownLease : undefined
-    const note = await this.attempt(() => this.connection.store.doc(document, { initial, lease }))
-    if (note === undefined) return undefined
-    note.on('refused', (refused) => this.refused(document, note, refused))
-    note.on('deleted', () => {
+    const handle = await this.attempt(() => this.connection.store.doc(document, { initial, lease }))
+    if (handle === undefined) return undefined
+    handle.on('refused', (refused) => this.refused(document, handle, refused))
+    handle.on('deleted', () => {
       this.world.coverage.hit('document: deleted while open')
-      this.notes.delete(document)
+      this.handles.delete(document)
     })
-    return note
+    return handle
   }
 
   private forget(document: string, opening: Promise<LiveDocument | undefined>): void {
-    if (this.notes.get(document) === opening) this.notes.delete(document)
+    if (this.handles.get(document) === opening) this.handles.delete(document)
   }
 
   async close(document: string): Promise<void> {
-    const opening = this.notes.get(document)
-    this.notes.delete(document)
-    const closing = opening?.then((note) => note?.close())
+    const opening = this.handles.get(document)
+    this.handles.delete(document)
+    const closing = opening?.then((handle) => handle?.close())
     if (closing === undefined) return
     this.closings.add(closing)
     await closing
@@ -121,32 +121,32 @@ export class Pen {
   }
 
   /** Changes an open document. */
-  change(note: LiveDocument, run: (doc: DocumentChanges, change: string) => void): void {
+  change(handle: LiveDocument, run: (doc: DocumentChanges, change: string) => void): void {
     const change = this.number()
     const made = (doc: DocumentChanges): void => {
       run(doc, change)
       markChange(doc, change)
     }
-    this.make(note, change, () => note.change(made))
+    this.make(handle, change, () => handle.change(made))
   }
 
   /** Makes a change, unless the document no longer accepts any. */
-  private make(note: LiveDocument, change: string, make: () => Receipt): void {
+  private make(handle: LiveDocument, change: string, make: () => Receipt): void {
     try {
-      this.follow(note, change, make())
+      this.follow(handle, change, make())
     } catch (error) {
-      if (!isNitroError(error) || !passing.has(error.code)) throw error
+      if (!isNitroError(error) || !transientCodes.has(error.code)) throw error
     }
   }
 
   /** Reports that a change was made, and later that it is committed. */
-  private follow(note: LiveDocument, change: string, receipt: Receipt): void {
+  private follow(handle: LiveDocument, change: string, receipt: Receipt): void {
     const { name: by, world } = this
-    const { key: document, createRevision: created } = note
+    const { key: document, createRevision: created } = handle
     world.tell({ kind: 'document changed', by, document, created, change })
     const anchored = (): void => {
       world.coverage.hit('document: change anchored')
-      world.tell({ kind: 'change anchored', by, document, created: note.createRevision, change })
+      world.tell({ kind: 'change anchored', by, document, created: handle.createRevision, change })
     }
     // Only a close without a disk is reported here. Refusals arrive with the `refused` event, and a device keeps its
     // pending changes when the document is closed.
@@ -157,16 +157,16 @@ export class Pen {
     receipt.anchored().then(anchored, given)
   }
 
-  private refused(document: string, note: LiveDocument, refusal: RefusedChange): void {
+  private refused(document: string, handle: LiveDocument, refusal: RefusedChange): void {
     const { copy, error } = refusal
     const { name: by, world } = this
     const code = isNitroError(error) ? error.code : 'Internal'
     const isGone = code === 'DocumentGone'
-    const changes = changesIn(copy).filter((one) => one.startsWith(`${by}/`) && (isGone || !hasChange(note, one)))
+    const changes = changesIn(copy).filter((one) => one.startsWith(`${by}/`) && (isGone || !hasChange(handle, one)))
     world.coverage.hit(isGone ? 'document: refused after its end' : 'document: change refused')
     world.tell({ kind: 'changes refused', by, document, code, changes })
     const [change] = changes
     if (isGone || change === undefined || changes.length > 1 || world.random.chance(0.3)) return
-    this.make(note, change, () => refusal.retry())
+    this.make(handle, change, () => refusal.retry())
   }
 }

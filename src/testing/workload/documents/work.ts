@@ -13,25 +13,25 @@ import type { Knobs } from '../../knobs.ts'
 import { itemAt } from '../../weights.ts'
 import { documentOperations } from './changes.ts'
 import type { DocumentOperation } from './changes.ts'
-import { Pen, documentNames } from './pen.ts'
+import { DocumentWriter, documentNames } from './pen.ts'
 import type { DocumentWorld } from './pen.ts'
 
 const workers = 2
 /** The longest time that healed devices may take to converge with the log. */
 const settleMs = 30_000
-const againMs = 100
+const retryMs = 100
 const weightSum = documentOperations.reduce((sum, { weight }) => sum + weight, 0)
 
-interface Office {
+interface ClientState {
   readonly client: ClientProcess
   readonly disk: DeviceDisk | undefined
   /** The number of the device's disk at its last start. A wipe increments it. */
   diskNumber: number
-  pen: Pen | undefined
+  writer: DocumentWriter | undefined
 }
 
-export class DocumentWork {
-  private readonly offices: Office[] = []
+export class DocumentWorkload {
+  private readonly clients: ClientState[] = []
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly world: DocumentWorld
@@ -71,24 +71,24 @@ export class DocumentWork {
         skew: { rate, wallOffsetMs: random.between(-5_000, 5_000) },
         disk,
       })
-      const office: Office = { client, disk, diskNumber: 1, pen: undefined }
-      this.offices.push(office)
+      const state: ClientState = { client, disk, diskNumber: 1, writer: undefined }
+      this.clients.push(state)
       client.onStart = () => {
-        const isLost = disk === undefined || disk.number !== office.diskNumber
-        office.diskNumber = disk?.number ?? 1
+        const isLost = disk === undefined || disk.number !== state.diskNumber
+        state.diskNumber = disk?.number ?? 1
         this.world.tell({ kind: 'writer over', by: name, isLost })
-        void this.live(office)
+        void this.live(state)
       }
-      client.life.scheduler.after(rate * Math.max(0, knobs.faultsMs - knobs.documentMs), () => void this.live(office))
+      client.life.scheduler.after(rate * Math.max(0, knobs.faultsMs - knobs.documentMs), () => void this.live(state))
     }
   }
 
   /** One life of a process. */
-  private async live(office: Office): Promise<void> {
-    office.pen = undefined
-    const pen = new Pen(office.client, await this.connected(office.client), this.world)
-    office.pen = pen
-    for (let i = 0; i < workers; i++) void this.work(office, pen)
+  private async live(state: ClientState): Promise<void> {
+    state.writer = undefined
+    const writer = new DocumentWriter(state.client, await this.connected(state.client), this.world)
+    state.writer = writer
+    for (let i = 0; i < workers; i++) void this.work(state, writer)
   }
 
   private async connected(client: ClientProcess): Promise<Client> {
@@ -98,20 +98,20 @@ export class DocumentWork {
         return await client.connect()
       } catch (error) {
         if (!isNitroError(error)) throw error
-        await new Promise<void>((resolve) => void scheduler.after(againMs, resolve))
+        await new Promise<void>((resolve) => void scheduler.after(retryMs, resolve))
       }
     }
   }
 
-  private async work({ disk }: Office, pen: Pen): Promise<void> {
+  private async work({ disk }: ClientState, writer: DocumentWriter): Promise<void> {
     while (!this.isOver) {
-      await this.draw().run(pen)
-      await pen.sleep(this.world.random.between(0, 2 * this.knobs.documentEveryMs))
-      if (disk?.isIdle === true) this.world.tell({ kind: 'device wrote', by: pen.name })
+      await this.pickOperation().run(writer)
+      await writer.sleep(this.world.random.between(0, 2 * this.knobs.documentEveryMs))
+      if (disk?.isIdle === true) this.world.tell({ kind: 'device wrote', by: writer.name })
     }
   }
 
-  private draw(): DocumentOperation {
+  private pickOperation(): DocumentOperation {
     const at = this.world.random.between(0, weightSum)
     return itemAt(documentOperations, at, ({ weight }) => weight) ?? (documentOperations[0] as DocumentOperation)
   }
@@ -121,21 +121,21 @@ export class DocumentWork {
    * clients.
    */
   async settle(): Promise<void> {
-    const { cluster, offices } = this
-    if (offices.length === 0) return
+    const { cluster, clients } = this
+    if (clients.length === 0) return
     this.isOver = true
     const { log, converge, refused } = cluster.watched.documents
-    const notes = new Map<string, LiveDocument>()
+    const handles = new Map<string, LiveDocument>()
     let differences: string[] = []
     const look = async (): Promise<void> => {
       differences = []
-      for (const { client, pen } of offices) {
-        await pen?.closed()
+      for (const { client, writer } of clients) {
+        await writer?.closed()
         for (const name of documentNames) {
-          const note = await pen?.open(name)
-          const difference = note === undefined ? `${name} can't be opened` : converge.difference(note)
+          const handle = await writer?.open(name)
+          const difference = handle === undefined ? `${name} can't be opened` : converge.difference(handle)
           if (difference !== undefined) differences.push(`on ${client.name} ${difference}`)
-          if (note !== undefined) notes.set(`${name} of ${client.name}`, note)
+          if (handle !== undefined) handles.set(`${name} of ${client.name}`, handle)
         }
       }
     }
@@ -145,12 +145,12 @@ export class DocumentWork {
       void look().then(() => (isDone = true))
       await cluster.until(() => isDone, endMs - cluster.time.nowMs)
       if (!isDone) differences.push('a document is not opened')
-      if (differences.length > 0) await cluster.run(againMs)
+      if (differences.length > 0) await cluster.run(retryMs)
     } while (differences.length > 0 && cluster.time.nowMs < endMs && log.whole)
     if (log.whole) for (const what of differences) cluster.violations.add('documents converge', `in the end ${what}`)
     if (differences.length === 0) refused.settled()
     await this.readAll()
-    for (const { pen } of offices) if (pen !== undefined) await cluster.answer(pen.connection.close())
+    for (const { writer } of clients) if (writer !== undefined) await cluster.answer(writer.connection.close())
   }
 
   /** Reads all documents with a new client, and compares them with the log. */
@@ -159,8 +159,8 @@ export class DocumentWork {
     const { log, anchored, once } = cluster.watched.documents
     const { store } = await cluster.answer(this.connected(cluster.guests.client('reader', {})))
     for (const { name, created } of log.live.values()) {
-      const note = await cluster.answer(store.doc(name))
-      const reading = await cluster.answer(note.read())
+      const handle = await cluster.answer(store.doc(name))
+      const reading = await cluster.answer(handle.read())
       once.check(`${name} in the end`, reading)
       anchored.check(name, created, reading)
     }

@@ -11,19 +11,19 @@ import { machineName, plannerWallMs } from '../../checkers/runners/leader-plans.
 import { codeVariable } from '../../checkers/runners/wanted-runs.ts'
 import type { ClientProcess } from '../../client-process.ts'
 import type { Cluster } from '../../cluster.ts'
-import type { GuestTraits } from '../../guests.ts'
-import { System } from './system.ts'
+import type { ProcessTraits } from '../../guests.ts'
+import { OperatingSystem } from './system.ts'
 
 /** Lock processes for a single service: one for the instance that is ending, one for the next, and one for a stray. */
 const lockProcesses = 3
-const againMs = 500
+const retryMs = 500
 const firstPort = 20_000
 
 export class RunnerMachine {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   readonly runner: ClientProcess
-  readonly system: System
+  readonly system: OperatingSystem
   /** The names of all its processes that use the network. */
   readonly names: readonly string[]
   isPlanner = false
@@ -37,7 +37,7 @@ export class RunnerMachine {
   private lastId: string | undefined
 
   /** The first two machines have the label `zone=a`. The runner does not run yet. */
-  constructor(number: number, cluster: Cluster, traits: GuestTraits) {
+  constructor(number: number, cluster: Cluster, traits: ProcessTraits) {
     const name = machineName(number)
     const { guests } = cluster
     const locks = Array.from({ length: lockProcesses }, (_, at) => guests.client(`${name}l${at + 1}`, traits))
@@ -47,7 +47,7 @@ export class RunnerMachine {
     this.labels = { zone: number <= 2 ? 'a' : 'b' }
     this.logger = guests.logger(name)
     this.runner = guests.client(name, traits)
-    this.system = new System(name, cluster, locks)
+    this.system = new OperatingSystem(name, cluster, locks)
     this.names = [name, ...locks.map((one) => one.name)]
     this.runner.kill()
     this.runner.onStart = () => void this.live()
@@ -142,7 +142,7 @@ export class RunnerMachine {
         return await this.runner.connect()
       } catch (error) {
         if (!isNitroError(error)) throw error
-        await this.pause(againMs)
+        await this.pause(retryMs)
       }
     }
   }

@@ -12,7 +12,7 @@ import {
   releasesPrefix,
   wantedKey,
 } from '../../../platform/runner/codec.ts'
-import type { Release, ServicePlace, Wanted } from '../../../platform/runner/codec.ts'
+import type { Release, ServiceId, DesiredState } from '../../../platform/runner/codec.ts'
 import { del, key, put } from '../../../store/index.ts'
 import { machineName } from '../../checkers/runners/leader-plans.ts'
 import { codeVariable } from '../../checkers/runners/wanted-runs.ts'
@@ -21,14 +21,14 @@ import type { Cluster } from '../../cluster.ts'
 import type { SeededRandom } from '../../random.ts'
 import { singleName } from './system.ts'
 
-interface Deployed extends ServicePlace {
+interface DeployedService extends ServiceId {
   readonly kind: Release['kind']
-  readonly first: Wanted
+  readonly first: DesiredState
 }
 
-const usual: Wanted = { release: 0, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
+const usual: DesiredState = { release: 0, instances: 1, running: true, single: false, on: {}, memoryMb: 0 }
 
-export const deployed: readonly Deployed[] = [
+export const deployedServices: readonly DeployedService[] = [
   { namespace: 'default', name: singleName, kind: 'worker', first: { ...usual, single: true } },
   { namespace: 'default', name: 'shop', kind: 'port', first: { ...usual, instances: 2 } },
   { namespace: 'team', name: 'agent', kind: 'port', first: { ...usual, instances: 'each host' } },
@@ -38,7 +38,7 @@ const codes = ['sound', 'sound', 'sound', 'sound', 'sound', 'exits', 'exits', 'u
 /** The other machine of its zone is never drained, so there is always room. */
 const drainable = drainedPrefix + machineName(1)
 
-export class Person {
+export class Deployer {
   private readonly cluster: Cluster
   private readonly process: ClientProcess
   private readonly random: SeededRandom
@@ -53,23 +53,23 @@ export class Person {
 
   /** Runs each service, and then changes something now and then. */
   async work(everyMs: number, isOver: () => boolean): Promise<void> {
-    await this.surely((store) => store.put(`${namespacesPrefix}team`, ''))
-    for (const service of deployed) await this.surely((store) => this.change(store, service, {}, 'sound'))
+    await this.retry((store) => store.put(`${namespacesPrefix}team`, ''))
+    for (const service of deployedServices) await this.retry((store) => this.change(store, service, {}, 'sound'))
     for (;;) {
       await this.pause(this.random.between(0, 2 * everyMs))
       if (isOver()) return
-      await this.tried((store) => this.something(store))
+      await this.attempt((store) => this.randomChange(store))
     }
   }
 
   /** Writes a service's desired state again, unchanged. */
-  again(service: Deployed): Promise<void> {
-    return this.surely((store) => this.change(store, service, {}))
+  again(service: DeployedService): Promise<void> {
+    return this.retry((store) => this.change(store, service, {}))
   }
 
-  private async something(store: Store): Promise<unknown> {
+  private async randomChange(store: Store): Promise<unknown> {
     const { random } = this
-    const service = random.pick(deployed)
+    const service = random.pick(deployedServices)
     const lot = random.between(0, 1)
     if (lot < 0.45) return this.change(store, service, { running: true }, random.pick(codes))
     if (lot < 0.6) return this.change(store, service, { instances: random.pick([1, 2, 3, 'each host'] as const) })
@@ -89,10 +89,15 @@ export class Person {
   }
 
   /** Changes a service's desired state. With `sort`, which is one of `codes`, it also creates a release. */
-  private async change(store: Store, service: Deployed, changes: Partial<Wanted>, sort?: string): Promise<void> {
+  private async change(
+    store: Store,
+    service: DeployedService,
+    changes: Partial<DesiredState>,
+    sort?: string,
+  ): Promise<void> {
     const found = await store.get(wantedKey(service))
     if (found === undefined && sort === undefined) return
-    const before = found?.json<Wanted>() ?? service.first
+    const before = found?.json<DesiredState>() ?? service.first
     const wanted = { ...before, ...changes, release: before.release + (sort === undefined ? 0 : 1) }
     const code = sort && `${sort} ${++this.releases}`
     const release = (env: Release['env']): Uint8Array =>
@@ -108,11 +113,11 @@ export class Person {
       .commit()
   }
 
-  private async surely(act: (store: Store) => Promise<unknown>): Promise<void> {
-    while (!(await this.tried(act))) await this.pause(500)
+  private async retry(act: (store: Store) => Promise<unknown>): Promise<void> {
+    while (!(await this.attempt(act))) await this.pause(500)
   }
 
-  private async tried(act: (store: Store) => Promise<unknown>): Promise<boolean> {
+  private async attempt(act: (store: Store) => Promise<unknown>): Promise<boolean> {
     try {
       this.store ??= (await this.process.connect()).store
       await act(this.store)

@@ -6,7 +6,7 @@
  * start time.
  */
 import { isNitroError } from '../../../../base/index.ts'
-import type { End, Mark, Processes, Start } from '../../../platform/runner/index.ts'
+import type { ExitStatus, ProcessIdentity, Processes, SpawnOptions } from '../../../platform/runner/index.ts'
 import type { RunnerFact } from '../../checkers/runners/facts.ts'
 import { codeVariable, isSound } from '../../checkers/runners/wanted-runs.ts'
 import type { SeenMachine } from '../../checkers/runners/wanted-runs.ts'
@@ -22,20 +22,20 @@ export const singleName = 'ledger'
 const tagVariable = 'NITROSTATE_APP_INSTANCE'
 const lockTtlMs = 10_000
 
-type Exit = Pick<End, 'code' | 'signal'>
+type Exit = Pick<ExitStatus, 'code' | 'signal'>
 const killed: Exit = { code: null, signal: 'SIGKILL' }
 
 interface Process {
-  readonly mark: Mark
+  readonly mark: ProcessIdentity
   readonly group: number
   readonly role: 'program' | 'helper' | 'lock' | 'stranger'
   /** Undefined for a stranger. */
-  readonly start: Start | undefined
+  readonly start: SpawnOptions | undefined
   readonly onEnd: ((exit: Exit) => void)[]
   isReady: boolean
 }
 
-export class System {
+export class OperatingSystem {
   /** Counts reboots, from 1. */
   boot = 1
   private readonly name: string
@@ -98,7 +98,7 @@ export class System {
   }
 
   /** Whether this is a process of a service, and it runs. */
-  runs(mark: Mark): boolean {
+  runs(mark: ProcessIdentity): boolean {
     return this.table.get(mark.pid)?.mark === mark
   }
 
@@ -137,7 +137,7 @@ export class System {
     for (const { pid, start } of marks) if (this.random.chance(0.4)) this.stranger(pid, start)
   }
 
-  private program(start: Start, group?: number): Process {
+  private program(start: SpawnOptions, group?: number): Process {
     const { random } = this
     const one = this.spawn('program', start, group)
     const code = codeOf(start)
@@ -153,7 +153,7 @@ export class System {
   }
 
   /** Simulates `nitrostate lock` with a command that dies with it. */
-  private underLock(start: Start, name: string): Process {
+  private underLock(start: SpawnOptions, name: string): Process {
     const client = this.clients.find(({ running }) => !running)
     if (client === undefined) throw new Error('no more processes can be started')
     const holder = this.spawn('lock', start)
@@ -192,7 +192,12 @@ export class System {
     return [...this.table.values()].find((one) => one.group === group && one.role === 'program')
   }
 
-  private spawn(role: Process['role'], start: Start | undefined, group?: number, as?: Omit<Mark, 'boot'>): Process {
+  private spawn(
+    role: Process['role'],
+    start: SpawnOptions | undefined,
+    group?: number,
+    as?: Omit<ProcessIdentity, 'boot'>,
+  ): Process {
     let pid = as?.pid ?? 2
     while (this.isTaken(pid)) pid++
     const mark = { pid, start: as?.start ?? String(++this.ticks), boot: String(this.boot) }
@@ -236,5 +241,5 @@ export class System {
 
 /** Unrelated processes carry the tag of a service from another runner's directory. */
 const tagOf = ({ start }: Process): string => start?.environment[tagVariable] ?? 'other/default/shop/1/0'
-const codeOf = ({ environment }: Start): string => environment[codeVariable] ?? ''
-const serviceOf = ({ place }: Start): string => `${place.namespace}/${place.name}`
+const codeOf = ({ environment }: SpawnOptions): string => environment[codeVariable] ?? ''
+const serviceOf = ({ place }: SpawnOptions): string => `${place.namespace}/${place.name}`

@@ -4,12 +4,12 @@
  */
 import { hostsPrefix, placedAt, progressKey } from '../../../platform/runner/codec.ts'
 import type { Progress } from '../../../platform/runner/codec.ts'
-import { isGivenUp, unwanted } from '../../checkers/runners/wanted-runs.ts'
+import { isGivenUp, desiredStateMismatch } from '../../checkers/runners/wanted-runs.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import { Supervisor, appTraits } from '../apps.ts'
 import { RunnerMachine } from './machine.ts'
-import { Person, deployed } from './person.ts'
+import { Deployer, deployedServices } from './person.ts'
 
 const personMs = 30_000
 /** Enough for the longest pause between two starts, the lease of a host, and an update of every instance. */
@@ -18,10 +18,10 @@ const lookEveryMs = 500
 /** How many consecutive checks must pass. */
 const steadyLooks = 4
 
-export class RunnerWork {
+export class RunnerWorkload {
   private readonly cluster: Cluster
   private readonly knobs: Knobs
-  private deploying: { readonly person: Person; readonly done: Promise<void> } | undefined
+  private deploying: { readonly person: Deployer; readonly done: Promise<void> } | undefined
 
   constructor(cluster: Cluster, knobs: Knobs) {
     this.cluster = cluster
@@ -36,7 +36,7 @@ export class RunnerWork {
     for (let number = 1; number <= knobs.runners; number++) {
       new RunnerMachine(number, cluster, appTraits(random, knobs, laterNames)).wake()
     }
-    const person = new Person(cluster, cluster.guests.client('person', { extra: laterNames }))
+    const person = new Deployer(cluster, cluster.guests.client('person', { extra: laterNames }))
     this.deploying = { person, done: person.work(knobs.deployEveryMs, isOver) }
   }
 
@@ -52,7 +52,7 @@ export class RunnerWork {
     let wrong: string[] = []
     for (let looks = 0; looks < steadyLooks && history.whole && cluster.time.nowMs < untilMs;) {
       await cluster.run(lookEveryMs)
-      for (const service of deployed.filter((one) => !askedAgain.has(one) && isGivenUp(history, one))) {
+      for (const service of deployedServices.filter((one) => !askedAgain.has(one) && isGivenUp(history, one))) {
         askedAgain.add(service)
         await supervisor.within(deploying.person.again(service), personMs, 'the person who deploys gets no answer')
       }
@@ -61,7 +61,7 @@ export class RunnerWork {
         labels,
         starts: system.starts(),
       }))
-      wrong = deployed.flatMap((service) => unwanted(history, service, machines) ?? [])
+      wrong = deployedServices.flatMap((service) => desiredStateMismatch(history, service, machines) ?? [])
       looks = wrong.length === 0 ? looks + 1 : 0
     }
     for (const what of wrong) cluster.violations.add('what is wanted runs', what)
@@ -72,7 +72,7 @@ export class RunnerWork {
   /** Counts the planners' decisions in the coverage table. */
   private count(): void {
     const { coverage, watched } = this.cluster
-    const progressKeys = new Set(deployed.map(progressKey))
+    const progressKeys = new Set(deployedServices.map(progressKey))
     for (const [revision, { events }] of watched.history.all()) {
       for (const { type, key, value } of events) {
         const from = type === 'delete' ? placedAt(key)?.host : undefined

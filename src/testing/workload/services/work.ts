@@ -7,7 +7,7 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { App } from '../../../platform/service/index.ts'
 import type { AppProcess } from '../../app-process.ts'
 import type { Cluster } from '../../cluster.ts'
-import { restartInTurn } from '../../faults/apps.ts'
+import { rollingRestart } from '../../faults/apps.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../process.ts'
 import { itemAt } from '../../weights.ts'
@@ -29,7 +29,7 @@ const restartMs = 20_000
 const reconnectMs = 3_000
 const weightSum = serviceOperations.reduce((sum, { weight }) => sum + weight, 0)
 
-export class ServiceWork {
+export class ServiceWorkload {
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly world: ServiceWorld
@@ -108,11 +108,11 @@ export class ServiceWork {
       }
       shift.delete(worker)
     }
-    for (let i = 0; i < workers; i++) void each(this.knobs.callEveryMs, () => this.draw().run(caller))
+    for (let i = 0; i < workers; i++) void each(this.knobs.callEveryMs, () => this.pickOperation().run(caller))
     void each(listEveryMs, () => this.list(caller))
   }
 
-  private draw(): (typeof serviceOperations)[number] {
+  private pickOperation(): (typeof serviceOperations)[number] {
     const at = this.world.random.between(0, weightSum)
     return itemAt(serviceOperations, at, ({ weight }) => weight) ?? (serviceOperations[0] as never)
   }
@@ -161,8 +161,8 @@ export class ServiceWork {
     this.isCalm = true
     // Keys that dead instances have claimed may stay blocked for a while.
     for (const keys of this.keys) keys.length = 0
-    const turn = (): Promise<void> => new Promise((resolve) => this.supervisor.outside(0, resolve))
-    const restarts = [...this.instances.values()].map((instances) => restartInTurn(instances, turn))
+    const nextTurn = (): Promise<void> => new Promise((resolve) => this.supervisor.outside(0, resolve))
+    const restarts = [...this.instances.values()].map((instances) => rollingRestart(instances, nextTurn))
     await this.supervisor.within(Promise.all(restarts), restartMs, 'a rolling restart does not end')
     this.supervisor.isOver = true
     const isDone = (): boolean => [...this.busy.values()].every(({ size }) => size === 0)

@@ -5,7 +5,7 @@
 import type { Consumer, Context, Event, From } from '../../../platform/service/index.ts'
 import { put } from '../../../store/index.ts'
 import { effectKey, labelOf } from '../../checkers/streams/facts.ts'
-import type { Handling } from '../../checkers/streams/facts.ts'
+import type { EventDelivery } from '../../checkers/streams/facts.ts'
 import { recorded } from './producers.ts'
 import { takeTime } from './worker.ts'
 import type { StreamName, Worker } from './worker.ts'
@@ -65,16 +65,16 @@ async function handle(worker: Worker, of: Group, { sequence, value }: Event<stri
 }
 
 /** Some effects include an event in another stream. */
-async function writeEffect({ world, streams, source }: Worker, event: Handling, context: Context): Promise<void> {
+async function writeEffect({ world, streams, source }: Worker, event: EventDelivery, context: Context): Promise<void> {
   const effect = context.txn().then(put(effectKey(event), source))
   const options = !world.isCalm && world.random.chance(0.03) ? { timeoutMs: world.random.between(1, 20) } : {}
   if (world.random.chance(0.8)) {
     await effect.commit(options)
     return
   }
-  const wish = { stream: 'ticks', count: 1, key: 'bills', id: undefined } as const
-  await recorded(world, wish, undefined, async ([value = '']) => {
-    const { results } = await effect.then(streams.ticks.appended(value, wish)).commit(options)
+  const request = { stream: 'ticks', count: 1, key: 'bills', id: undefined } as const
+  await recorded(world, request, undefined, async ([value = '']) => {
+    const { results } = await effect.then(streams.ticks.appended(value, request)).commit(options)
     return results[1] as { readonly sequence: number }
   })
 }

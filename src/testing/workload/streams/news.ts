@@ -1,5 +1,5 @@
 /** The simulator's workload for broadcasts between apps, and for the settings that all apps follow. */
-import { patience, takeTime } from './worker.ts'
+import { pickTimeout, takeTime } from './worker.ts'
 import type { StreamOperation, Worker } from './worker.ts'
 
 const topic = 'news'
@@ -38,7 +38,7 @@ export async function followSettings({ app, world }: Worker, name: string): Prom
 const broadcast: StreamOperation = {
   weight: 2,
   async run({ app, world }) {
-    const { delivered, failed } = await app.broadcast(topic, world.fresh(), patience(world))
+    const { delivered, failed } = await app.broadcast(topic, world.fresh(), pickTimeout(world))
     if (delivered > 0) world.hit('notice: delivered')
     if (failed > 0) world.hit('notice: not delivered')
   },
@@ -61,11 +61,11 @@ const rollback: StreamOperation = {
   weight: 0.4,
   async run({ app, world }) {
     const settings = app.settings()
-    const versions = await settings.versions(patience(world))
+    const versions = await settings.versions(pickTimeout(world))
     if (versions.length === 0) return
     await settings.rollback(world.random.pick(versions).version)
     world.hit('settings: rolled back')
   },
 }
 
-export const newsOperations: readonly StreamOperation[] = [broadcast, change, rollback]
+export const broadcastAndSettingsOperations: readonly StreamOperation[] = [broadcast, change, rollback]

@@ -4,11 +4,11 @@
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { put } from '../../../store/index.ts'
 import { labelOf, labelled } from '../../checkers/streams/facts.ts'
-import { patience, streamNames } from './worker.ts'
-import type { StreamName, StreamOperation, StreamWorld, Wish, Worker } from './worker.ts'
+import { pickTimeout, streamNames } from './worker.ts'
+import type { StreamName, StreamOperation, StreamWorld, AppendRequest, Worker } from './worker.ts'
 
 const keys = ['a', 'b', 'c', 'd', undefined] as const
-const wishesMax = 6
+const recentAppendsMax = 6
 
 /** Most values are short. Some fill a small block by themselves. */
 function valueOf({ random }: StreamWorld, label: number): string {
@@ -18,7 +18,7 @@ function valueOf({ random }: StreamWorld, label: number): string {
 /** Records an append from its beginning to its end. Resolves with its sequence. */
 export async function recorded(
   world: StreamWorld,
-  { stream, count, key, id }: Wish,
+  { stream, count, key, id }: AppendRequest,
   source: string | undefined,
   run: (values: readonly string[]) => Promise<{ readonly sequence: number }>,
 ): Promise<number> {
@@ -35,27 +35,29 @@ export async function recorded(
   }
 }
 
-function append({ world, streams, source }: Worker, wish: Wish): Promise<number> {
-  const { stream, key, id } = wish
-  return recorded(world, wish, source, (values) => streams[stream].append(values, { key, id, ...patience(world) }))
+function append({ world, streams, source }: Worker, request: AppendRequest): Promise<number> {
+  const { stream, key, id } = request
+  return recorded(world, request, source, (values) =>
+    streams[stream].append(values, { key, id, ...pickTimeout(world) }),
+  )
 }
 
-function drawWish({ random }: StreamWorld): Wish {
+function pickAppend({ random }: StreamWorld): AppendRequest {
   const stream = random.chance(0.6) ? 'orders' : 'ticks'
   return { stream, count: random.pick([1, 1, 1, 3]), key: random.pick(keys), id: undefined }
 }
 
-const awaited: StreamOperation = { weight: 2, run: (worker) => append(worker, drawWish(worker.world)) }
+const awaited: StreamOperation = { weight: 2, run: (worker) => append(worker, pickAppend(worker.world)) }
 
 /** Appends with one key, a moment apart, so that each is sent while the previous one may be in flight. */
 const unawaited: StreamOperation = {
   weight: 1.5,
   async run(worker) {
     const { world, life } = worker
-    const wish = { ...drawWish(world), count: 1 }
+    const request = { ...pickAppend(world), count: 1 }
     const appends: Promise<unknown>[] = []
     for (let left = 3; left > 0; left--) {
-      appends.push(append(worker, wish).catch(expected))
+      appends.push(append(worker, request).catch(expected))
       if (world.random.chance(0.7)) await new Promise<void>((resolve) => void life.scheduler.after(1, resolve))
     }
     await Promise.all(appends)
@@ -67,11 +69,11 @@ const withId: StreamOperation = {
   weight: 3,
   run(worker) {
     const { world } = worker
-    const { random, wishes } = world
-    if (wishes.length > 0 && random.chance(0.5)) return append(worker, random.pick(wishes))
-    const wish = { ...drawWish(world), id: `id${world.fresh()}` }
-    if (wishes.push(wish) > wishesMax) wishes.shift()
-    return append(worker, wish)
+    const { random, recentAppends } = world
+    if (recentAppends.length > 0 && random.chance(0.5)) return append(worker, random.pick(recentAppends))
+    const request = { ...pickAppend(world), id: `id${world.fresh()}` }
+    if (recentAppends.push(request) > recentAppendsMax) recentAppends.shift()
+    return append(worker, request)
   },
 }
 
@@ -79,11 +81,11 @@ const withId: StreamOperation = {
 const inTransaction: StreamOperation = {
   weight: 1,
   async run({ app, world, streams }) {
-    const wish = { ...drawWish(world), count: 1 }
+    const request = { ...pickAppend(world), count: 1 }
     const { store } = await app.state()
-    await recorded(world, wish, undefined, async ([value = '']) => {
-      const appended = streams[wish.stream].appended(value, { key: wish.key })
-      const done = await store.txn().then(appended, put('streams/last', value)).commit(patience(world))
+    await recorded(world, request, undefined, async ([value = '']) => {
+      const appended = streams[request.stream].appended(value, { key: request.key })
+      const done = await store.txn().then(appended, put('streams/last', value)).commit(pickTimeout(world))
       return done.results[0] as { readonly sequence: number }
     })
     world.hit('stream: appended in a transaction')
@@ -111,7 +113,7 @@ const reading: StreamOperation = {
     const { world, streams, life } = worker
     const { random } = world
     const stream = random.pick(streamNames)
-    const { last } = await streams[stream].status(patience(world))
+    const { last } = await streams[stream].status(pickTimeout(world))
     const from = Math.max(1, Math.ceil(last + 1 - random.between(0, random.pick([5, 5, 60]))))
     if (random.chance(0.6)) return read(worker, stream, { from })
     const enough = new AbortController()

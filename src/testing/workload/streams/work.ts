@@ -8,11 +8,11 @@ import type { AppProcess } from '../../app-process.ts'
 import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import type { Life } from '../../process.ts'
-import { StreamPicture } from '../../reached/stream-picture.ts'
+import { StreamCoverage } from '../../reached/stream-picture.ts'
 import { itemAt } from '../../weights.ts'
 import { Supervisor, appTraits } from '../apps.ts'
 import { consume, groups } from './groups.ts'
-import { followSettings, newsOperations, shownSettings, subscribe } from './news.ts'
+import { followSettings, broadcastAndSettingsOperations, shownSettings, subscribe } from './news.ts'
 import { expected, read, streamOperations } from './producers.ts'
 import { streamNames, streamsOf, takeTime } from './worker.ts'
 import type { StreamOperation, StreamWorld, Worker } from './worker.ts'
@@ -23,10 +23,10 @@ const startAgainMs = 200
 const stepMs = 30_000
 const settingsMs = 10_000
 const lookEveryMs = 100
-const operations = [...streamOperations, ...newsOperations]
+const operations = [...streamOperations, ...broadcastAndSettingsOperations]
 const weightSum = operations.reduce((sum, { weight }) => sum + weight, 0)
 
-export class StreamWork {
+export class StreamWorkload {
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly world: StreamWorld
@@ -44,7 +44,7 @@ export class StreamWork {
     const isCalm = (): boolean => this.isCalm
     this.world = {
       knobs,
-      wishes: [],
+      recentAppends: [],
       random: cluster.random.split('stream work'),
       get isCalm() {
         return isCalm()
@@ -64,7 +64,7 @@ export class StreamWork {
     const { cluster, knobs, apps } = this
     if (knobs.streamApps === 0) return
     const { log } = cluster.watched.streams
-    cluster.checkers.add(log.add(new StreamPicture(log, cluster.coverage)))
+    cluster.checkers.add(log.add(new StreamCoverage(log, cluster.coverage)))
     const random = cluster.random.split('stream apps')
     for (let i = 1; i <= knobs.streamApps; i++) {
       const setUp = (app: App, life: Life): Promise<void> => this.live(process, app, life)
@@ -78,7 +78,7 @@ export class StreamWork {
   }
 
   /** From now on no operation begins, and no handler kills its process. */
-  calm(): void {
+  endFaults(): void {
     this.isCalm = true
   }
 
@@ -104,11 +104,11 @@ export class StreamWork {
     for (;;) {
       await takeTime(worker, 2 * this.knobs.streamEveryMs)
       if (this.isCalm) return
-      await this.draw().run(worker).catch(expected)
+      await this.pickOperation().run(worker).catch(expected)
     }
   }
 
-  private draw(): StreamOperation {
+  private pickOperation(): StreamOperation {
     const at = this.world.random.between(0, weightSum)
     return itemAt(operations, at, ({ weight }) => weight) ?? (operations[0] as never)
   }

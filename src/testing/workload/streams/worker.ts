@@ -18,7 +18,7 @@ export interface StreamWorld {
   /** Whether the faults have ended. Requests then get no short timeouts. */
   readonly isCalm: boolean
   /** The last appends with ids, which any app may make again. */
-  readonly wishes: Wish[]
+  readonly recentAppends: AppendRequest[]
   tell(fact: StreamFact): void
   hit(row: CoverageRow): void
   /** A number that is higher than all before. */
@@ -26,7 +26,7 @@ export interface StreamWorld {
 }
 
 /** The parameters of an append. */
-export interface Wish {
+export interface AppendRequest {
   readonly stream: StreamName
   readonly count: number
   readonly key: string | undefined
@@ -60,7 +60,7 @@ export function streamsOf(app: App, { partitions, retention }: Knobs): Worker['s
 }
 
 /** Picks a timeout. Some are so short that they can expire at any stage of the request. */
-export function patience({ isCalm, random }: StreamWorld): { readonly timeoutMs: number } {
+export function pickTimeout({ isCalm, random }: StreamWorld): { readonly timeoutMs: number } {
   return { timeoutMs: !isCalm && random.chance(0.15) ? random.between(1, 100) : 4_000 }
 }
 

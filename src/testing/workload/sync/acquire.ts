@@ -6,10 +6,10 @@ import { isNitroError } from '../../../../base/index.ts'
 import type { AcquireOptions, Hold } from '../../../api/index.ts'
 import type { AcquireOutcome } from '../../checkers/sync/facts.ts'
 import { ttlsMs } from './hand.ts'
-import type { Hand } from './hand.ts'
+import type { SyncWorker } from './hand.ts'
 
 /** A grant that a client holds. */
-export interface Owned<H extends Hold = Hold> {
+export interface OwnedGrant<H extends Hold = Hold> {
   readonly label: string
   /** Kind and name in the same form as in the log. */
   readonly resource: string
@@ -19,18 +19,18 @@ export interface Owned<H extends Hold = Hold> {
    * Whether a write of this holder may still be in flight. Then the holder must not read and write the counter any
    * more.
    */
-  blind: boolean
+  hasWriteInFlight: boolean
 }
 
 /** Makes an acquisition of a random kind, and reports its outcome. */
 export async function acquire<H extends Hold>(
-  hand: Hand,
+  worker: SyncWorker,
   resource: string,
   ask: (options: AcquireOptions) => Promise<H>,
-): Promise<Owned<H> | undefined> {
-  const { random } = hand.world
+): Promise<OwnedGrant<H> | undefined> {
+  const { random } = worker.world
   const ttlMs = random.pick(ttlsMs)
-  const session = random.chance(0.3) ? await hand.session(ttlMs) : undefined
+  const session = random.chance(0.3) ? await worker.session(ttlMs) : undefined
   const lot = random.between(0, 1)
   const wait = lot < 0.15 ? 0 : lot < 0.4 ? Math.floor(random.between(50, 2_500)) : undefined
   const limits = {
@@ -38,25 +38,25 @@ export async function acquire<H extends Hold>(
     ...(random.chance(0.12) ? { maxHold: Math.floor(random.between(200, 2_500)) } : {}),
     ...(random.chance(0.15) ? { timeoutMs: Math.floor(random.between(30, 600)) } : {}),
   }
-  const cancel = cancelling(hand)
-  const label = hand.label()
-  const client = hand.client.name
-  hand.world.tell({ kind: 'acquire began', client, label, resource })
+  const cancel = cancelling(worker)
+  const label = worker.label()
+  const client = worker.client.name
+  worker.world.tell({ kind: 'acquire began', client, label, resource })
   let outcome: AcquireOutcome
-  let owned: Owned<H> | undefined
+  let owned: OwnedGrant<H> | undefined
   try {
     const hold = await ask({ ttl: ttlMs, label, session, ...limits, ...cancel.options })
-    owned = { label, resource, ttlMs, hold, blind: false }
+    owned = { label, resource, ttlMs, hold, hasWriteInFlight: false }
     outcome = { how: 'granted', token: hold.token }
   } catch (error) {
     outcome = outcomeOf(error, wait)
   }
   cancel.end()
-  hand.world.tell({ kind: 'acquire ended', client, label, outcome })
+  worker.world.tell({ kind: 'acquire ended', client, label, outcome })
   return owned
 }
 
-function cancelling({ world: { random }, life }: Hand): { readonly options: AcquireOptions; end(): void } {
+function cancelling({ world: { random }, life }: SyncWorker): { readonly options: AcquireOptions; end(): void } {
   if (!random.chance(0.2)) return { options: {}, end: () => undefined }
   const controller = new AbortController()
   const timer = life.scheduler.after(random.between(0, random.pick([20, 1_200])), () => controller.abort(enough))

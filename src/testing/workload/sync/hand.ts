@@ -34,11 +34,11 @@ export interface SyncOperation {
   /** How often the operation is chosen, relative to the others. */
   readonly weight: number
   /** Does the operation once. Resolves when it has ended, with or without success. Throws only for bugs in the simulator. */
-  run(hand: Hand): Promise<void>
+  run(worker: SyncWorker): Promise<void>
 }
 
 /** One worker, in one life of its client. */
-export class Hand {
+export class SyncWorker {
   readonly client: ClientProcess
   readonly life: Life
   readonly connection: Client
@@ -83,7 +83,7 @@ export class Hand {
   }
 
   /** Makes a request. Resolves with its answer, or with its error code and whether the request may have been executed. */
-  async attempt<T>(run: () => Promise<T>): Promise<T | Refused> {
+  async attempt<T>(run: () => Promise<T>): Promise<T | RequestFailure> {
     try {
       return await run()
     } catch (error) {
@@ -94,7 +94,7 @@ export class Hand {
 }
 
 /** The result of a failed request. */
-export interface Refused {
+export interface RequestFailure {
   readonly code: ErrorCode
   readonly executed: NitroError['executed']
 }

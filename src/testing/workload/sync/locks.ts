@@ -5,21 +5,21 @@
 import type { Lock } from '../../../api/index.ts'
 import { acquire } from './acquire.ts'
 import type { SyncOperation } from './hand.ts'
-import { keep } from './holding.ts'
-import type { Manner } from './holding.ts'
+import { holdAndRelease } from './holding.ts'
+import type { HoldBehaviour } from './holding.ts'
 
 const names = ['a', 'a', 'b']
 const permits = 2
-const alone: Manner<Lock> = { alone: true, giveBack: (lock, options) => lock.unlock(options) }
-const together: Manner<Lock> = { ...alone, alone: false }
+const alone: HoldBehaviour<Lock> = { alone: true, giveBack: (lock, options) => lock.unlock(options) }
+const together: HoldBehaviour<Lock> = { ...alone, alone: false }
 
 export const lockOperation: SyncOperation = {
   name: 'lock',
   weight: 0.45,
-  async run(hand) {
-    const name = hand.world.random.pick(names)
-    const owned = await acquire(hand, `lock ${name}`, (options) => hand.connection.sync.lock(name, options))
-    if (owned !== undefined) await keep(hand, owned, alone)
+  async run(worker) {
+    const name = worker.world.random.pick(names)
+    const owned = await acquire(worker, `lock ${name}`, (options) => worker.connection.sync.lock(name, options))
+    if (owned !== undefined) await holdAndRelease(worker, owned, alone)
   },
 }
 
@@ -27,13 +27,13 @@ export const lockOperation: SyncOperation = {
 export const readWriteOperation: SyncOperation = {
   name: 'read-write lock',
   weight: 0.2,
-  async run(hand) {
-    const { sync } = hand.connection
-    const isReader = hand.world.random.chance(0.7)
-    const owned = await acquire(hand, 'rwlock a', (options) =>
+  async run(worker) {
+    const { sync } = worker.connection
+    const isReader = worker.world.random.chance(0.7)
+    const owned = await acquire(worker, 'rwlock a', (options) =>
       isReader ? sync.readLock('a', options) : sync.writeLock('a', options),
     )
-    if (owned !== undefined) await keep(hand, owned, isReader ? together : alone)
+    if (owned !== undefined) await holdAndRelease(worker, owned, isReader ? together : alone)
   },
 }
 
@@ -41,11 +41,11 @@ export const readWriteOperation: SyncOperation = {
 export const permitOperation: SyncOperation = {
   name: 'permit',
   weight: 0.1,
-  async run(hand) {
-    const owned = await acquire(hand, 'semaphore a', (options) =>
-      hand.connection.sync.semaphore('a', { ...options, permits }),
+  async run(worker) {
+    const owned = await acquire(worker, 'semaphore a', (options) =>
+      worker.connection.sync.semaphore('a', { ...options, permits }),
     )
-    if (owned !== undefined) await keep(hand, owned, together)
+    if (owned !== undefined) await holdAndRelease(worker, owned, together)
   },
 }
 
@@ -53,8 +53,8 @@ export const permitOperation: SyncOperation = {
 export const leaveOperation: SyncOperation = {
   name: 'leave a session',
   weight: 0.03,
-  async run(hand) {
-    hand.world.coverage.hit('sync: session given up')
-    await hand.leave()
+  async run(worker) {
+    worker.world.coverage.hit('sync: session given up')
+    await worker.leave()
   },
 }

@@ -12,7 +12,7 @@ import type { Cluster } from '../../cluster.ts'
 import type { Knobs } from '../../knobs.ts'
 import { itemAt } from '../../weights.ts'
 import { leadOperation, observeOperation } from './elections.ts'
-import { Hand, ttlsMs } from './hand.ts'
+import { SyncWorker, ttlsMs } from './hand.ts'
 import type { SyncOperation, SyncWorld } from './hand.ts'
 import { leaveOperation, lockOperation, permitOperation, readWriteOperation } from './locks.ts'
 
@@ -29,17 +29,17 @@ const workers = 3
 /** The longest time that a healed cluster may take to answer. */
 const settleMs = 10_000
 
-interface Office {
+interface ClientState {
   readonly client: ClientProcess
   connection: Client | undefined
   /** The number of workers that are not done. */
   busy: number
 }
 
-export class SyncWork {
+export class SyncWorkload {
   /** Whether the faults are over. Then nothing is held for long any more. */
   hurry = false
-  private readonly offices: Office[] = []
+  private readonly clients: ClientState[] = []
   private readonly cluster: Cluster
   private readonly knobs: Knobs
   private readonly world: SyncWorld
@@ -69,7 +69,7 @@ export class SyncWork {
 
   /** The number of workers that are not done. */
   get busy(): number {
-    return this.offices.reduce((sum, { busy }) => sum + busy, 0)
+    return this.clients.reduce((sum, { busy }) => sum + busy, 0)
   }
 
   /** The additional time that the leases of killed clients may take to end. */
@@ -90,27 +90,27 @@ export class SyncWork {
         skew: { rate, wallOffsetMs: random.between(-5_000, 5_000) },
         holderMs: holderBound(knobs.skew, knobs.tickMs),
       })
-      const office: Office = { client, connection: undefined, busy: 0 }
-      this.offices.push(office)
+      const state: ClientState = { client, connection: undefined, busy: 0 }
+      this.clients.push(state)
       client.onStart = () => {
         this.world.coverage.hit('sync: client came back as a stranger')
         this.world.tell({ kind: 'client over', client: client.name })
         for (const one of this.world.observers) {
           if (one.startsWith(`${client.name}.`)) this.world.observers.delete(one)
         }
-        void this.live(office, enough)
+        void this.live(state, enough)
       }
-      office.busy = workers
+      state.busy = workers
       const comesMs = rate * Math.max(0, knobs.faultsMs - knobs.syncMs)
-      client.life.scheduler.after(comesMs, () => void this.live(office, enough))
+      client.life.scheduler.after(comesMs, () => void this.live(state, enough))
     }
   }
 
   /** One life of a client. */
-  private async live(office: Office, enough: () => boolean): Promise<void> {
-    const { client } = office
-    office.busy = workers
-    office.connection = undefined
+  private async live(state: ClientState, enough: () => boolean): Promise<void> {
+    const { client } = state
+    state.busy = workers
+    state.connection = undefined
     const { number, life } = client
     const sleep = (ms: number): Promise<void> => new Promise((resolve) => void life.scheduler.after(ms, resolve))
     let connection: Client | undefined
@@ -122,22 +122,22 @@ export class SyncWork {
         await sleep(50)
       }
     }
-    office.connection = connection
+    state.connection = connection
     const sessions = new Map<number, Session>()
     for (let i = 0; i < workers; i++)
-      void this.work(office, number, new Hand(client, connection, this.world, sessions), enough)
+      void this.work(state, number, new SyncWorker(client, connection, this.world, sessions), enough)
   }
 
-  private async work(office: Office, life: number, hand: Hand, enough: () => boolean): Promise<void> {
+  private async work(state: ClientState, life: number, worker: SyncWorker, enough: () => boolean): Promise<void> {
     for (let last = false; !last;) {
       last = enough()
-      await this.draw().run(hand)
-      await hand.sleep(this.world.random.between(0, 2 * this.knobs.syncEveryMs))
+      await this.pickOperation().run(worker)
+      await worker.sleep(this.world.random.between(0, 2 * this.knobs.syncEveryMs))
     }
-    if (office.client.number === life) office.busy--
+    if (state.client.number === life) state.busy--
   }
 
-  private draw(): SyncOperation {
+  private pickOperation(): SyncOperation {
     const at = this.world.random.between(0, weightSum)
     return itemAt(operations, at, ({ weight }) => weight) ?? lockOperation
   }
@@ -152,7 +152,7 @@ export class SyncWork {
       for (const what of left()) cluster.violations.add('nothing left behind', `nobody wants ${what}, and it is there`)
       for (const what of behind()) cluster.violations.add('elections in order', `in the end ${what}`)
     }
-    for (const { connection } of this.offices) if (connection !== undefined) await cluster.answer(connection.close())
+    for (const { connection } of this.clients) if (connection !== undefined) await cluster.answer(connection.close())
   }
 
   /** The acquisitions that have not ended, as text for messages. */

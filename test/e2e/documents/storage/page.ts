@@ -2,7 +2,7 @@
 import { systemRandom, systemScheduler, text, utf8 } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
 import { openDatabase } from '../../../../src/documents/database/index.ts'
-import type { DatabasePlace } from '../../../../src/documents/database/index.ts'
+import type { DatabaseGlobals } from '../../../../src/documents/database/index.ts'
 import type { DocumentStorage } from '../../../../src/documents/index.ts'
 import { storageCases } from '../../../compliance/document-storage.ts'
 import type { StorageScene } from '../../../compliance/document-storage.ts'
@@ -83,7 +83,7 @@ const ownCases: readonly { readonly name: string; readonly run: () => Promise<vo
     async run() {
       // Without locks, and deaf to the questions of others.
       const deaf = { postMessage: () => undefined, addEventListener: () => undefined, close: () => undefined }
-      const { indexedDB, BroadcastChannel } = globalThis as unknown as Required<DatabasePlace>
+      const { indexedDB, BroadcastChannel } = globalThis as unknown as Required<DatabaseGlobals>
       const Deaf = function Deaf() {
         return deaf
       } as unknown as typeof BroadcastChannel

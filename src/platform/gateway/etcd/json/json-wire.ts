@@ -10,7 +10,7 @@ import {
   rpcCodes,
   RpcError,
   unsentBytesMax,
-  Waiting,
+  CallbackList,
 } from '../../../../../net/grpc/index.ts'
 import type { CallWire, WireHandlers } from '../../../../../net/grpc/index.ts'
 import { JsonSplitter } from './json-splitter.ts'
@@ -22,8 +22,8 @@ const requestMs = 30_000
 
 /** The source of the caller's messages: an `IncomingMessage` or a substitute for it. */
 export interface JsonSource {
-  on(event: 'data', hear: (chunk: Buffer) => void): unknown
-  on(event: 'end', hear: () => void): unknown
+  on(event: 'data', listener: (chunk: Buffer) => void): unknown
+  on(event: 'end', listener: () => void): unknown
   isPaused(): boolean
   pause(): unknown
   resume(): unknown
@@ -34,7 +34,7 @@ export interface JsonSink {
   readonly headersSent: boolean
   readonly writableLength: number
   readonly destroyed: boolean
-  on(event: 'drain' | 'close' | 'error', hear: () => void): unknown
+  on(event: 'drain' | 'close' | 'error', listener: () => void): unknown
   writeHead(status: number, headers: Readonly<Record<string, string>>): unknown
   write(text: string): unknown
   end(text?: string): unknown
@@ -53,7 +53,7 @@ export class JsonWire implements CallWire<string, string> {
   private readonly source: JsonSource
   private readonly sink: JsonSink
   private readonly options: JsonWireOptions
-  private readonly waiting = new Waiting()
+  private readonly waiting = new CallbackList()
   private timer: Timer | undefined
   private isOver = false
 

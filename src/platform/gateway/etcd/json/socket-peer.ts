@@ -18,21 +18,21 @@ export class SocketPeer implements JsonSource, JsonSink {
   constructor(socket: TextSocket) {
     this.socket = socket
     socket.start({
-      message: (message) => this.tell('data', message),
-      drain: () => this.tell('drain'),
+      message: (message) => this.emit('data', message),
+      drain: () => this.emit('drain'),
       close: () => {
         this.destroyed = true
-        this.tell('close')
+        this.emit('close')
       },
     })
   }
 
-  on(event: string, hear: (chunk: Buffer) => void): void {
-    this.listeners.set(event, [...(this.listeners.get(event) ?? []), hear])
+  on(event: string, listener: (chunk: Buffer) => void): void {
+    this.listeners.set(event, [...(this.listeners.get(event) ?? []), listener])
   }
 
-  private tell(event: string, chunk: Buffer = Buffer.alloc(0)): void {
-    for (const hear of this.listeners.get(event) ?? []) hear(chunk)
+  private emit(event: string, chunk: Buffer = Buffer.alloc(0)): void {
+    for (const listener of this.listeners.get(event) ?? []) listener(chunk)
   }
 
   isPaused(): boolean {

@@ -7,7 +7,7 @@ import { LeaderWatch } from './leader-watch.ts'
 import { binaryForm, jsonForm } from './message-form.ts'
 import type { MessageForm } from './message-form.ts'
 import type { Method } from './methods.ts'
-import { WiredCall } from './wired-call.ts'
+import { ServerCall } from './wired-call.ts'
 import type { CallPorts } from './wired-call.ts'
 
 export interface DispatcherOptions extends CallPorts {
@@ -43,7 +43,7 @@ export class Dispatcher {
       // etcd clients abandon a watch on this error, so streams are not refused here. They survive an election or a
       // node's startup.
       if (head.wantsLeader && !isStream && !this.options.hasLeader()) throw refuse('noLeader')
-      const call = new WiredCall(wire, form, method, head, peer, this.options)
+      const call = new ServerCall(wire, form, method, head, peer, this.options)
       if (head.wantsLeader && isStream) this.leaderWatch.add(call)
       call.run()
     } catch (error) {

@@ -6,9 +6,9 @@ import type { Scheduler, Timer } from '../../../../../base/index.ts'
 import type { RpcError } from '../../../../../net/grpc/index.ts'
 import { refuse } from './errors.ts'
 
-const lookEveryMs = 500
+const checkIntervalMs = 500
 /** How many checks in a row must find no leader before streams end. Elections take less time than that. */
-const looksMax = 3
+const failedChecksMax = 3
 
 export interface Endable {
   readonly signal: AbortSignal
@@ -20,7 +20,7 @@ export class LeaderWatch {
   private readonly hasLeader: () => boolean
   private readonly streams = new Set<Endable>()
   private timer: Timer | undefined
-  private looks = 0
+  private failedChecks = 0
 
   constructor({ scheduler, hasLeader }: { readonly scheduler: Scheduler; readonly hasLeader: () => boolean }) {
     this.scheduler = scheduler
@@ -31,15 +31,15 @@ export class LeaderWatch {
   add(stream: Endable): void {
     this.streams.add(stream)
     stream.signal.addEventListener('abort', () => this.streams.delete(stream), { once: true })
-    this.timer ??= this.scheduler.after(lookEveryMs, this.look)
+    this.timer ??= this.scheduler.after(checkIntervalMs, this.check)
   }
 
-  private readonly look = (): void => {
+  private readonly check = (): void => {
     this.timer = undefined
-    this.looks = this.hasLeader() ? 0 : this.looks + 1
-    if (this.looks >= looksMax) for (const stream of this.streams) stream.fail(refuse('noLeader'))
-    if (this.streams.size > 0) this.timer = this.scheduler.after(lookEveryMs, this.look)
-    else this.looks = 0
+    this.failedChecks = this.hasLeader() ? 0 : this.failedChecks + 1
+    if (this.failedChecks >= failedChecksMax) for (const stream of this.streams) stream.fail(refuse('noLeader'))
+    if (this.streams.size > 0) this.timer = this.scheduler.after(checkIntervalMs, this.check)
+    else this.failedChecks = 0
   }
 
   close(): void {

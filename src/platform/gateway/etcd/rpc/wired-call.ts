@@ -23,7 +23,7 @@ export interface CallPorts {
 type Listener = Parameters<DuplexCall<unknown, unknown>['receive']>[0]
 
 /** A call with any types of messages. */
-export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHandlers<In> {
+export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHandlers<In> {
   readonly token: string | undefined
   readonly peer: object
   private readonly wire: CallWire<In, Out>
@@ -41,7 +41,7 @@ export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHan
   private request: unknown
   private requests = 0
   /** Why the call ended; undefined while it is running. */
-  private overReason: RpcError | undefined
+  private endReason: RpcError | undefined
 
   constructor(
     wire: CallWire<In, Out>,
@@ -84,7 +84,7 @@ export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHan
     if (this.controller === undefined) {
       this.watchClose()
       this.controller = new AbortController()
-      if (this.overReason !== undefined) this.controller.abort(this.overReason)
+      if (this.endReason !== undefined) this.controller.abort(this.endReason)
     }
     return this.controller.signal
   }
@@ -169,7 +169,7 @@ export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHan
   }
 
   private complete(): void {
-    if (this.overReason !== undefined) return
+    if (this.endReason !== undefined) return
     this.over(done)
     this.wire.finish(undefined)
   }
@@ -180,13 +180,13 @@ export class WiredCall<In, Out> implements DuplexCall<unknown, unknown>, WireHan
   }
 
   fail(error: RpcError): void {
-    if (this.overReason !== undefined) return
+    if (this.endReason !== undefined) return
     this.over(error)
     this.wire.finish(error)
   }
 
   private over(reason: RpcError): void {
-    this.overReason = reason
+    this.endReason = reason
     this.timer?.cancel()
     this.controller?.abort(reason)
   }

@@ -35,7 +35,7 @@ const growthBytesMax = 14
 const endBytesMax = 12
 
 /** A buffer that is reused for answers that are sent at once; undefined while an answer is in it. */
-let desk: Buffer | undefined = Buffer.allocUnsafeSlow(64 * 1024)
+let sharedBuffer: Buffer | undefined = Buffer.allocUnsafeSlow(64 * 1024)
 
 /**
  * Answers with a page of the store. The next answer reuses the same memory, because separate memory for each long answer would make V8
@@ -52,7 +52,7 @@ export function replyWithPage(
   const headBytes = headerBytes(header)
   const from = 1 + sizeOf(headBytes) + headBytes + length * growthBytesMax
   const size = from + bytes.length + endBytesMax
-  const free = desk
+  const free = sharedBuffer
   const into = free !== undefined && size <= free.length ? free : Buffer.allocUnsafe(size)
   into.set(bytes, from)
   let at = putHeader(into, header, headBytes)
@@ -61,11 +61,11 @@ export function replyWithPage(
     record.next()
     at = moveRecord(into, at, record)
   }
-  desk = undefined
+  sharedBuffer = undefined
   try {
     to.reply(into.subarray(0, putEnd(into, at, more, count)), into === free)
   } finally {
-    desk = free
+    sharedBuffer = free
   }
 }
 

@@ -44,7 +44,7 @@ class AuthRows {
     return [
       this.change('AuthEnable', 'AuthEnableRequest', 'enable', (auth, _request, options) => auth.enable(options)),
       this.change('AuthDisable', 'AuthDisableRequest', 'disable', (auth, _request, options) => auth.disable(options)),
-      this.look('AuthStatus', ['AuthStatusRequest', 'AuthStatusResponse'], 'status', (auth, _request, options) =>
+      this.query('AuthStatus', ['AuthStatusRequest', 'AuthStatusResponse'], 'status', (auth, _request, options) =>
         auth.status(options),
       ),
       unary(
@@ -68,7 +68,7 @@ class AuthRows {
         const noPassword = request.options?.no_password === true
         return auth.userAdd(name, { ...options, ...(noPassword ? { noPassword } : { password }) })
       }),
-      this.look(
+      this.query(
         'UserGet',
         ['AuthUserGetRequest', 'AuthUserGetResponse'],
         'user/get',
@@ -77,9 +77,14 @@ class AuthRows {
           return { roles }
         },
       ),
-      this.look('UserList', ['AuthUserListRequest', 'AuthUserListResponse'], 'user/list', async (auth, _, options) => ({
-        users: await auth.userList(options),
-      })),
+      this.query(
+        'UserList',
+        ['AuthUserListRequest', 'AuthUserListResponse'],
+        'user/list',
+        async (auth, _, options) => ({
+          users: await auth.userList(options),
+        }),
+      ),
       this.change('UserDelete', 'AuthUserDeleteRequest', 'user/delete', (auth, { name }, options) =>
         auth.userDelete(name, options),
       ),
@@ -101,7 +106,7 @@ class AuthRows {
       this.change('RoleAdd', 'AuthRoleAddRequest', 'role/add', (auth, { name }, options) =>
         auth.roleAdd(name, options),
       ),
-      this.look(
+      this.query(
         'RoleGet',
         ['AuthRoleGetRequest', 'AuthRoleGetResponse'],
         'role/get',
@@ -110,9 +115,14 @@ class AuthRows {
           return { perm: permissions.map(permissionOf) }
         },
       ),
-      this.look('RoleList', ['AuthRoleListRequest', 'AuthRoleListResponse'], 'role/list', async (auth, _, options) => ({
-        roles: await auth.roleList(options),
-      })),
+      this.query(
+        'RoleList',
+        ['AuthRoleListRequest', 'AuthRoleListResponse'],
+        'role/list',
+        async (auth, _, options) => ({
+          roles: await auth.roleList(options),
+        }),
+      ),
       this.change('RoleDelete', 'AuthRoleDeleteRequest', 'role/delete', (auth, { role }, options) =>
         auth.roleDelete(role, options),
       ),
@@ -148,7 +158,7 @@ class AuthRows {
   }
 
   /** A method that only reads. */
-  private look<In extends MessageName, Out extends MessageName>(
+  private query<In extends MessageName, Out extends MessageName>(
     name: string,
     names: readonly [In, Out],
     path: string,

@@ -48,15 +48,15 @@ class ElectionService {
     call: CallContext,
   ): Promise<Encodable<'CampaignResponse'>> {
     const queue = new Queue(await this.backend.nodeFor(call), name.slice())
-    const place = await queue.enter(lease, value.slice(), call)
-    const { key, revision, known } = place
+    const waiter = await queue.enter(lease, value.slice(), call)
+    const { key, revision, known } = waiter
     if (known !== undefined && !equalBytes(known.value, value)) {
-      await this.put(queue, known, value, place.lease, call)
+      await this.put(queue, known, value, waiter.lease, call)
     }
-    await queue.turn(place, call)
+    await queue.waitUntilFirst(waiter, call)
     return {
       header: this.backend.header(),
-      leader: { name, key, rev: storeToEtcd(revision), lease: place.lease },
+      leader: { name, key, rev: storeToEtcd(revision), lease: waiter.lease },
     }
   }
 

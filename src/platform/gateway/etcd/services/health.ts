@@ -11,7 +11,7 @@ import type { Method } from '../rpc/methods.ts'
 import type { Encodable } from '../schema/index.ts'
 
 const serving = { yes: 1, no: 2, unknownService: 3 } as const
-const lookEveryMs = 1_000
+const checkIntervalMs = 1_000
 
 export function healthService(backend: Backend): readonly Method[] {
   const answer = (): Encodable<'HealthCheckResponse'> => ({ status: isServing(backend) ? serving.yes : serving.no })
@@ -37,11 +37,11 @@ async function follow(
   answer: () => Encodable<'HealthCheckResponse'>,
 ): Promise<void> {
   const { signal } = call
-  let told: number | undefined
+  let lastSent: number | undefined
   while (!signal.aborted) {
     const { status } = answer()
-    if (status !== told) call.send({ status })
-    told = status
-    await pause(backend.scheduler, lookEveryMs, signal)
+    if (status !== lastSent) call.send({ status })
+    lastSent = status
+    await pause(backend.scheduler, checkIntervalMs, signal)
   }
 }

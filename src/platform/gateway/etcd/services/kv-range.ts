@@ -19,30 +19,30 @@ import type { CallContext } from '../rpc/call.ts'
 import { readWith } from './kv-get.ts'
 
 /** Takes an answer that is one page. The page is a view into memory that is reused after the function returns. */
-export type WholeTaker = (page: RangePage) => void
+export type PageConsumer = (page: RangePage) => void
 
 /** Reads a range of any size. Throws NitroError. */
 export async function readRange(engine: Engine, request: RangeRequest, options: ReadOptions): Promise<RangeResult> {
-  return (await readOrHand(engine, request, options, undefined)) as RangeResult
+  return (await readOrConsume(engine, request, options, undefined)) as RangeResult
 }
 
 /** As {@link readRange}, but an answer of one page, which is the usual case, goes to `whole`, and the promise resolves with undefined. */
-export async function readOrHand(
+export async function readOrConsume(
   engine: Engine,
   request: RangeRequest,
   options: ReadOptions,
-  whole: WholeTaker | undefined,
+  whole: PageConsumer | undefined,
 ): Promise<RangeResult | undefined> {
   let first: RangePage | undefined
   try {
-    first = await pageOrHand(engine, request, options, whole)
+    first = await pageOrConsume(engine, request, options, whole)
   } catch (error) {
     if (!isNitroError(error, 'LimitExceeded')) throw error
     return sorted(await scan(engine, request, options), request)
   }
   if (first === undefined || isWhole(first, request)) return first
   if (!isByKey(request)) return sorted(await scan(engine, request, options), request)
-  return following(engine, request, options, first)
+  return joinPages(engine, request, options, first)
 }
 
 /** Completes the answer of a transaction with all records that it read, whatever their size. Throws NitroError. */
@@ -62,15 +62,15 @@ export async function readWhole(
 }
 
 async function page(engine: Engine, request: RangeRequest, options: ReadOptions): Promise<RangePage> {
-  return (await pageOrHand(engine, request, options, undefined)) as RangePage
+  return (await pageOrConsume(engine, request, options, undefined)) as RangePage
 }
 
 /** Reads a page. If the page is the whole answer, passes it to `whole`, if given, and resolves with undefined. */
-function pageOrHand(
+function pageOrConsume(
   engine: Engine,
   request: RangeRequest,
   options: ReadOptions,
-  whole: WholeTaker | undefined,
+  whole: PageConsumer | undefined,
 ): Promise<RangePage | undefined> {
   const reader = (bytes: Uint8Array, start: number, end: number): RangePage | undefined => {
     const found = RangePage.ofRange(bytes, start, end)
@@ -94,7 +94,7 @@ function isByKey({ sort }: RangeRequest): boolean {
 }
 
 /** Joins the first page and all later pages into one answer. */
-async function following(
+async function joinPages(
   engine: Engine,
   request: RangeRequest,
   options: ReadOptions,
@@ -146,7 +146,7 @@ async function scan(engine: Engine, request: RangeRequest, options: ReadOptions)
   const { start, end, fromKey, revision } = request
   const plain: RangeRequest = { start, end, fromKey, revision }
   const first = await page(engine, plain, options)
-  return first.more ? following(engine, plain, options, first) : first
+  return first.more ? joinPages(engine, plain, options, first) : first
 }
 
 /** Filters, orders and limits all records of a range as the request says. */
@@ -159,7 +159,7 @@ function sorted(all: RangeResult, request: RangeRequest): RangeResult {
       (maxModRevision === 0 || modRevision <= maxModRevision) &&
       (maxCreateRevision === 0 || createRevision <= maxCreateRevision),
   )
-  const compare = comparing(request)
+  const compare = comparatorOf(request)
   // The sort is stable, so records that compare equal stay in key order.
   kept.sort(request.reverse === true ? (a, b) => compare(b, a) : compare)
   const records = kept.slice(0, wanted(request))
@@ -171,7 +171,7 @@ function sorted(all: RangeResult, request: RangeRequest): RangeResult {
   }
 }
 
-function comparing({ sort }: RangeRequest): (a: KvEntry, b: KvEntry) => number {
+function comparatorOf({ sort }: RangeRequest): (a: KvEntry, b: KvEntry) => number {
   switch (sort) {
     case 'version':
       return (a, b) => a.version - b.version

@@ -19,7 +19,7 @@ import { refuse } from '../rpc/errors.ts'
 import { keyRangeOf } from '../node/key-range.ts'
 import { deleteRange } from './kv-delete.ts'
 import { getKey, isGet } from './kv-get.ts'
-import { readOrHand, readRange, readWhole } from './kv-range.ts'
+import { readOrConsume, readRange, readWhole } from './kv-range.ts'
 import {
   deleteOperationOf,
   keyValueOf,
@@ -81,7 +81,7 @@ class KvService {
 
   private async rangeOf(request: Decoded<'RangeRequest'>, call: CallContext): Promise<Encodable<'RangeResponse'>> {
     const consistency = request.serializable ? 'committed' : 'linearizable'
-    const wish = rangeRequestOf(request)
+    const rangeRequest = rangeRequestOf(request)
     const { timeoutMs } = call
     const { engine } = await this.backend.nodeFor(call)
     if (request.serializable) await this.backend.caughtUp()
@@ -92,7 +92,7 @@ class KvService {
       if ((await this.backend.compactRevision(options)) > 0) throw refuse('compacted')
     }
     const whole = call.isJson ? undefined : (page: RangePage): void => this.reply(call, page)
-    const result = await readOrHand(engine, wish, options, whole)
+    const result = await readOrConsume(engine, rangeRequest, options, whole)
     return result === undefined ? {} : rangeResponseOf(result, this.backend.header(result.revision))
   }
 
@@ -118,8 +118,8 @@ class KvService {
     const { timeoutMs } = call
     const { engine } = await this.backend.nodeFor(call)
     if (!op.prevKv) {
-      const { revision, deleted } = await deleteRange(engine, op.range, call, (range, patienceMs) =>
-        this.backend.cutOf(range, patienceMs),
+      const { revision, deleted } = await deleteRange(engine, op.range, call, (range, cutTimeoutMs) =>
+        this.backend.cutOf(range, cutTimeoutMs),
       )
       return { header: this.backend.writeHeader(revision), deleted }
     }

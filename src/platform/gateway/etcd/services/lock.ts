@@ -24,9 +24,9 @@ async function lock(
   call: CallContext,
 ): Promise<Encodable<'LockResponse'>> {
   const queue = new Queue(await backend.nodeFor(call), name.slice())
-  const place = await queue.enter(lease, emptyBytes, call)
-  await queue.turn(place, call)
-  return { header: backend.header(), key: place.key }
+  const waiter = await queue.enter(lease, emptyBytes, call)
+  await queue.waitUntilFirst(waiter, call)
+  return { header: backend.header(), key: waiter.key }
 }
 
 async function unlock(

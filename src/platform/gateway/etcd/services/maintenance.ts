@@ -95,12 +95,15 @@ class MaintenanceService {
   }
 
   /** A hash over all records at a revision. It is the same on every member, even if members keep different amounts of history. */
-  async hashKv({ revision: wish }: Decoded<'HashKVRequest'>, call: CallContext): Promise<Encodable<'HashKVResponse'>> {
+  async hashKv(
+    { revision: requested }: Decoded<'HashKVRequest'>,
+    call: CallContext,
+  ): Promise<Encodable<'HashKVResponse'>> {
     await this.backend.requireRoot(call)
     const { timeoutMs } = call
     const { engine } = await this.backend.nodeFor(call)
     const newest = this.backend.position().revision
-    const revision = wish <= 0 ? newest : etcdToStore(wish)
+    const revision = requested <= 0 ? newest : etcdToStore(requested)
     const options = { consistency: 'committed', timeoutMs } as const
     if (revision > newest) throw refuse('futureRevision')
     const compacted = await this.backend.compactRevision(options)

@@ -22,13 +22,13 @@ export async function observeLeader(
 ): Promise<void> {
   const { engine } = await backend.nodeFor(call)
   const range = prefixRange(prefix)
-  const told = { key: '', mod: 0 }
+  const lastSent = { key: '', mod: 0 }
   for (;;) {
     const { records, revision } = await readRange(engine, { ...range, sort: 'create', limit: 1 }, {})
     const [leader] = records
-    if (leader !== undefined && (leader.modRevision !== told.mod || hexOf(leader.key) !== told.key)) {
-      told.key = hexOf(leader.key)
-      told.mod = leader.modRevision
+    if (leader !== undefined && (leader.modRevision !== lastSent.mod || hexOf(leader.key) !== lastSent.key)) {
+      lastSent.key = hexOf(leader.key)
+      lastSent.mod = leader.modRevision
       call.send({ header: backend.header(leader.modRevision), kv: keyValueOf(leader) })
     }
     await change(engine, range, revision + 1, call, leader)

@@ -4,34 +4,34 @@
  * stay responsive, above all to its peers. Queued messages are not encoded yet, and all watchers of an event share its
  * data.
  */
-import type { SharedTurns } from '../../../../../base/index.ts'
+import type { TurnBudget } from '../../../../../base/index.ts'
 import type { StreamCall } from '../rpc/call.ts'
 
 /** The outgoing messages of one stream. */
-export class Outflow {
+export class SendQueue {
   private readonly call: StreamCall<never>
-  private readonly turns: SharedTurns
+  private readonly budget: TurnBudget
   private readonly waiting: (() => void)[] = []
 
-  constructor(call: StreamCall<never>, turns: SharedTurns) {
+  constructor(call: StreamCall<never>, budget: TurnBudget) {
     this.call = call
-    this.turns = turns
+    this.budget = budget
   }
 
   /** Calls `send` after all earlier entries; immediately if nothing holds it back. */
-  push(tell: () => void): void {
-    this.waiting.push(tell)
+  push(send: () => void): void {
+    this.waiting.push(send)
     if (this.waiting.length === 1) this.flow()
   }
 
   private flow(): void {
-    const { call, turns, waiting } = this
-    let told = 0
-    while (told < waiting.length && !call.isFull && turns.hasTime) waiting[told++]?.()
-    waiting.splice(0, told)
+    const { call, budget, waiting } = this
+    let sent = 0
+    while (sent < waiting.length && !call.isFull && budget.hasTime) waiting[sent++]?.()
+    waiting.splice(0, sent)
     if (waiting.length === 0) return
     const goOn = (): void => this.flow()
     if (call.isFull) call.drained(goOn)
-    else turns.later(goOn)
+    else budget.later(goOn)
   }
 }

@@ -8,7 +8,7 @@ import type { Watcher } from './watcher.ts'
 export interface ProgressRoundOptions {
   readonly watchers: () => Iterable<Watcher>
   /** The newest store revision that was sent on the stream. */
-  readonly told: () => number
+  readonly sentRevision: () => number
   /** The newest revision that the node has applied. */
   readonly newest: () => number
   readonly answer: (revision: number) => void
@@ -38,7 +38,7 @@ export class ProgressRound {
     const asked = [...watchers()].filter(({ reached = 0 }) => reached <= newest())
     this.behind = new Set(asked)
     for (const watcher of asked) watcher.requestProgress()
-    this.look()
+    this.checkComplete()
   }
 
   /** Adds a new watcher to a pending round, because the answer must hold for this watcher, too. */
@@ -49,23 +49,23 @@ export class ProgressRound {
   }
 
   /** Called when a watcher has delivered everything up to a revision. Returns false if the watcher was not asked. */
-  said(watcher: Watcher, revision: number): boolean {
+  reported(watcher: Watcher, revision: number): boolean {
     if (this.behind?.delete(watcher) !== true) return false
     this.reached = Math.min(this.reached, revision)
-    this.look()
+    this.checkComplete()
     return true
   }
 
   /** Called when a watcher has ended. */
   left(watcher: Watcher): void {
-    if (this.behind?.delete(watcher) === true) this.look()
+    if (this.behind?.delete(watcher) === true) this.checkComplete()
   }
 
-  private look(): void {
+  private checkComplete(): void {
     if (this.behind?.size !== 0) return
-    const { newest, told, answer } = this.options
+    const { newest, sentRevision, answer } = this.options
     // Some watchers reported before others sent newer events. A new round lets them report the newer revision, too.
-    if (this.reached < told()) return this.begin()
+    if (this.reached < sentRevision()) return this.begin()
     this.behind = undefined
     answer(Math.min(this.reached, newest()))
   }

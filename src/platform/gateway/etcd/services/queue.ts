@@ -29,7 +29,7 @@ export interface QueuedKey {
 }
 
 /** The answer of a transaction, and the revision after it. */
-export type Answered = TxnAnswer & { readonly revision: number }
+export type TxnOutcome = TxnAnswer & { readonly revision: number }
 
 /** The queue of one name. */
 export class Queue {
@@ -74,18 +74,18 @@ export class Queue {
    * Waits until the key is first in the queue. It then stays first as long as its lease lives. If the caller gives up,
    * a newly created key is removed. Throws RpcError, also if the key is deleted during the wait.
    */
-  async turn(place: QueuedKey, call: CallContext): Promise<void> {
+  async waitUntilFirst(waiter: QueuedKey, call: CallContext): Promise<void> {
     try {
       for (;;) {
-        const before = await this.before(place)
+        const before = await this.before(waiter)
         // Read after `before`, so that a caller that is first in the queue is sure that its own key still exists.
-        const still = await this.first({ start: place.key }, {})
-        if (still?.createRevision !== place.revision) throw refuse('leaseNotFound')
+        const still = await this.first({ start: waiter.key }, {})
+        if (still?.createRevision !== waiter.revision) throw refuse('leaseNotFound')
         if (before === undefined) return
-        await this.deletion([before.key, place.key], before.at + 1, call.signal)
+        await this.deletion([before.key, waiter.key], before.at + 1, call.signal)
       }
     } catch (error) {
-      if (place.known === undefined) await this.leave(place.key, place.revision).catch(() => undefined)
+      if (waiter.known === undefined) await this.leave(waiter.key, waiter.revision).catch(() => undefined)
       throw error
     }
   }
@@ -131,7 +131,7 @@ export class Queue {
   }
 
   /** Deletes a waiter's key if it is still the one that was created at this revision. */
-  async leave(key: Uint8Array, revision: number, timeoutMs?: number): Promise<Answered> {
+  async leave(key: Uint8Array, revision: number, timeoutMs?: number): Promise<TxnOutcome> {
     return this.txn(
       [createdAt(key, revision)],
       [{ kind: 'delete', range: { start: key }, prevKv: false }],
@@ -145,7 +145,7 @@ export class Queue {
     success: readonly Operation[],
     failure: readonly Operation[],
     timeoutMs: number | undefined,
-  ): Promise<Answered> {
+  ): Promise<TxnOutcome> {
     const args = encodeTxnArgs({ conditions, success, failure })
     return decodeTxnResult(await this.node.engine.command('kv', 'txn', args, { timeoutMs }))
   }

@@ -21,7 +21,7 @@ export function secondsOf(ttlMs: number): number {
   return Math.max(1, Math.floor(ttlMs / 1000))
 }
 
-interface Renewed {
+interface Renewal {
   /** The caller's interface through which the store has allowed the renewal. */
   readonly by: Leases
   readonly seconds: number
@@ -32,7 +32,7 @@ interface Renewed {
 export class Renewals {
   private readonly backend: Backend
   /** The last renewal of each lease, oldest first. */
-  private readonly last = new Map<number, Renewed>()
+  private readonly last = new Map<number, Renewal>()
 
   constructor(backend: Backend) {
     this.backend = backend
@@ -57,7 +57,7 @@ export class Renewals {
     }
   }
 
-  private note(id: number, renewed: Renewed, nowMs: number): void {
+  private note(id: number, renewed: Renewal, nowMs: number): void {
     this.last.delete(id)
     if (renewed.untilMs > nowMs) this.last.set(id, renewed)
     for (const [oldest, { untilMs }] of this.last) {

@@ -1,12 +1,12 @@
 /** etcd's Watch service. One stream can carry many watchers. */
-import { SharedTurns } from '../../../../../base/index.ts'
+import { TurnBudget } from '../../../../../base/index.ts'
 import type { Engine } from '../../../../api/index.ts'
 import type { Backend } from '../node/backend.ts'
 import type { DuplexCall } from '../rpc/call.ts'
 import { duplex, service } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
-import { Openings } from './openings.ts'
-import { Outflow } from './outflow.ts'
+import { CreationOrder } from './openings.ts'
+import { SendQueue } from './outflow.ts'
 import { ProgressRound } from './progress-round.ts'
 import type { Decoded, Encodable } from '../schema/index.ts'
 import { Watcher, noWatcher, watchRequestOf } from './watcher.ts'
@@ -19,7 +19,7 @@ export interface WatchOptions {
 }
 
 export function watchService(backend: Backend, { progressMs }: WatchOptions): readonly Method[] {
-  const options = { progressMs, turns: new SharedTurns(backend) }
+  const options = { progressMs, turns: new TurnBudget(backend) }
   return service('etcdserverpb.Watch', [
     duplex('Watch', ['WatchRequest', 'WatchResponse'], ['/v3/watch'], async (call) => {
       const { engine } = await backend.nodeFor(call)
@@ -29,7 +29,7 @@ export function watchService(backend: Backend, { progressMs }: WatchOptions): re
 }
 
 interface StreamOptions extends WatchOptions {
-  readonly turns: SharedTurns
+  readonly turns: TurnBudget
 }
 
 class WatchStream {
@@ -38,24 +38,24 @@ class WatchStream {
   private readonly call: WatchCall
   private readonly options: StreamOptions
   private readonly watchers = new Map<number, Watcher>()
-  private readonly openings: Openings
+  private readonly creationOrder: CreationOrder
   private readonly progress: ProgressRound
   /** Ends the stream with an error. */
   private fail: (error: unknown) => void = () => undefined
   private nextId = 0
   /** The newest store revision that was sent to any watcher of the stream. */
-  private told = 0
+  private sentRevision = 0
 
   constructor(backend: Backend, engine: Engine, call: WatchCall, options: StreamOptions) {
     this.backend = backend
     this.engine = engine
     this.call = call
     this.options = options
-    const outflow = new Outflow(call, options.turns)
-    this.openings = new Openings((tell) => outflow.push(tell))
+    const sendQueue = new SendQueue(call, options.turns)
+    this.creationOrder = new CreationOrder((tell) => sendQueue.push(tell))
     this.progress = new ProgressRound({
       watchers: () => this.watchers.values(),
-      told: () => this.told,
+      sentRevision: () => this.sentRevision,
       newest: () => backend.position().revision,
       answer: (revision) => call.send({ header: this.header(revision), watch_id: noWatcher }),
     })
@@ -98,23 +98,23 @@ class WatchStream {
   private header(storeRevision?: number): Encodable<'ResponseHeader'> {
     if (storeRevision === undefined) return this.backend.header()
     const revision = Math.min(storeRevision, this.backend.position().revision)
-    this.told = Math.max(this.told, revision)
+    this.sentRevision = Math.max(this.sentRevision, revision)
     return this.backend.header(revision)
   }
 
   private create(request: Decoded<'WatchCreateRequest'>): void {
     const { backend, call } = this
-    const wish = watchRequestOf(request, this.options)
-    const id = typeof wish === 'string' ? undefined : this.idFor(request.watch_id)
-    if (id === undefined || typeof wish === 'string') {
-      const cancel_reason = typeof wish === 'string' ? wish : duplicateId
+    const requested = watchRequestOf(request, this.options)
+    const id = typeof requested === 'string' ? undefined : this.idFor(request.watch_id)
+    if (id === undefined || typeof requested === 'string') {
+      const cancel_reason = typeof requested === 'string' ? requested : duplicateId
       const answer = { watch_id: noWatcher, created: true, canceled: true, cancel_reason }
-      return this.openings.next()(() => call.send({ header: backend.header(), ...answer }))
+      return this.creationOrder.next()(() => call.send({ header: backend.header(), ...answer }))
     }
     const watcher = new Watcher(id, request, {
       header: (storeRevision) => this.header(storeRevision),
       call,
-      opening: this.openings.next(),
+      sendInOrder: this.creationOrder.next(),
       progress: (revision) => this.progressed(watcher, revision),
       over: () => this.over(watcher),
       unavailable: (error) => this.fail(error),
@@ -123,14 +123,14 @@ class WatchStream {
     this.progress.joined(watcher)
     // etcd's revision 1 is before the store's first revision, so the store can't report that it was compacted.
     const start = (): void =>
-      watcher.start(this.engine, wish, request.start_revision === 1 ? backend.position().compactRevision : 0)
+      watcher.start(this.engine, requested, request.start_revision === 1 ? backend.position().compactRevision : 0)
     if (backend.isBehind) void backend.caughtUp().then(start)
     else start()
   }
 
   /** The id of a new watcher: the requested id, or undefined if that is taken. If none was requested, the next free id. */
-  private idFor(wish: number): number | undefined {
-    if (wish !== 0) return this.watchers.has(wish) || !Number.isSafeInteger(wish) ? undefined : wish
+  private idFor(requested: number): number | undefined {
+    if (requested !== 0) return this.watchers.has(requested) || !Number.isSafeInteger(requested) ? undefined : requested
     while (this.watchers.has(this.nextId)) this.nextId++
     return this.nextId++
   }
@@ -143,7 +143,7 @@ class WatchStream {
   }
 
   private progressed(watcher: Watcher, revision: number): void {
-    if (this.progress.said(watcher, revision) || !watcher.wantsProgress) return
+    if (this.progress.reported(watcher, revision) || !watcher.wantsProgress) return
     this.call.send({ header: this.header(revision), watch_id: watcher.id })
   }
 

@@ -9,12 +9,12 @@
 import { compareBytes, isNitroError } from '../../../../../base/index.ts'
 import type { DecodedEvent } from '../../../../../execution/codec.ts'
 import type { Engine, WatchDelivery, WatchHandle, WatchRequest } from '../../../../api/index.ts'
-import { printed } from '../../../../../net/grpc/index.ts'
+import { formatRpcError } from '../../../../../net/grpc/index.ts'
 import type { RpcError } from '../../../../../net/grpc/index.ts'
 import type { StreamCall } from '../rpc/call.ts'
 import { rpcErrorOf } from '../rpc/errors.ts'
 import { fragmentsOf } from './fragments.ts'
-import type { Opening } from './openings.ts'
+import type { OrderedSender } from './openings.ts'
 import { keyValueOf } from './kv-requests.ts'
 import { storeToEtcd } from '../schema/revision.ts'
 import type { Decoded, Encodable } from '../schema/index.ts'
@@ -32,7 +32,7 @@ export interface WatcherOptions {
   readonly header: (storeRevision?: number) => Encodable<'ResponseHeader'>
   readonly call: Pick<StreamCall<Encodable<'WatchResponse'>>, 'send'>
   /** All messages of the watch go through it, which keeps the first answers of the stream in order. */
-  readonly opening: Opening
+  readonly sendInOrder: OrderedSender
   /** Called when everything up to a store revision was delivered. */
   readonly progress: (storeRevision: number) => void
   /** Called when the watcher has ended and the caller was told. */
@@ -96,10 +96,10 @@ export class Watcher {
     if (this.isOver || this.isCanceled) return
     this.compactRevision = compactRevision
     this.handle = engine.watch(request, {
-      opened: (revision) => this.inTurn(() => this.opened(revision)),
-      delivered: (delivery) => this.inTurn(() => this.delivered(delivery)),
-      progress: (revision) => this.inTurn(() => this.progressed(revision)),
-      ended: (error) => this.inTurn(() => this.ended(error)),
+      opened: (revision) => this.enqueue(() => this.opened(revision)),
+      delivered: (delivery) => this.enqueue(() => this.delivered(delivery)),
+      progress: (revision) => this.enqueue(() => this.progressed(revision)),
+      ended: (error) => this.enqueue(() => this.ended(error)),
     })
     if (this.isAsked) this.handle.requestProgress()
   }
@@ -110,12 +110,12 @@ export class Watcher {
     this.handle?.requestProgress()
   }
 
-  private inTurn(tell: () => void): void {
+  private enqueue(send: () => void): void {
     this.isAnswered = true
-    this.options.opening(() => {
+    this.options.sendInOrder(() => {
       if (this.isOver) return
       if (this.isCanceled) this.cancel()
-      else tell()
+      else send()
     })
   }
 
@@ -125,7 +125,7 @@ export class Watcher {
     if (this.reached === undefined && !this.isCanceled) {
       this.isCanceled = true
       this.handle?.close()
-      if (!this.isAnswered) this.inTurn(() => undefined)
+      if (!this.isAnswered) this.enqueue(() => undefined)
       return
     }
     this.close()
@@ -189,7 +189,7 @@ export class Watcher {
     if (reason.code === 'unavailable') return this.options.unavailable(reason)
     const created = this.reached === undefined
     // A watcher that never opened is reported as created and canceled in one answer, without an id.
-    const cancel_reason = printed(reason)
+    const cancel_reason = formatRpcError(reason)
     const watch_id = created ? noWatcher : this.id
     call.send({ header: header(), watch_id, canceled: true, cancel_reason, ...(created ? { created } : {}) })
     this.options.over()

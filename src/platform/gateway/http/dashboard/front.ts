@@ -6,39 +6,39 @@ import type { PageRules } from '../../../../../net/index.ts'
 import type { UpgradeHandler } from '../../../../../net/node.ts'
 import type { DashboardSettings } from '../../../../api/index.ts'
 import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
-import type { HttpDoor } from '../../../service/gateway.ts'
+import type { HttpListener } from '../../../service/gateway.ts'
 import { isNavigation, refuse, responseOn } from '../sites/visit.ts'
 import { policy, sendFile } from './files.ts'
-import type { Links } from './links.ts'
-import type { Runners } from './runners.ts'
+import type { LinkProxy } from './links.ts'
+import type { RunnerProxy } from './runners.ts'
 
 /** Returns a service's endpoints or a namespace's request counts, for a JSON response. Rejects if access is denied. */
-export type Insight = (
+export type ServiceInfoQuery = (
   what: 'endpoints' | 'traffic',
   query: URLSearchParams,
   token: string | undefined,
 ) => Promise<object>
 
-export interface DashboardFrontOptions {
+export interface DashboardRouterOptions {
   readonly pages: PageRules
   /** The directory with the dashboard's static files. */
   readonly folder: string
   readonly settings: () => DashboardSettings
-  readonly links: Links
-  readonly insight: Insight
-  readonly runners: () => Runners
+  readonly links: LinkProxy
+  readonly serviceInfo: ServiceInfoQuery
+  readonly runners: () => RunnerProxy
   /** Calls apps only. A website served here would share the dashboard's origin and could read its token. */
-  readonly door: Pick<HttpDoor, 'http'>
+  readonly callListener: Pick<HttpListener, 'http'>
   /** Tracks a request until its response has ended. */
   readonly begin: (request: IncomingMessage, response: ServerResponse) => void
 }
 
 const callPrefix = '/call'
 
-export class DashboardFront {
-  private readonly options: DashboardFrontOptions
+export class DashboardRouter {
+  private readonly options: DashboardRouterOptions
 
-  constructor(options: DashboardFrontOptions) {
+  constructor(options: DashboardRouterOptions) {
     this.options = options
   }
 
@@ -49,11 +49,11 @@ export class DashboardFront {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { door, folder, settings, runners, insight } = this.options
+    const { callListener, folder, settings, runners, serviceInfo } = this.options
     const { path, query } = pathAndQuery(request.url ?? '/')
     // A link from another site, as in an alert, may open the dashboard. That site cannot read the content.
-    this.mustNotBeForeign(request, path === '/' && isNavigation(request))
-    if (takeCallPrefix(request)) return door.http(request, response)
+    this.checkOrigin(request, path === '/' && isNavigation(request))
+    if (takeCallPrefix(request)) return callListener.http(request, response)
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       const message = `this is the dashboard: its files are read by GET, and services are called below ${callPrefix}/`
       throw new HttpError('InvalidArgument', { code: 'unimplemented', status: 405 }, message, { allow: 'GET, HEAD' })
@@ -62,8 +62,8 @@ export class DashboardFront {
     if (path === linkPath) throw new NitroError('InvalidArgument', 'a link is a WebSocket: does a proxy drop Upgrade?')
     if (path === '/v1/logs') return runners().answer('logs', request, response)
     if (path === '/v1/stats') return runners().answer('stats', request, response)
-    const ask = (what: Parameters<Insight>[0]): ReturnType<Insight> =>
-      insight(what, new URLSearchParams(query), tokenOf(headerOf(request, 'authorization')))
+    const ask = (what: Parameters<ServiceInfoQuery>[0]): ReturnType<ServiceInfoQuery> =>
+      serviceInfo(what, new URLSearchParams(query), tokenOf(headerOf(request, 'authorization')))
     if (path === '/v1/endpoints') sendJson(response, await ask('endpoints'))
     else if (path === '/v1/traffic') sendJson(response, await ask('traffic'))
     else if (path === '/settings.json') sendJson(response, settings())
@@ -73,7 +73,7 @@ export class DashboardFront {
   readonly upgrade: UpgradeHandler = (request, socket, head, next) => {
     const take = async (): Promise<void> => {
       const { path } = pathAndQuery(request.url ?? '/')
-      this.mustNotBeForeign(request, false)
+      this.checkOrigin(request, false)
       if (takeCallPrefix(request)) return next()
       if (path !== linkPath) throw noWebSocket()
       await this.options.links.take(request, socket, head)
@@ -83,7 +83,7 @@ export class DashboardFront {
     })
   }
 
-  private mustNotBeForeign(request: IncomingMessage, mayBeLinked: boolean): void {
+  private checkOrigin(request: IncomingMessage, mayBeLinked: boolean): void {
     const header = (name: string): string | undefined => headerOf(request, name)
     const verdict = judgePage(this.options.pages, { header, isEncrypted: isEncrypted(request) })
     if (verdict.passes || (mayBeLinked && verdict.rule === 'Sec-Fetch-Site')) return

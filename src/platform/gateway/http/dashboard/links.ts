@@ -7,14 +7,14 @@ import type { Socket } from 'node:net'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import type { Timer } from '../../../../../base/index.ts'
 import type { Encryption } from '../../../../../net/index.ts'
-import { askForLink, joinLink, refuseLink, webSocketKey } from '../../../../../net/sockets/ws-pass.ts'
-import type { PassOnOptions } from '../../../../../net/sockets/ws-pass.ts'
+import { dialUpstream, pipeLink, refuseLink, webSocketKey } from '../../../../../net/sockets/ws-pass.ts'
+import type { ProxyLinkOptions } from '../../../../../net/sockets/ws-pass.ts'
 import { HttpError, pathAndQuery } from '../../../service/gateway.ts'
 import type { GatewayPorts } from '../known/ports.ts'
-import { Members } from './members.ts'
-import { visitorOf } from './visitor.ts'
+import { MemberCache } from './members.ts'
+import { remoteAddressOf } from './visitor.ts'
 
-export interface LinksOptions extends GatewayPorts {
+export interface LinkProxyOptions extends GatewayPorts {
   /** The TLS settings of the gateway's identity. */
   readonly encryption: Encryption | undefined
   readonly linksMax: number
@@ -34,16 +34,16 @@ const keepAliveMs = 30_000
 /** At the limit, an address is still entitled to `linksMax / shares` links. */
 const shares = 10
 
-export class Links {
-  private readonly options: LinksOptions
-  private readonly members: Members
+export class LinkProxy {
+  private readonly options: LinkProxyOptions
+  private readonly members: MemberCache
   /** The sockets to members, each with its browser's address, oldest first. `opening` counts the pending dials. */
   private readonly open = new Map<Socket, string>()
   private opening = 0
 
-  constructor(options: LinksOptions) {
+  constructor(options: LinkProxyOptions) {
     this.options = options
-    this.members = new Members(options)
+    this.members = new MemberCache(options)
   }
 
   get count(): number {
@@ -77,13 +77,13 @@ export class Links {
   }
 
   private async join(
-    { request, page, head, key }: Asked,
+    { request, page, head, key }: LinkRequest,
     addresses: readonly string[] | undefined,
   ): Promise<undefined> {
     const { scheduler, encryption, linksMax, isReadOnly, isBehindProxy, watch } = this.options
     if (page.destroyed) throw gone()
     if (addresses === undefined) throw new NitroError('Unavailable', 'the gateway does not know the members')
-    const passed = { ...visitorOf(request, isBehindProxy), isReadOnly }
+    const passed = { ...remoteAddressOf(request, isBehindProxy), isReadOnly }
     if (this.count >= linksMax && !this.makeRoomFor(passed.from))
       throw new NitroError('Overloaded', `the gateway already proxies ${linksMax} links`)
     this.opening++
@@ -101,7 +101,7 @@ export class Links {
     }
     // The two ends monitor each other. TCP keep-alive covers the case that both disappear.
     for (const socket of [page, node]) watch(socket.setKeepAlive(true, keepAliveMs))
-    joinLink(page, node, key, head)
+    pipeLink(page, node, key, head)
     return undefined
   }
 
@@ -121,7 +121,7 @@ export class Links {
   }
 }
 
-interface Asked {
+interface LinkRequest {
   readonly request: IncomingMessage
   readonly page: Socket
   readonly head: Buffer
@@ -129,7 +129,7 @@ interface Asked {
 }
 
 /** Returns the socket of the first member that accepts. If all fail, rejects with the error of the first address. */
-function firstOf(addresses: readonly string[], options: PassOnOptions): Promise<Socket> {
+function firstOf(addresses: readonly string[], options: ProxyLinkOptions): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const race = new AbortController()
     const errors: unknown[] = []
@@ -151,7 +151,7 @@ function firstOf(addresses: readonly string[], options: PassOnOptions): Promise<
       if (address === undefined || race.signal.aborted) return
       const at = started++
       if (started < addresses.length) stagger = options.scheduler.after(staggerMs, next)
-      askForLink(address, { ...options, signal: race.signal }).then(won, (error: unknown) => {
+      dialUpstream(address, { ...options, signal: race.signal }).then(won, (error: unknown) => {
         errors[at] = error
         if (++failed === addresses.length) reject(errors[0])
         else next()

@@ -9,14 +9,14 @@ import type { GatewayPorts } from '../known/ports.ts'
 /** The minimum time between two reads of the table. */
 const freshMs = 500
 /** How long a new connection waits for a refresh. The browser client gives up after two seconds. */
-const patienceMs = 250
+const refreshWaitMs = 250
 const timeoutMs = 1_000
 
-export class Members {
+export class MemberCache {
   private readonly ports: GatewayPorts
   private table: readonly MemberInfo[] | undefined
   private askedMs = -Infinity
-  private asking: Promise<void> | undefined
+  private refreshing: Promise<void> | undefined
 
   constructor(ports: GatewayPorts) {
     this.ports = ports
@@ -29,7 +29,7 @@ export class Members {
    */
   async addressesOf(name: string | undefined): Promise<readonly string[] | undefined> {
     const { client, scheduler } = this.ports
-    await atMost(scheduler, this.table === undefined ? timeoutMs : patienceMs, this.refresh())
+    await atMost(scheduler, this.table === undefined ? timeoutMs : refreshWaitMs, this.refresh())
     const { table } = this
     if (name !== undefined) return table?.filter((one) => one.name === name).map(({ address }) => address)
     // A gateway without an identity may not read the table while authentication is enabled. Fall back to the node that
@@ -41,16 +41,16 @@ export class Members {
 
   private refresh(): Promise<void> {
     const { client, clock } = this.ports
-    if (this.asking !== undefined || clock.monotonicMs() - this.askedMs < freshMs)
-      return this.asking ?? Promise.resolve()
+    if (this.refreshing !== undefined || clock.monotonicMs() - this.askedMs < freshMs)
+      return this.refreshing ?? Promise.resolve()
     this.askedMs = clock.monotonicMs()
-    this.asking = client.admin
+    this.refreshing = client.admin
       .members({ timeoutMs })
       .then((table) => {
         this.table = table
       }, ignore)
-      .finally(() => (this.asking = undefined))
-    return this.asking
+      .finally(() => (this.refreshing = undefined))
+    return this.refreshing
   }
 }
 

@@ -6,29 +6,29 @@ import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import type { DashboardLogs, DashboardSilence, DashboardStats } from '../../../../api/index.ts'
-import { askLogs, askStats } from '../../../runner/asking.ts'
-import type { Asker, Silence } from '../../../runner/asking.ts'
-import { logsKey, noReader } from '../../../runner/codec.ts'
-import type { LogsQuestion, ServicePlace } from '../../../runner/codec.ts'
+import { fetchLogs, fetchStats } from '../../../runner/asking.ts'
+import type { RunnerClient, RunnerFailure } from '../../../runner/asking.ts'
+import { logsKey, logsDenied } from '../../../runner/codec.ts'
+import type { LogsQuery, ServiceId } from '../../../runner/codec.ts'
 import { headerOf, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
-import { withLoginAsked } from '../known/callers.ts'
+import { withLoginHint } from '../known/callers.ts'
 import { isName } from '../known/namespace.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 import { Relays } from '../sites/relays.ts'
-import { visitorOf } from './visitor.ts'
+import { remoteAddressOf } from './visitor.ts'
 
 const timeoutMs = 3_000
-const tailUsual = 100
+const defaultTail = 100
 const tailMax = 1_000
 /** Limits concurrent queries, because each buffers a batch of lines from every runner. */
-const questionsMax = 64
+const queriesMax = 64
 const refusals: ReadonlySet<string> = new Set(['PermissionDenied', 'UserEmpty', 'InvalidAuthToken'])
 
-export class Runners {
+export class RunnerProxy {
   private readonly ports: GatewayPorts
   private readonly relays: Relays
   private readonly ending: AbortSignal
-  private questions = 0
+  private queries = 0
 
   /** Aborting `ending` stops all log streams. */
   constructor(ports: GatewayPorts, ending: AbortSignal) {
@@ -43,20 +43,20 @@ export class Runners {
     const place = { namespace: nameIn(query, 'namespace'), name: nameIn(query, 'name') }
     // A HEAD response has no body, so it would follow the log forever without sending anything.
     if (request.method === 'HEAD') query.delete('follow')
-    if (this.questions >= questionsMax) {
-      throw new NitroError('Overloaded', `the gateway already forwards ${questionsMax} queries to runners`)
+    if (this.queries >= queriesMax) {
+      throw new NitroError('Overloaded', `the gateway already forwards ${queriesMax} queries to runners`)
     }
-    this.questions++
+    this.queries++
     try {
-      if (visitorOf(request, false).isPublic) await this.mustBeGuarded(place)
+      if (remoteAddressOf(request, false).isPublic) await this.requireAuthEnabled(place)
       const token = tokenOf(headerOf(request, 'authorization'))
       await this.mustBeReader(token, place)
-      const asker = await this.askerFor(token)
+      const asker = await this.clientFor(token)
       await (what === 'logs' ? this.logs(asker, questionOf(place, query), response) : stats(asker, place, response))
     } catch (error) {
-      throw withLoginAsked(asNitroError(error))
+      throw withLoginHint(asNitroError(error))
     } finally {
-      this.questions--
+      this.queries--
     }
   }
 
@@ -64,7 +64,7 @@ export class Runners {
    * Refuses remote callers while authentication is disabled, as members do for links. The anonymous user may read logs
    * only in that state, which is how it is detected.
    */
-  private async mustBeGuarded(place: ServicePlace): Promise<void> {
+  private async requireAuthEnabled(place: ServiceId): Promise<void> {
     if (!(await this.ports.client.auth.allows('', 'read', logsKey(place), { timeoutMs }))) return
     throw new NitroError('PermissionDenied', 'the dashboard serves other machines only while permissions are in force')
   }
@@ -73,25 +73,25 @@ export class Runners {
    * Checks read access here too, because a runner that is down cannot refuse. Otherwise any caller could learn of the
    * outage and wait for the runner forever.
    */
-  private async mustBeReader(token: string | undefined, place: ServicePlace): Promise<void> {
+  private async mustBeReader(token: string | undefined, place: ServiceId): Promise<void> {
     const { auth, identity } = this.ports.client
-    const stranger = identity === undefined ? '' : 'public'
-    const user = token === undefined ? stranger : (await auth.who(token, { timeoutMs })).user
-    if (!(await auth.allows(user, 'read', logsKey(place), { timeoutMs }))) throw noReader(user, place)
+    const anonymousUser = identity === undefined ? '' : 'public'
+    const user = token === undefined ? anonymousUser : (await auth.who(token, { timeoutMs })).user
+    if (!(await auth.allows(user, 'read', logsKey(place), { timeoutMs }))) throw logsDenied(user, place)
   }
 
   /**
    * The runners check permissions again, also while streaming. As for every call, they check the caller's token or
    * `public`, never the gateway's user.
    */
-  private async askerFor(token: string | undefined): Promise<Asker> {
+  private async clientFor(token: string | undefined): Promise<RunnerClient> {
     const { client } = this.ports
-    const stranger = client.identity === undefined ? {} : { 'nitrostate-user': 'public' }
-    const headers = token === undefined ? stranger : { authorization: `Bearer ${token}` }
+    const anonymousUser = client.identity === undefined ? {} : { 'nitrostate-user': 'public' }
+    const headers = token === undefined ? anonymousUser : { authorization: `Bearer ${token}` }
     return { app: await this.relays.runners(timeoutMs), store: client.store, timeoutMs, headers }
   }
 
-  private async logs(asker: Asker, question: LogsQuestion, response: ServerResponse): Promise<void> {
+  private async logs(asker: RunnerClient, question: LogsQuery, response: ServerResponse): Promise<void> {
     const { clock, scheduler } = this.ports
     const stop = new AbortController()
     const { signal } = stop
@@ -109,16 +109,16 @@ export class Runners {
     const take = async (lines: Extract<DashboardLogs, { lines: unknown }>['lines']): Promise<void> => {
       if (!send({ lines })) await once(response, 'drain', { signal })
     }
-    const silent = (one: Silence): void => void send({ silent: silenceOf(one) })
+    const silent = (one: RunnerFailure): void => void send({ silent: silenceOf(one) })
     // Heartbeats for a quiet service: proxies close idle responses, and the dashboard needs to know that the stream is
     // alive.
     const beat = (): void => {
       if (response.writableLength === 0) send({ lines: [] })
-      timer = scheduler.after(beatMs, beat)
+      timer = scheduler.after(heartbeatMs, beat)
     }
     let timer = scheduler.after(timeoutMs, beat)
     try {
-      await askLogs({ ...asker, clock, scheduler, signal, take, silent }, question)
+      await fetchLogs({ ...asker, clock, scheduler, signal, take, silent }, question)
     } catch (thrown) {
       if (!response.headersSent && !signal.aborted) throw thrown
       const { code, message } = asNitroError(thrown)
@@ -136,18 +136,18 @@ export class Runners {
   }
 }
 
-const beatMs = 15_000
+const heartbeatMs = 15_000
 const noStore = { 'cache-control': 'no-store' }
 
-async function stats(asker: Asker, place: ServicePlace, response: ServerResponse): Promise<void> {
-  const asked = await askStats(asker, place)
+async function stats(asker: RunnerClient, place: ServiceId, response: ServerResponse): Promise<void> {
+  const asked = await fetchStats(asker, place)
   const refusal = asked.silent.map(({ error }) => asNitroError(error)).find(({ code }) => refusals.has(code))
   if (refusal !== undefined) throw refusal
   const answer: DashboardStats = { stats: asked.stats, silent: asked.silent.map(silenceOf) }
   response.writeHead(200, { 'content-type': 'application/json', ...noStore }).end(`${JSON.stringify(answer)}\n`)
 }
 
-function silenceOf({ host, error }: Silence): DashboardSilence {
+function silenceOf({ host, error }: RunnerFailure): DashboardSilence {
   const { code, message } = asNitroError(error)
   return { host, message: code === 'ServiceNotFound' ? 'its runner is gone' : message }
 }
@@ -161,13 +161,13 @@ function nameIn(query: URLSearchParams, field: 'namespace' | 'name'): string {
   )
 }
 
-function questionOf(place: ServicePlace, query: URLSearchParams): LogsQuestion {
+function questionOf(place: ServiceId, query: URLSearchParams): LogsQuery {
   const count = (field: string, max = Number.MAX_SAFE_INTEGER): number | undefined => {
     const text = query.get(field)
     if (text === null) return undefined
     if (/^\d+$/.test(text) && Number(text) <= max) return Number(text)
     throw new NitroError('InvalidArgument', `${field} must be a whole number from 0 to ${max}`)
   }
-  const [tail = tailUsual, since, instance] = [count('tail', tailMax), count('since'), count('instance')]
+  const [tail = defaultTail, since, instance] = [count('tail', tailMax), count('since'), count('instance')]
   return { ...place, tail, since, instance, follow: query.has('follow') && query.get('follow') !== 'false' }
 }

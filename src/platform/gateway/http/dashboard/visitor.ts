@@ -11,11 +11,11 @@ const unknown = '0.0.0.0'
  * A proxy appends its caller's address to `X-Forwarded-For`; earlier entries are caller-supplied. A claim to be on
  * another machine is always trusted, because it only reduces access.
  */
-export function visitorOf(request: IncomingMessage, isBehindProxy: boolean): Pick<Passed, 'from' | 'isPublic'> {
+export function remoteAddressOf(request: IncomingMessage, isBehindProxy: boolean): Pick<Passed, 'from' | 'isPublic'> {
   const seen = addressIn(request.socket.remoteAddress ?? '')
   const last = headerOf(request, 'x-forwarded-for')?.split(',').at(-1)
-  const said = last === undefined ? seen : addressIn(last.trim())
-  return { from: isBehindProxy ? said : seen, isPublic: !isLoopback(seen) || !isLoopback(said) }
+  const claimed = last === undefined ? seen : addressIn(last.trim())
+  return { from: isBehindProxy ? claimed : seen, isPublic: !isLoopback(seen) || !isLoopback(claimed) }
 }
 
 /** Without the zone that an IPv6 address may have. */

@@ -4,8 +4,8 @@
  * its token's user, or as `public` without a token, never as the gateway.
  */
 import { NitroError, isNitroError } from '../../../../../base/index.ts'
-import { createRights, servicePrefix } from '../../../service/gateway.ts'
-import type { Rights, Shown, Soon } from '../../../service/gateway.ts'
+import { createAuthorizer, servicePrefix } from '../../../service/gateway.ts'
+import type { Authorizer, CallerCredentials, MaybePromise } from '../../../service/gateway.ts'
 import type { GatewayPorts } from './ports.ts'
 
 const publicUser = 'public'
@@ -15,21 +15,21 @@ export class Callers {
   /**
    * The user for calls without a token. Undefined if the gateway has no identity: such calls are then anonymous too.
    */
-  readonly stranger: string | undefined
-  private readonly calling: Rights
-  private readonly finding: Rights
+  readonly anonymousUser: string | undefined
+  private readonly calling: Authorizer
+  private readonly finding: Authorizer
 
   constructor({ client, clock, logger }: GatewayPorts, namespace: string) {
     const user = client.identity?.user
     const options = { auth: client.auth, clock, logger, namespace, user, answersMax }
-    this.stranger = user === undefined ? undefined : publicUser
-    this.calling = createRights(options)
+    this.anonymousUser = user === undefined ? undefined : publicUser
+    this.calling = createAuthorizer(options)
     // Granting permission to call a service also grants permission to discover it.
-    this.finding = createRights({ ...options, keyOf: servicePrefix })
+    this.finding = createAuthorizer({ ...options, keyOf: servicePrefix })
   }
 
   /** Returns the caller's user if it may call the endpoint. Otherwise throws or rejects. */
-  admit(token: string | undefined, service: string, endpoint: string): Soon<string | undefined> {
+  admit(token: string | undefined, service: string, endpoint: string): MaybePromise<string | undefined> {
     return this.calling.admit(this.shown(token), service, endpoint)
   }
 
@@ -44,9 +44,11 @@ export class Callers {
     }
   }
 
-  private shown(token: string | undefined): Shown {
+  private shown(token: string | undefined): CallerCredentials {
     if (token !== undefined) return { token, remote: '' }
-    return this.stranger === undefined ? { remote: '' } : { isOwn: true, onBehalfOf: this.stranger, remote: '' }
+    return this.anonymousUser === undefined
+      ? { remote: '' }
+      : { isOwn: true, onBehalfOf: this.anonymousUser, remote: '' }
   }
 }
 
@@ -69,7 +71,7 @@ export async function isGranted(ask: () => unknown): Promise<boolean> {
 }
 
 /** Turns a `PermissionDenied` for the user `public` into a request to log in. Returns other errors unchanged. */
-export function withLoginAsked(error: NitroError): NitroError {
+export function withLoginHint(error: NitroError): NitroError {
   if (error.code !== 'PermissionDenied' || error.details['user'] !== publicUser) return error
   const message = `log in with Authorization: Bearer TOKEN; without that you are the user public, and ${error.message}`
   return new NitroError('UserEmpty', message, { details: error.details })

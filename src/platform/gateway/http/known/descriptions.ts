@@ -4,15 +4,15 @@
  */
 import { NitroError } from '../../../../../base/index.ts'
 import { describeEndpoint } from '../../../service/gateway.ts'
-import type { App, Description, EndpointDescription, Soon } from '../../../service/gateway.ts'
+import type { App, Description, EndpointDescription, MaybePromise } from '../../../service/gateway.ts'
 
 /** Calls wait for the description, so a hung instance must not block them for long. */
-const askMs = 3_000
+const describeTimeoutMs = 3_000
 
-interface Kept {
+interface CacheEntry {
   description: Description | undefined
   endpoints: ReadonlyMap<string, EndpointDescription>
-  asking: Promise<Description> | undefined
+  pending: Promise<Description> | undefined
   /** Counts changes of the instances. */
   changes: number
   /** The value of `changes` when the description was requested. */
@@ -22,7 +22,7 @@ interface Kept {
 export class Descriptions {
   private readonly app: Pick<App, 'call'>
   private readonly renewed: () => void
-  private readonly byService = new Map<string, Kept>()
+  private readonly byService = new Map<string, CacheEntry>()
 
   constructor(app: Pick<App, 'call'>, renewed: () => void) {
     this.app = app
@@ -30,14 +30,14 @@ export class Descriptions {
   }
 
   /** If the service does not answer, returns its previous description, or rejects if there is none. */
-  of(service: string): Soon<Description> {
-    let kept = this.byService.get(service)
-    if (kept === undefined) {
-      kept = { description: undefined, endpoints: new Map(), asking: undefined, changes: 0, describedAt: -1 }
-      this.byService.set(service, kept)
+  of(service: string): MaybePromise<Description> {
+    let cached = this.byService.get(service)
+    if (cached === undefined) {
+      cached = { description: undefined, endpoints: new Map(), pending: undefined, changes: 0, describedAt: -1 }
+      this.byService.set(service, cached)
     }
-    if (kept.description !== undefined && kept.describedAt === kept.changes) return kept.description
-    return (kept.asking ??= this.ask(service, kept))
+    if (cached.description !== undefined && cached.describedAt === cached.changes) return cached.description
+    return (cached.pending ??= this.ask(service, cached))
   }
 
   /** Looks up a cached endpoint. Both names must be canonical. */
@@ -46,28 +46,28 @@ export class Descriptions {
   }
 
   changed(service: string): void {
-    const kept = this.byService.get(service)
-    if (kept !== undefined) kept.changes++
+    const cached = this.byService.get(service)
+    if (cached !== undefined) cached.changes++
   }
 
   forget(service: string): void {
     this.byService.delete(service)
   }
 
-  private async ask(service: string, kept: Kept): Promise<Description> {
-    const { changes } = kept
+  private async ask(service: string, cached: CacheEntry): Promise<Description> {
+    const { changes } = cached
     try {
-      const options = { idempotent: true, timeoutMs: askMs }
+      const options = { idempotent: true, timeoutMs: describeTimeoutMs }
       const description = checked(service, await this.app.call(service, describeEndpoint, undefined, options))
-      kept.endpoints = new Map(description.endpoints.map((one) => [one.name, one]))
-      kept.describedAt = changes
-      kept.description = description
+      cached.endpoints = new Map(description.endpoints.map((one) => [one.name, one]))
+      cached.describedAt = changes
+      cached.description = description
       return description
     } catch (error) {
-      if (kept.description !== undefined) return kept.description
+      if (cached.description !== undefined) return cached.description
       throw notRun(error)
     } finally {
-      kept.asking = undefined
+      cached.pending = undefined
       this.renewed()
     }
   }
@@ -79,11 +79,11 @@ function notRun(error: unknown): unknown {
   return new NitroError(error.code, error.message, { executed: 'no', cause: error })
 }
 
-function checked(service: string, told: unknown): Description {
+function checked(service: string, response: unknown): Description {
   const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null
   const isEndpoint = (one: unknown): boolean =>
     isObject(one) && typeof one['name'] === 'string' && isObject(one['input']) && isObject(one['output'])
-  const endpoints = isObject(told) ? told['endpoints'] : undefined
-  if (Array.isArray(endpoints) && endpoints.every(isEndpoint)) return told as Description
+  const endpoints = isObject(response) ? response['endpoints'] : undefined
+  if (Array.isArray(endpoints) && endpoints.every(isEndpoint)) return response as Description
   throw new NitroError('Unavailable', `${service} does not describe its endpoints`)
 }

@@ -2,25 +2,25 @@
  * Service discovery from the HTTP gateway's own cache of instances, so that even a first call needs no request to the
  * cluster.
  */
-import type { Discovery, Following, Instance } from '../../../service/gateway.ts'
+import type { Discovery, InstanceWatch, Instance } from '../../../service/gateway.ts'
 
-export interface Listed {
+export interface InstanceList {
   readonly instances: readonly Instance[]
   /** If above 0, a call briefly waits for new instances when those of a fresh list are unreachable. */
   readonly revision: number
 }
 
-export class Listing implements Discovery {
-  private readonly listOf: (service: string) => Listed
+export class CachedDiscovery implements Discovery {
+  private readonly listOf: (service: string) => InstanceList
   private readonly followers = new Map<string, Set<() => void>>()
 
-  constructor(listOf: (service: string) => Listed) {
+  constructor(listOf: (service: string) => InstanceList) {
     this.listOf = listOf
   }
 
   /** Notifies the subscribers that the service's instances have changed. */
   changed(service: string): void {
-    for (const tell of this.followers.get(service) ?? []) tell()
+    for (const notify of this.followers.get(service) ?? []) notify()
   }
 
   open(): ReturnType<Discovery['open']> {
@@ -32,7 +32,7 @@ export class Listing implements Discovery {
     }
   }
 
-  private follow(service: string, changed: () => void): Following {
+  private follow(service: string, changed: () => void): InstanceWatch {
     const { listOf, followers } = this
     const all = followers.get(service) ?? new Set()
     followers.set(service, all.add(changed))

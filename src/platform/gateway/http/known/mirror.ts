@@ -4,7 +4,7 @@
  */
 import { messageOf } from '../../../../../base/index.ts'
 import type { Entry, FollowItem } from '../../../../api/index.ts'
-import { Pauses } from '../../../service/gateway.ts'
+import { RetryDelay } from '../../../service/gateway.ts'
 import type { GatewayPorts } from './ports.ts'
 
 export interface MirrorOptions<T> {
@@ -37,22 +37,22 @@ export class Mirror<T> {
 
   private async follow(ports: GatewayPorts, known: () => void): Promise<void> {
     const { prefix, signal } = this.options
-    const pauses = new Pauses(ports)
-    let isTold = false
+    const pauses = new RetryDelay(ports)
+    let hasWarned = false
     while (!signal.aborted) {
       try {
         for await (const item of ports.client.store.follow({ prefix }, { signal, consistency: 'committed' })) {
           this.take(item)
           pauses.reset()
-          isTold = false
+          hasWarned = false
           known()
         }
         return
       } catch (error) {
         if (signal.aborted) return
         const facts = { keys: prefix.slice('\0n'.length), reason: messageOf(error) }
-        if (!isTold) ports.logger.warn(facts, 'cannot follow the cluster; using cached data')
-        isTold = true
+        if (!hasWarned) ports.logger.warn(facts, 'cannot follow the cluster; using cached data')
+        hasWarned = true
       }
       await pauses.wait(signal)
     }

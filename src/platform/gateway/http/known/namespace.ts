@@ -19,18 +19,18 @@ import {
   createApp,
   decodeEntry,
   forwardedCodecs,
-  plain,
+  normalizeName,
   servicesPrefix,
   topicsService,
 } from '../../../service/gateway.ts'
 import type { App, Codec, Instance } from '../../../service/gateway.ts'
 import { Callers } from './callers.ts'
 import { Descriptions } from './descriptions.ts'
-import { Listing } from './listing.ts'
+import { CachedDiscovery } from './listing.ts'
 import { Mirror } from './mirror.ts'
 import type { GatewayPorts } from './ports.ts'
-import type { Pulse } from './pulse.ts'
-import type { KnownService, Reported } from './service.ts'
+import type { QuorumProbe } from './pulse.ts'
+import type { KnownService, InstanceReport } from './service.ts'
 
 /**
  * How long an instance remains a fallback after its report has expired. By then the planner has started a replacement,
@@ -59,25 +59,30 @@ export class Namespace {
   readonly callers: Callers
   readonly descriptions: Descriptions
   private readonly ports: GatewayPorts
-  private readonly pulse: Pick<Pulse, 'isShaken'>
+  private readonly quorumProbe: Pick<QuorumProbe, 'isRegistryUnreliable'>
   private readonly app: App
   private readonly changed: (before: KnownService | undefined, now: KnownService | undefined) => void
   private readonly stop = new AbortController()
   private readonly wanted: Mirror<NonNullable<KnownService['wanted']>>
   private readonly kinds: Mirror<Release['kind']>
-  private readonly reports: Mirror<Reported>
+  private readonly reports: Mirror<InstanceReport>
   private readonly registry: Mirror<Instance>
-  private readonly listing: Listing
+  private readonly listing: CachedDiscovery
   /** Both are built lazily and discarded on each change. */
   private byPlain: Map<string, KnownService> | undefined
   private found: Targets | undefined
 
-  constructor(ports: GatewayPorts, name: string, pulse: Pick<Pulse, 'isShaken'>, changed: Namespace['changed']) {
+  constructor(
+    ports: GatewayPorts,
+    name: string,
+    quorumProbe: Pick<QuorumProbe, 'isRegistryUnreliable'>,
+    changed: Namespace['changed'],
+  ) {
     const { client, clock, scheduler, random, logger } = ports
     const common = { signal: this.stop.signal, changed: (service: string) => this.renew(service) }
     this.name = name
     this.ports = ports
-    this.pulse = pulse
+    this.quorumProbe = quorumProbe
     this.changed = changed
     this.wanted = new Mirror(ports, {
       ...common,
@@ -100,7 +105,7 @@ export class Namespace {
       read: ({ value }, service, id) => decodeEntry({ service, id }, value),
       changed: (service) => this.relist(service),
     })
-    this.listing = new Listing((service) => ({
+    this.listing = new CachedDiscovery((service) => ({
       instances: this.services.get(service)?.instances ?? [],
       revision: this.registry.revision,
     }))
@@ -126,8 +131,8 @@ export class Namespace {
   named(typed: string): KnownService | undefined {
     const exact = this.services.get(typed)
     if (exact !== undefined) return exact
-    this.byPlain ??= new Map([...this.services.values()].map((one) => [plain(one.name), one]))
-    return this.byPlain.get(plain(typed))
+    this.byPlain ??= new Map([...this.services.values()].map((one) => [normalizeName(one.name), one]))
+    return this.byPlain.get(normalizeName(typed))
   }
 
   /** The endpoints of the apps that have instances. */
@@ -139,7 +144,7 @@ export class Namespace {
   }
 
   /** Drops the instances that were retained while the registry was unreliable. */
-  calmed(): void {
+  dropStaleInstances(): void {
     for (const name of [...this.services.keys()]) if (this.registry.of(name).size === 0) this.relist(name)
   }
 
@@ -165,7 +170,8 @@ export class Namespace {
   private serviceOf(name: string, before: KnownService | undefined): KnownService | undefined {
     const wanted = this.wanted.of(name).get('')
     const entries = this.registry.of(name)
-    const instances = entries.size === 0 && this.pulse.isShaken ? (before?.instances ?? []) : [...entries.values()]
+    const instances =
+      entries.size === 0 && this.quorumProbe.isRegistryUnreliable ? (before?.instances ?? []) : [...entries.values()]
     if (wanted === undefined && instances.length === 0) return undefined
     const byKey = this.reports.of(name)
     const reports = [...byKey.values()]
@@ -192,7 +198,7 @@ export class Namespace {
   }
 }
 
-function reportedOf(key: string, value: Uint8Array): Reported {
+function reportedOf(key: string, value: Uint8Array): InstanceReport {
   const place = reportedAt(key)
   if (place === undefined) throw new NitroError('InvalidArgument', 'the key names no instance')
   const { state, since, release, pid, address, restarts, adopted, last } = readReport(value)

@@ -5,14 +5,14 @@
  */
 import { NitroError } from '../../../../../base/index.ts'
 import { defaultNamespace, namespacesPrefix, ownNamespace, runsInKey } from '../../../runner/codec.ts'
-import { serviceName, servicesPrefix, whenThere } from '../../../service/gateway.ts'
-import type { Soon } from '../../../service/gateway.ts'
+import { serviceName, servicesPrefix, andThen } from '../../../service/gateway.ts'
+import type { MaybePromise } from '../../../service/gateway.ts'
 import { atMost, nextTurn } from '../../../../waiting/index.ts'
 import { Domains } from './domains.ts'
 import { Mirror } from './mirror.ts'
 import { Namespace, isName } from './namespace.ts'
 import type { GatewayPorts } from './ports.ts'
-import { Pulse } from './pulse.ts'
+import { QuorumProbe } from './pulse.ts'
 import { isServed } from './service.ts'
 import type { KnownService } from './service.ts'
 
@@ -22,8 +22,8 @@ const firstMs = 5_000
  * How long a request for an apparently missing service waits for the mirrors to catch up, and how long requests skip
  * that wait after it has failed.
  */
-const newsMs = 300
-const silentMs = 3_000
+const catchUpTimeoutMs = 300
+const catchUpBackoffMs = 3_000
 /** The minimum time between two catch-up reads, so that requests for wrong paths cannot overload the cluster. */
 const freshMs = 5
 
@@ -36,7 +36,7 @@ export interface NamespacesOptions {
 }
 
 /** Where a request goes. */
-export interface Located {
+export interface ServiceLookup {
   readonly namespace: Namespace
   readonly service: KnownService | undefined
 }
@@ -50,15 +50,17 @@ export class Namespaces {
   private readonly followed = new Map<string, Namespace>()
   private readonly probes = new Map<string, Promise<Namespace>>()
   private readonly listed: Mirror<true>
-  private readonly pulse: Pulse
-  private news: Promise<void> | undefined
-  private noNewsUntilMs = -Infinity
+  private readonly quorumProbe: QuorumProbe
+  private catchingUp: Promise<void> | undefined
+  private nextCatchUpMs = -Infinity
 
   constructor(ports: GatewayPorts, { home, namespacesMax, names }: NamespacesOptions) {
     this.ports = ports
     this.namespacesMax = namespacesMax
     this.domains = new Domains(names)
-    this.pulse = new Pulse(ports, this.stop.signal, () => this.followed.forEach((one) => one.calmed()))
+    this.quorumProbe = new QuorumProbe(ports, this.stop.signal, () =>
+      this.followed.forEach((one) => one.dropStaleInstances()),
+    )
     this.home = this.follow(home)
     this.add(defaultNamespace)
     this.listed = new Mirror<true>(ports, {
@@ -72,24 +74,24 @@ export class Namespaces {
   }
 
   /** The namespace of the header `Nitro-Namespace`. Throws `InvalidArgument`, `ServiceNotFound`, `Unavailable`, `Overloaded`. */
-  of(typed: string | undefined): Soon<Namespace> {
+  of(typed: string | undefined): MaybePromise<Namespace> {
     const namespace = typed === undefined ? this.home : (this.followed.get(typed) ?? this.other(typed))
-    return whenThere(namespace, (one) => (one.isKnown ? one : this.untilKnown(one)))
+    return andThen(namespace, (one) => (one.isKnown ? one : this.untilKnown(one)))
   }
 
   /**
    * Finds a service by its name as typed. If it seems missing or down, catches up with the cluster first, so that a
    * service that has just started is found.
    */
-  locate(typedNamespace: string | undefined, typed: string): Soon<Located> {
-    return whenThere(this.of(typedNamespace), (namespace) => {
-      const look = (): Located => ({ namespace, service: namespace.named(typed) })
+  locate(typedNamespace: string | undefined, typed: string): MaybePromise<ServiceLookup> {
+    return andThen(this.of(typedNamespace), (namespace) => {
+      const look = (): ServiceLookup => ({ namespace, service: namespace.named(typed) })
       const located = look()
-      return isServed(located.service) ? located : whenThere(this.catchUp(), look)
+      return isServed(located.service) ? located : andThen(this.catchUp(), look)
     })
   }
 
-  private other(typed: string): Soon<Namespace> {
+  private other(typed: string): MaybePromise<Namespace> {
     const name = namespaceName(typed, 'Nitro-Namespace')
     const known = this.followed.get(name) ?? this.probes.get(name)
     if (known !== undefined) return known
@@ -109,7 +111,7 @@ export class Namespaces {
       timeoutMs: firstMs,
     } as const
     const { count } = await this.ports.client.store.range(range).catch((cause: unknown) => {
-      throw silent(name, cause)
+      throw unavailable(name, cause)
     })
     const namespace = count === 0 ? this.followed.get(name) : this.add(name)
     if (namespace !== undefined) return namespace
@@ -137,30 +139,34 @@ export class Namespaces {
   }
 
   private follow(name: string): Namespace {
-    const namespace = new Namespace(this.ports, name, this.pulse, (before, now) => this.domains.changed(before, now))
+    const namespace = new Namespace(this.ports, name, this.quorumProbe, (before, now) =>
+      this.domains.changed(before, now),
+    )
     this.followed.set(name, namespace)
     return namespace
   }
 
   private async untilKnown(namespace: Namespace): Promise<Namespace> {
     if (await atMost(this.ports.scheduler, firstMs, namespace.first)) return namespace
-    throw silent(namespace.name)
+    throw unavailable(namespace.name)
   }
 
   /**
    * Brings the mirrors up to date: the response to a linearizable read arrives after the watch events of all earlier
    * writes.
    */
-  private catchUp(): Soon<void> {
+  private catchUp(): MaybePromise<void> {
     const { client, clock, scheduler } = this.ports
-    if (clock.monotonicMs() < this.noNewsUntilMs) return undefined
-    return (this.news ??= atMost(scheduler, newsMs, client.store.get(runsInKey, { timeoutMs: newsMs })).then(
-      async (isAnswered) => {
-        await nextTurn(scheduler)
-        this.noNewsUntilMs = clock.monotonicMs() + (isAnswered ? freshMs : silentMs)
-        this.news = undefined
-      },
-    ))
+    if (clock.monotonicMs() < this.nextCatchUpMs) return undefined
+    return (this.catchingUp ??= atMost(
+      scheduler,
+      catchUpTimeoutMs,
+      client.store.get(runsInKey, { timeoutMs: catchUpTimeoutMs }),
+    ).then(async (isAnswered) => {
+      await nextTurn(scheduler)
+      this.nextCatchUpMs = clock.monotonicMs() + (isAnswered ? freshMs : catchUpBackoffMs)
+      this.catchingUp = undefined
+    }))
   }
 
   async close(): Promise<void> {
@@ -185,7 +191,7 @@ function noNamespace(name: string): NitroError {
   return new NitroError('ServiceNotFound', `the namespace ${name} has no services here`, { retryable: false })
 }
 
-function silent(name: string, cause?: unknown): NitroError {
+function unavailable(name: string, cause?: unknown): NitroError {
   const message = `this gateway could not load the namespace ${name}`
   return new NitroError('Unavailable', message, { executed: 'no', cause })
 }

@@ -8,34 +8,36 @@ import { atMost, pause } from '../../../../waiting/index.ts'
 import type { GatewayPorts } from './ports.ts'
 
 /** Well below the ten-second TTL of a registry entry. */
-const beatMs = 2_000
+const probeIntervalMs = 2_000
 /** Apps try to reconnect at least every five seconds. */
 const recoveryMs = 10_000
 
-export class Pulse {
+export class QuorumProbe {
   /** True from a failed probe until apps have had time to register again. */
-  isShaken = false
+  isRegistryUnreliable = false
 
   /** `recovered` is called when `isRegistryUnreliable` becomes false. */
-  constructor(ports: GatewayPorts, signal: AbortSignal, calmed: () => void) {
-    void this.feel(ports, signal, calmed)
+  constructor(ports: GatewayPorts, signal: AbortSignal, recovered: () => void) {
+    void this.run(ports, signal, recovered)
   }
 
-  private async feel(
+  private async run(
     { client, clock, scheduler }: GatewayPorts,
     signal: AbortSignal,
-    calmed: () => void,
+    recovered: () => void,
   ): Promise<void> {
     let silentAtMs = 0
     for (;;) {
-      await pause(scheduler, beatMs, signal)
+      await pause(scheduler, probeIntervalMs, signal)
       if (signal.aborted) return
-      if (!(await atMost(scheduler, beatMs, client.store.get(runsInKey, { timeoutMs: beatMs, signal })))) {
+      if (
+        !(await atMost(scheduler, probeIntervalMs, client.store.get(runsInKey, { timeoutMs: probeIntervalMs, signal })))
+      ) {
         silentAtMs = clock.monotonicMs()
-        this.isShaken = true
-      } else if (this.isShaken && clock.monotonicMs() - silentAtMs >= recoveryMs) {
-        this.isShaken = false
-        calmed()
+        this.isRegistryUnreliable = true
+      } else if (this.isRegistryUnreliable && clock.monotonicMs() - silentAtMs >= recoveryMs) {
+        this.isRegistryUnreliable = false
+        recovered()
       }
     }
   }

@@ -1,10 +1,10 @@
 /** The HTTP gateway's record of one service, and the error that explains why a service is down. */
 import { NitroError } from '../../../../../base/index.ts'
-import type { End, InstancePlace, Release, Report, Wanted } from '../../../runner/codec.ts'
+import type { ExitStatus, InstanceId, Release, Report, DesiredState } from '../../../runner/codec.ts'
 import type { Instance } from '../../../service/gateway.ts'
 
 /** A report without its lines of output, which callers never get. */
-export type Reported = Omit<Report, 'lines'> & InstancePlace
+export type InstanceReport = Omit<Report, 'lines'> & InstanceId
 
 /** Immutable: any change replaces the whole record. */
 export interface KnownService {
@@ -12,17 +12,17 @@ export interface KnownService {
   readonly name: string
   readonly kind: Release['kind']
   /** The desired state, with its key's create revision. Undefined for an app that no runner manages. */
-  readonly wanted: (Wanted & { readonly revision: number }) | undefined
-  readonly reports: readonly Reported[]
+  readonly wanted: (DesiredState & { readonly revision: number }) | undefined
+  readonly reports: readonly InstanceReport[]
   /** Entries of the registry. */
   readonly instances: readonly Instance[]
   /** Instances that are ready and listen on `PORT`. */
-  readonly listening: readonly Reported[]
+  readonly listening: readonly InstanceReport[]
   /**
    * Listening instances whose reports expired with their runner's lease, and the monotonic time of that. They may still
    * be running.
    */
-  readonly lapsed: readonly { readonly report: Reported; readonly atMs: number }[]
+  readonly lapsed: readonly { readonly report: InstanceReport; readonly atMs: number }[]
 }
 
 /** Whether the service has an instance that accepts requests. */
@@ -53,7 +53,7 @@ const states: readonly Report['state'][] = [
   'ending',
 ]
 
-function reasonOf(kind: Release['kind'], reports: readonly Reported[], wallMs: number): string {
+function reasonOf(kind: Release['kind'], reports: readonly InstanceReport[], wallMs: number): string {
   const [report] = states.flatMap((state) => reports.filter((one) => one.state === state))
   if (report === undefined) return 'no host runs it'
   const { state, last, since, release } = report
@@ -65,7 +65,7 @@ function reasonOf(kind: Release['kind'], reports: readonly Reported[], wallMs: n
   return `${state === 'waiting' ? 'waiting for its lock' : state} for ${timeText(wallMs - since)}`
 }
 
-function endText({ code, signal }: End): string {
+function endText({ code, signal }: ExitStatus): string {
   return signal ?? (code === null ? 'it ended' : `exit code ${code}`)
 }
 

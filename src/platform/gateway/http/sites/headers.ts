@@ -17,7 +17,7 @@ const ownPattern = /^(?:host|content-length|expect|nitrostate[-_]user|x[-_]forwa
 const proxyPattern = /^(?:forwarded|x[-_]real[-_]ip|x[-_]forwarded[-_].*)$/
 const withoutBody: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS', 'DELETE', 'TRACE'])
 
-export interface Forwarding {
+export interface ForwardOptions {
   /** The prefix that was stripped from the path. */
   readonly prefix: string
   /** The user whose token granted access. If set, the token is not forwarded to the website. */
@@ -29,9 +29,9 @@ export interface Forwarding {
 /**
  * Returns the value of `X-Forwarded-For`. The incoming header is trusted only behind a proxy. `remote` is `host:port`.
  */
-export function forwardedFor(remote: string, said: string | undefined, isBehindProxy: boolean): string {
+export function forwardedFor(remote: string, incoming: string | undefined, isBehindProxy: boolean): string {
   const bare = remote.startsWith('[') ? remote.slice(1, remote.indexOf(']')) : remote.slice(0, remote.lastIndexOf(':'))
-  return isBehindProxy && said !== undefined ? `${said}, ${bare}` : bare
+  return isBehindProxy && incoming !== undefined ? `${incoming}, ${bare}` : bare
 }
 
 export function hasBody({ headers }: IncomingMessage): boolean {
@@ -41,9 +41,9 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 /** The headers that a website gets. */
 export function requestHeaders(
   request: IncomingMessage,
-  { prefix, user, isBehindProxy, isUpgrade }: Forwarding,
+  { prefix, user, isBehindProxy, isUpgrade }: ForwardOptions,
 ): string[] {
-  const said = (name: string): string | undefined => (isBehindProxy ? headerOf(request, name) : undefined)
+  const incoming = (name: string): string | undefined => (isBehindProxy ? headerOf(request, name) : undefined)
   const isLeftOut = (name: string): boolean =>
     ownPattern.test(name) ||
     (!isBehindProxy && proxyPattern.test(name)) ||
@@ -51,10 +51,10 @@ export function requestHeaders(
   const { host = 'localhost' } = request.headers
   const list = ['Host', host, ...endToEnd(request, isLeftOut)]
   list.push(...(isUpgrade ? ['Connection', 'Upgrade', 'Upgrade', 'websocket'] : framing(request)))
-  list.push('X-Forwarded-For', forwardedFor(remoteOf(request.socket), said('x-forwarded-for'), isBehindProxy))
-  list.push('X-Forwarded-Host', said('x-forwarded-host') ?? host)
-  list.push('X-Forwarded-Proto', said('x-forwarded-proto') ?? (isEncrypted(request) ? 'https' : 'http'))
-  const whole = (said('x-forwarded-prefix') ?? '') + prefix
+  list.push('X-Forwarded-For', forwardedFor(remoteOf(request.socket), incoming('x-forwarded-for'), isBehindProxy))
+  list.push('X-Forwarded-Host', incoming('x-forwarded-host') ?? host)
+  list.push('X-Forwarded-Proto', incoming('x-forwarded-proto') ?? (isEncrypted(request) ? 'https' : 'http'))
+  const whole = (incoming('x-forwarded-prefix') ?? '') + prefix
   if (whole !== '') list.push('X-Forwarded-Prefix', whole)
   if (user !== undefined) list.push('Nitrostate-User', encodeURI(user))
   return list

@@ -12,11 +12,11 @@ import {
   relayedName,
   runnerService as service,
 } from '../../../runner/codec.ts'
-import type { InstancePlace } from '../../../runner/codec.ts'
+import type { InstanceId } from '../../../runner/codec.ts'
 import { createApp } from '../../../service/gateway.ts'
 import type { App, Instance } from '../../../service/gateway.ts'
 import { atMost } from '../../../../waiting/index.ts'
-import { Listing } from '../known/listing.ts'
+import { CachedDiscovery } from '../known/listing.ts'
 import { Mirror } from '../known/mirror.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 
@@ -30,7 +30,7 @@ export class Relays {
   constructor(ports: GatewayPorts) {
     const { client, clock, scheduler, random, logger } = ports
     // Without a revision, a call to a runner that is gone fails at once, and its request can go to another host.
-    const listing = new Listing(() => ({ instances: [...this.known.values()], revision: 0 }))
+    const listing = new CachedDiscovery(() => ({ instances: [...this.known.values()], revision: 0 }))
     const user = client.identity === undefined ? undefined : `${ownNamespace}/${service}`
     const hosts: Mirror<string> = new Mirror(ports, {
       prefix: hostsPrefix,
@@ -61,7 +61,7 @@ export class Relays {
   }
 
   /** Resolves when the program has accepted. Nothing was sent to it if this rejects. */
-  async connect(place: InstancePlace, timeoutMs: number): Promise<Duplex> {
+  async connect(place: InstanceId, timeoutMs: number): Promise<Duplex> {
     const inputs = new PassThrough()
     const call = this.app.callMany<Uint8Array>(service, 'relay', inputs, {
       contentType: 'application/octet-stream',

@@ -7,7 +7,7 @@ import type { Agent, IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler, Timer } from '../../../../../base/index.ts'
 import { endToEnd, hasBody } from './headers.ts'
-import type { Visit } from './visit.ts'
+import type { SiteRequest } from './visit.ts'
 
 /**
  * - `over`: the response has begun, or the caller has disconnected.
@@ -19,8 +19,8 @@ import type { Visit } from './visit.ts'
  */
 export type Outcome = 'over' | 'unsent' | 'broken' | 'garbled' | 'late' | 'stalled'
 
-export interface Sending {
-  readonly visit: Visit
+export interface ProxyOptions {
+  readonly siteRequest: SiteRequest
   readonly path: string
   readonly headers: readonly string[]
   readonly scheduler: Scheduler
@@ -34,9 +34,9 @@ const probeMs = 60_000
 
 export function send(
   agent: Agent,
-  { visit, path, headers, scheduler, patienceMs, isDraining }: Sending,
+  { siteRequest, path, headers, scheduler, patienceMs, isDraining }: ProxyOptions,
 ): Promise<Outcome> {
-  const { request, response, head } = visit
+  const { request, response, head } = siteRequest
   return new Promise((resolve) => {
     const outgoing = httpRequest({ agent, method: request.method, path, headers, setHost: false })
     let isSent = false
@@ -76,9 +76,9 @@ export function send(
       if (head === undefined && hasBody(request)) request.pipe(outgoing)
       else outgoing.end()
     })
-    outgoing.once('response', (answer) => (passBack(visit, answer, isDraining()) ? settle('over') : fail()))
+    outgoing.once('response', (answer) => (passBack(siteRequest, answer, isDraining()) ? settle('over') : fail()))
     outgoing.once('upgrade', (answer, socket, first) => {
-      if (head !== undefined) join(visit, answer, socket, first)
+      if (head !== undefined) join(siteRequest, answer, socket, first)
       else socket.destroy()
       settle(head === undefined ? 'broken' : 'over')
     })
@@ -86,7 +86,7 @@ export function send(
 }
 
 /** Streams the response to the caller. Returns false if it is not valid HTTP. */
-function passBack({ response }: Visit, answer: IncomingMessage, isLast: boolean): boolean {
+function passBack({ response }: SiteRequest, answer: IncomingMessage, isLast: boolean): boolean {
   const { statusCode = 0 } = answer
   if (statusCode < 200) return false
   try {
@@ -101,7 +101,7 @@ function passBack({ response }: Visit, answer: IncomingMessage, isLast: boolean)
   return true
 }
 
-function join({ request, response, head }: Visit, answer: IncomingMessage, program: Duplex, first: Buffer): void {
+function join({ request, response, head }: SiteRequest, answer: IncomingMessage, program: Duplex, first: Buffer): void {
   const { socket } = request
   const lines = [...endToEnd(answer), 'Connection', 'Upgrade', 'Upgrade', 'websocket']
   const text = lines.map((one, at) => (at % 2 === 0 ? `${one}: ` : `${one}\r\n`)).join('')

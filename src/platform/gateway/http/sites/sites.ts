@@ -9,21 +9,21 @@ import { judgePage } from '../../../../../net/index.ts'
 import type { PageRules } from '../../../../../net/index.ts'
 import { HttpError, headerOf, isEncrypted, pathAndQuery, tokenOf } from '../../../service/gateway.ts'
 import { pause } from '../../../../waiting/index.ts'
-import { isGranted, withLoginAsked } from '../known/callers.ts'
+import { isGranted, withLoginHint } from '../known/callers.ts'
 import { lapsedMs } from '../known/namespace.ts'
 import type { Namespace } from '../known/namespace.ts'
 import type { Namespaces } from '../known/namespaces.ts'
 import type { GatewayPorts } from '../known/ports.ts'
 import { outageOf } from '../known/service.ts'
-import type { KnownService, Reported } from '../known/service.ts'
+import type { KnownService, InstanceReport } from '../known/service.ts'
 import { hasBody, requestHeaders } from './headers.ts'
 import { Relays } from './relays.ts'
 import { send } from './sending.ts'
-import type { Outcome, Sending } from './sending.ts'
+import type { Outcome, ProxyOptions } from './sending.ts'
 import { isNavigation, refuse } from './visit.ts'
-import type { Visit } from './visit.ts'
-import { Way } from './way.ts'
-import type { WayOptions } from './way.ts'
+import type { SiteRequest } from './visit.ts'
+import { Upstream } from './way.ts'
+import type { UpstreamOptions } from './way.ts'
 
 /** The endpoint name under which permission to visit a website is granted. */
 const siteEndpoint = 'call'
@@ -47,31 +47,31 @@ export interface SitesOptions extends GatewayPorts {
 
 export class Sites {
   private readonly options: SitesOptions
-  private readonly wayOptions: WayOptions
+  private readonly upstreamOptions: UpstreamOptions
   /** A restarted instance has a new report, and therefore a new upstream. The old one's idle connections time out. */
-  private readonly ways = new WeakMap<Reported, Way>()
+  private readonly upstreams = new WeakMap<InstanceReport, Upstream>()
   private readonly stop = new AbortController()
-  private turn = 0
+  private rotation = 0
 
   constructor(options: SitesOptions) {
     this.options = options
-    this.wayOptions = { ...options, relays: new Relays(options) }
+    this.upstreamOptions = { ...options, relays: new Relays(options) }
     setMaxListeners(0, this.stop.signal)
   }
 
   /** Handles a request. Never throws. */
-  take(visit: Visit, service: KnownService): void {
-    visit.request.on('error', () => undefined)
-    visit.response.on('error', () => undefined)
-    this.answer(visit, service).catch((error: unknown) => refuse(visit, withLoginAsked(asNitroError(error))))
+  take(siteRequest: SiteRequest, service: KnownService): void {
+    siteRequest.request.on('error', () => undefined)
+    siteRequest.response.on('error', () => undefined)
+    this.answer(siteRequest, service).catch((error: unknown) => refuse(siteRequest, withLoginHint(asNitroError(error))))
   }
 
-  private async answer(visit: Visit, service: KnownService): Promise<void> {
+  private async answer(siteRequest: SiteRequest, service: KnownService): Promise<void> {
     const { namespaces, pages, scheduler, patienceMs, isDraining } = this.options
-    const { request, response, prefix, head } = visit
-    mustNotBeForeign(pages, visit)
+    const { request, response, prefix, head } = siteRequest
+    checkOrigin(pages, siteRequest)
     const namespace = await namespaces.of(service.namespace)
-    const user = await admitted(namespace, service.name, visit)
+    const user = await admitted(namespace, service.name, siteRequest)
     const { path, query } = pathAndQuery(request.url ?? '/')
     const search = request.url?.includes('?') === true ? `?${query}` : ''
     // Add the trailing slash: at `/site`, a page's relative links would resolve to other services.
@@ -81,7 +81,7 @@ export class Sites {
     }
     const forwarding = { prefix, user, isBehindProxy: pages.isBehindProxy === true, isUpgrade: head !== undefined }
     await this.pass(namespace, service, {
-      visit,
+      siteRequest,
       scheduler,
       patienceMs,
       isDraining,
@@ -90,73 +90,73 @@ export class Sites {
     })
   }
 
-  private async pass(namespace: Namespace, first: KnownService, sending: Sending): Promise<void> {
+  private async pass(namespace: Namespace, first: KnownService, proxyOptions: ProxyOptions): Promise<void> {
     const { clock, scheduler, reachMs } = this.options
-    const { request } = sending.visit
+    const { request } = proxyOptions.siteRequest
     /** The instance that received the request and then disconnected. */
-    let broken: Way | undefined
+    let broken: Upstream | undefined
     let untilMs: number | undefined
     while (!request.socket.destroyed) {
       const service = namespace.services.get(first.name)
-      const ways = service === undefined ? [] : this.waysTo(service)
-      if (ways.length === 0 || this.stop.signal.aborted || clock.monotonicMs() >= (untilMs ?? Infinity)) {
+      const upstreams = service === undefined ? [] : this.upstreamsOf(service)
+      if (upstreams.length === 0 || this.stop.signal.aborted || clock.monotonicMs() >= (untilMs ?? Infinity)) {
         throw broken === undefined ? outageOf(service ?? first, clock.wallMs()) : failureOf('broken', first.name)
       }
-      const way =
-        this.choose(ways.filter((one) => one !== broken && one.mayBeTried(outMs))) ??
-        this.choose(ways.filter((one) => one.mayBeTried(roundMs)))
-      const outcome = way === undefined ? 'unsent' : await this.sendBy(way, sending)
+      const upstream =
+        this.choose(upstreams.filter((one) => one !== broken && one.mayBeTried(outMs))) ??
+        this.choose(upstreams.filter((one) => one.mayBeTried(roundMs)))
+      const outcome = upstream === undefined ? 'unsent' : await this.sendBy(upstream, proxyOptions)
       if (outcome === 'over') return
       const mayRepeat = outcome === 'broken' && safeMethods.has(request.method) && !hasBody(request)
-      if (mayRepeat && broken === undefined) broken = way
+      if (mayRepeat && broken === undefined) broken = upstream
       else if (outcome !== 'unsent') throw failureOf(outcome, first.name)
       untilMs ??= clock.monotonicMs() + reachMs
-      if (way === undefined) await pause(scheduler, roundMs, this.stop.signal)
+      if (upstream === undefined) await pause(scheduler, roundMs, this.stop.signal)
     }
   }
 
-  private async sendBy(way: Way, sending: Sending): Promise<Outcome> {
-    way.underWay++
+  private async sendBy(upstream: Upstream, proxyOptions: ProxyOptions): Promise<Outcome> {
+    upstream.inFlight++
     try {
-      return await send(way, sending)
+      return await send(upstream, proxyOptions)
     } finally {
-      way.underWay--
+      upstream.inFlight--
     }
   }
 
-  private waysTo({ listening, lapsed, wanted }: KnownService): readonly Way[] {
+  private upstreamsOf({ listening, lapsed, wanted }: KnownService): readonly Upstream[] {
     const sinceMs = this.options.clock.monotonicMs() - lapsedMs
-    const isLastHope = listening.length === 0 && wanted?.running === true
-    const reports = isLastHope ? lapsed.filter(({ atMs }) => atMs > sinceMs).map(({ report }) => report) : listening
+    const useLapsed = listening.length === 0 && wanted?.running === true
+    const reports = useLapsed ? lapsed.filter(({ atMs }) => atMs > sinceMs).map(({ report }) => report) : listening
     return reports.map((report) => {
-      let way = this.ways.get(report)
-      if (way === undefined) {
-        way = new Way(this.wayOptions, report)
-        this.ways.set(report, way)
+      let upstream = this.upstreams.get(report)
+      if (upstream === undefined) {
+        upstream = new Upstream(this.upstreamOptions, report)
+        this.upstreams.set(report, upstream)
       }
-      return way
+      return upstream
     })
   }
 
   /** Picks the instance with the fewest requests in flight; round-robin among equals. */
-  private choose(from: readonly Way[]): Way | undefined {
-    let best: Way | undefined
-    this.turn = (this.turn + 1) % 2 ** 30
+  private choose(from: readonly Upstream[]): Upstream | undefined {
+    let best: Upstream | undefined
+    this.rotation = (this.rotation + 1) % 2 ** 30
     for (let at = 0; at < from.length; at++) {
-      const way = from[(this.turn + at) % from.length] as Way
-      if (best === undefined || way.underWay < best.underWay) best = way
+      const upstream = from[(this.rotation + at) % from.length] as Upstream
+      if (best === undefined || upstream.inFlight < best.inFlight) best = upstream
     }
     return best
   }
 
   close(): Promise<void> {
     this.stop.abort()
-    return this.wayOptions.relays.close()
+    return this.upstreamOptions.relays.close()
   }
 }
 
-function mustNotBeForeign(pages: PageRules, visit: Visit): void {
-  const { request } = visit
+function checkOrigin(pages: PageRules, siteRequest: SiteRequest): void {
+  const { request } = siteRequest
   const verdict = judgePage(pages, { header: (name) => headerOf(request, name), isEncrypted: isEncrypted(request) })
   if (verdict.passes || (verdict.rule === 'Sec-Fetch-Site' && isNavigation(request))) return
   throw new NitroError('PermissionDenied', verdict.message)
@@ -166,7 +166,7 @@ function mustNotBeForeign(pages: PageRules, visit: Visit): void {
  * Checks access and returns the caller's user. Returns undefined for a public website, which may use `Authorization`
  * for its own logins.
  */
-async function admitted({ callers }: Namespace, name: string, { request }: Visit): Promise<string | undefined> {
+async function admitted({ callers }: Namespace, name: string, { request }: SiteRequest): Promise<string | undefined> {
   if (await isGranted(() => callers.admit(undefined, name, siteEndpoint))) return undefined
   return callers.admit(tokenOf(request.headers.authorization), name, siteEndpoint)
 }

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net'
 import type { NitroError } from '../../../../../base/index.ts'
 import { Http1Exchange, defaultLimits, sendError } from '../../../service/gateway.ts'
 
-export interface Visit {
+export interface SiteRequest {
   readonly request: IncomingMessage
   readonly response: ServerResponse
   /** The path prefix that selected the website; empty if the host name did. */
@@ -18,7 +18,7 @@ export interface Visit {
 }
 
 /** Responds with an error in the same format as for service calls. */
-export function refuse({ request, response }: Pick<Visit, 'request' | 'response'>, error: NitroError): void {
+export function refuse({ request, response }: Pick<SiteRequest, 'request' | 'response'>, error: NitroError): void {
   if (response.headersSent) {
     response.destroy()
     return

@@ -11,7 +11,7 @@ import { NitroError } from '../../../../../base/index.ts'
 import type { Timer } from '../../../../../base/index.ts'
 import { isLoopback, parseAddress } from '../../../../../net/index.ts'
 import type { GatewayPorts } from '../known/ports.ts'
-import type { Reported } from '../known/service.ts'
+import type { InstanceReport } from '../known/service.ts'
 import type { Relays } from './relays.ts'
 
 const connectMs = 3_000
@@ -23,24 +23,24 @@ const idleMs = 1_000
 /** A stopping runner gives relayed connections one second to finish, so they are reused for only half of that. */
 const relayedMs = 500
 
-export interface WayOptions extends GatewayPorts {
+export interface UpstreamOptions extends GatewayPorts {
   readonly relays: Relays
   /** The host that the gateway runs on, if configured. */
   readonly host: string | undefined
 }
 
-export class Way extends Agent {
+export class Upstream extends Agent {
   /** The number of requests that are waiting for this instance's response. */
-  underWay = 0
+  inFlight = 0
   /** When the last attempt to connect failed; undefined if it did not. */
   private failedMs: number | undefined
   private connecting = 0
-  private readonly ports: WayOptions
-  private readonly report: Reported
+  private readonly ports: UpstreamOptions
+  private readonly report: InstanceReport
   private readonly lastUseMs = new WeakMap<Duplex, number>()
   private readonly idle = new WeakMap<Duplex, Timer>()
 
-  constructor(ports: WayOptions, report: Reported) {
+  constructor(ports: UpstreamOptions, report: InstanceReport) {
     super({ keepAlive: true })
     this.ports = ports
     this.report = report
