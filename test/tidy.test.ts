@@ -197,7 +197,7 @@ describe('pages', () => {
     )
   })
 
-  test('a decision record has a status, a context, a decision and consequences', () => {
+  test('a decision record has its own number, a status, a context, a decision and consequences', () => {
     const records = markdown().filter(({ path }) => /^docs\/adr\/\d{4}-/.test(path))
     expect(records.length).toBeGreaterThan(0)
     const wrong = records.flatMap((page, i) => {
@@ -205,13 +205,13 @@ describe('pages', () => {
       const parts = ['## Context', '## Decision', '## Consequences'].filter(
         (part) => !page.text.includes(`\n${part}\n`),
       )
-      const expected = String(i + 1).padStart(4, '0')
+      const isTaken = records[i - 1]?.path.startsWith(`docs/adr/${number}-`) === true
       return [
         ...parts.map((part) => `${page.path}:1 add a section "${part}"`),
-        ...(number === expected ? [] : [`${page.path}:1 the next free number is ${expected}`]),
-        ...(/\nStatus: (?:accepted|superseded by \d{4})\n/.test(page.text)
+        ...(isTaken ? [`${page.path}:1 ${number} is taken, use the number after the highest`] : []),
+        ...(page.text.includes('\nStatus: accepted\n')
           ? []
-          : [`${page.path}:2 add "Status: accepted"`]),
+          : [`${page.path}:2 add "Status: accepted", or delete the record if it is superseded`]),
       ]
     })
     expect(wrong).toEqual([])
