@@ -172,8 +172,8 @@ describe('pages', () => {
     expect(broken).toEqual([])
   })
 
-  test('pages lead only to what is installed with them: pages and examples, not sources', () => {
-    const installed = /(?:\.md|^LICENSE)$|^examples\//
+  test('pages lead only to what is installed with them: pages, images and examples, not sources', () => {
+    const installed = /(?:\.md|^LICENSE)$|^(?:examples|docs\/images)\//
     const elsewhere = markdown().flatMap((page) =>
       [...page.text.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)/g)].flatMap(({ 1: target = '', index }) =>
         installed.test(join(page.path, '..', target))

@@ -74,6 +74,6 @@ await main('install', async ({ report, directory }) => {
   report.section('draws on the servers of nitrostate dev')
   await checkDraws(report, packed)
 
-  report.section('programs of README.md as they stand')
+  report.section('programs of README.md and the manual, as written')
   await runExamples(report, packed, (process.env['NODES'] ?? process.execPath).split(':'))
 })

@@ -51,8 +51,8 @@ async function programs(day: Day, laptop: Terminal): Promise<void> {
   const get = day.read(`${page}#${firstHeading}`).line(' get ')
   await day.verify(() => laptop.type({ ...reworded(get, 'greeting', 'report'), shown: 'done' }))
 
-  const readme = day.read('README.md#NitroState')
-  await runProgram(laptop, readme.program('openNode('), readme.line('node hello.mjs'))
+  const embedding = day.read('docs/coding/embedding.md#A node in your process')
+  await runProgram(laptop, embedding.program('openNode('), embedding.line('node hello.mjs'))
   const examples = day.read('examples/README.md#Examples')
   for (const words of ['cp -r', 'embedded.ts']) await laptop.type(examples.line(words))
 }

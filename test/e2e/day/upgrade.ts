@@ -7,15 +7,15 @@ import { reworded, withFlags, type Command } from './terminal.ts'
 const names = ['n1', 'n2', 'n3']
 
 export async function upgrade(day: Day): Promise<void> {
-  const readme = day.read('README.md#Run a cluster')
+  const running = day.read('docs/operating/running.md#One machine')
   const steps = day.read('docs/operating/upgrading.md#Upgrading')
   const endpoints = names.map((_, at) => day.places.here(`127.0.0.1:740${at + 1}`))
   const terminal = day.machine('veteran', { PATH: day.path('earlier'), NITROSTATE_ENDPOINTS: endpoints.join(',') })
   const lineOf = (name: string): Line =>
-    reworded(readme.line(' server '), '--name n1 --data-dir data/n1', `--name ${name} --data-dir data/${name}`)
+    reworded(running.line(' server '), '--name n1 --data-dir data/n1', `--name ${name} --data-dir data/${name}`)
   const isReady = (at: number): Promise<boolean> =>
     until(`${names[at]} is ready`, async () => (await fetch(`http://${endpoints[at]}/readyz`)).ok, { everyMs: 50 })
-  const get = { ...readme.line(' get '), shown: 'hello' }
+  const get = { ...running.line(' get '), shown: 'hello' }
   const servers: Command[] = []
   const restartAll = async (flags: string): Promise<void> => {
     for (const [at, name] of names.entries()) {
@@ -29,7 +29,7 @@ export async function upgrade(day: Day): Promise<void> {
   await day.step('three servers of the earlier release', async () => {
     servers.push(...names.map((name) => terminal.start(lineOf(name))))
     await Promise.all(names.map((_, at) => isReady(at)))
-    await terminal.type(readme.line(' put '))
+    await terminal.type(running.line(' put '))
   })
   await day.step('they are upgraded, one after the other', async () => {
     const status = steps.line('nitrostate status')

@@ -1,43 +1,51 @@
-/** The programs of the installed README.md, pasted into files. */
-import { readFileSync, writeFileSync } from 'node:fs'
+/** Pastes the self-contained programs of the installed README and manual into files, and runs them. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePorts, root } from '../harness/index.ts'
+import { Section } from '../day/manual.ts'
+import { expect, freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Project } from './project.ts'
 
 /** The first release that runs TypeScript and knows `await using`. */
 const modernNode = 24
 
-/** Runs each program on each Node; those behind the first `await using` only where it is known. */
+/** The section of each program, a part of its output, and whether it is also plain JavaScript for every Node. */
+const examples = [
+  { section: 'README.md#Three replicas and a lock', prints: '3 3 3', isPlain: true },
+  { section: 'docs/coding/embedding.md#A node in your process', prints: 'blue', isPlain: true },
+  { section: 'docs/coding/leases.md#Claim a job', prints: 'delete jobs/7', isPlain: true },
+  { section: 'docs/coding/sync.md#Try it without a cluster' },
+  { section: 'docs/coding/documents.md#Merge concurrent changes', prints: 'hello' },
+  { section: 'docs/coding/streams.md#Try it without a cluster', prints: 'bills/7' },
+  { section: 'docs/coding/draws.md#Draws', prints: 'true' },
+  { section: 'docs/coding/programs.md#Programs' },
+]
+
+/** Runs each program on each Node. A Node that can't run TypeScript gets the compiled program. */
 export async function runExamples(report: Report, project: Project, nodes: readonly string[]): Promise<void> {
-  const page = readFileSync(join(project.installed, 'README.md'), 'utf8')
-  const programs = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].flatMap(([, code = '']) =>
-    code.includes("from 'nitrostate'") ? [code] : [],
-  )
-  const first = programs.findIndex((code) => code.includes('await using'))
-  const [port] = await freePorts(1)
-  for (const [at, code] of programs.entries()) {
-    // A port of its own is all that differs from what stands there.
-    const text = code.replaceAll('127.0.0.1:7411', `127.0.0.1:${port}`)
+  const ports = await freePorts(3)
+  for (const [at, { section }] of examples.entries()) {
+    const code = new Section(project.installed, section).program("from 'nitrostate'").text
+    // Only the ports differ from the manual.
+    const text = code.replaceAll(/127\.0\.0\.1:741([1-3])/g, (_, digit) => `127.0.0.1:${ports[Number(digit) - 1]}`)
     writeFileSync(join(project.directory, `example${at}.mjs`), text)
     writeFileSync(join(project.directory, `example${at}.ts`), text)
   }
   await report.check('TypeScript compiles them with its own defaults', async () => {
-    const files = programs.map((_, at) => `example${at}.ts`)
+    const files = examples.map((_, at) => `example${at}.ts`)
     const compiler = join(root, 'node_modules/typescript/bin/tsc')
     await project.run(process.execPath, compiler, '--outDir', 'compiled', ...files)
   })
   for (const node of nodes) {
     const version = (await project.run(node, '--version')).trim()
     const modern = Number.parseInt(version.slice(1), 10) >= modernNode
-    for (const at of programs.keys()) {
-      const everywhere = at < first
-      const files = [
-        ...(everywhere ? [`example${at}.mjs`] : []),
-        modern ? `example${at}.ts` : `compiled/example${at}.js`,
-      ]
+    for (const [at, { section, prints = '', isPlain = false }] of examples.entries()) {
+      const files = [...(isPlain ? [`example${at}.mjs`] : []), modern ? `example${at}.ts` : `compiled/example${at}.js`]
       for (const file of files) {
-        await report.check(`Node ${version} runs ${file}`, async () => void (await project.run(node, file)))
+        await report.check(`Node ${version} runs ${file} of ${section}`, async () => {
+          const printed = await project.run(node, file)
+          expect(printed.includes(prints), `"${prints}" is not in its output:\n${printed}`)
+        })
       }
     }
   }
