@@ -1,4 +1,4 @@
-/** What the package exports, followed from its entries to the files that declare it. */
+/** Resolves the package's exports from its entry points to the files that declare them. */
 import { dirname, join } from 'node:path'
 import { readSource } from './sources.ts'
 

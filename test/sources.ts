@@ -1,4 +1,6 @@
-/** The files of this repository as the house rules see them: text, lines and places for messages. */
+/**
+ * Reads this repository's files for the tests that enforce its conventions: text, lines, and locations for messages.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 /** Absolute path of the repository. */
 export const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 
-/** What is built, fetched or recorded, but not written. */
+/** Directories that are built, fetched or recorded rather than written by hand. */
 const notWritten = new Set(['.git', 'node_modules', 'dist', 'build', 'coverage', 'tmp', 'data', 'test/golden'])
 
 /** Files whose text is given by others. */
@@ -62,7 +64,7 @@ export function linesOf(source: Source): string[] {
   return source.text.split('\n')
 }
 
-/** Where a line is; `index` counts from 0. */
+/** Formats a location as `path:line`. `index` counts from 0. */
 export function at(source: Source, index: number): string {
   return `${source.path}:${index + 1}`
 }

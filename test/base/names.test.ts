@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { isServiceName, reservedCommands } from '../../base/index.ts'
 import { root } from '../cli/tree.ts'
 
-/** The commands that were there before services had names. */
+/** The commands that existed before services could be called by name. */
 const first = [
   ...[
     'auth',

@@ -1,4 +1,4 @@
-/** Numbers that were given once stay: this copy is only ever added to. */
+/** An assigned number never changes, so this copy is append-only. */
 import { describe, expect, test } from 'vitest'
 import {
   capabilities,

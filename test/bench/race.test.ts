@@ -1,4 +1,7 @@
-/** What the race against etcd concludes from its figures, and the parts of its generator that could deceive it. */
+/**
+ * Tests of the benchmark against etcd: how results are compared, and the parts of the load generator that could skew
+ * them.
+ */
 import { describe, expect, test } from 'vitest'
 import { GrpcStream } from '../../bench/cluster/grpc-stream.ts'
 import { ExpectedEvents } from '../../bench/etcd/events.ts'

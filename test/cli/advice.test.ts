@@ -1,4 +1,4 @@
-/** Each error names a command that helps, and what is named exists. */
+/** Every CLI error suggests a helpful command, and the suggested commands and flags exist. */
 import { expect, test } from 'vitest'
 import { NitroError, errorCodes, quoted, type ErrorCode } from '../../base/index.ts'
 import { advice, lists } from '../../src/cli/advice.ts'
@@ -8,7 +8,7 @@ import { runBoxed } from './box.ts'
 import { actions, commands, mistakesIn, root } from './tree.ts'
 
 const codes = Object.keys(errorCodes) as ErrorCode[]
-/** The command lines in a text. A part that is filled in later becomes a word in capitals. */
+/** Extracts the command lines from a text. An interpolated part becomes a placeholder in capitals. */
 const linesIn = (text: string): string[] =>
   [
     ...text

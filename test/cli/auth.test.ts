@@ -73,13 +73,13 @@ test('a refusal says who may not do what, and what root types to allow it', asyn
   expect(await refused('range app/ --count', { user: 'ada', access: 'read', key: utf8('app/') })).toContain(
     `${grant} read app/ --prefix && `,
   )
-  // Of a lease it may be the key of somebody else.
+  // For a lease, the denied key may belong to another user.
   expect(await refused('put mine 1 --lease 7', { user: 'ada', access: 'write', key: utf8('theirs') })).not.toContain(
     'theirs',
   )
   expect(await refused('put a 1', { user: 'ada', known: true })).toMatch(/only root may do this\nhint: .*--user/)
   expect(await refused('put a 1', { user: 'eve' })).toContain('there is no user eve')
-  // A service gives the advice itself.
+  // An error from a service already contains the advice.
   const message = 'ada may not call it; root can allow it: nitrostate user grant-role ada ROLE'
   expect(
     errorText(new NitroError('PermissionDenied', message, { details: { user: 'ada', service: 'shop/billing' } })),

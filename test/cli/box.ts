@@ -1,4 +1,7 @@
-/** A command line in a box: streams that are recorded, a clock that counts, a client over a store in memory. */
+/**
+ * Runs the CLI in the test process, with recorded output streams, a counting clock and a client over an in-memory
+ * store.
+ */
 import { NitroError, concatBytes, text, utf8, type Clock, type Random, type Scheduler } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Admin, NodeStatus, Store } from '../../src/api/index.ts'
@@ -9,24 +12,24 @@ export interface BoxOptions {
   readonly store?: Store
   readonly admin?: Partial<Admin>
   readonly input?: string | Uint8Array | AsyncIterable<Uint8Array>
-  /** What is typed: standard input is a terminal then. */
+  /** Interactive input. If set, standard input is a terminal. */
   readonly typed?: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
   readonly terminal?: boolean
   readonly columns?: number
-  /** What a person types to run the program. */
+  /** The command that the user types to start the CLI. */
   readonly invocation?: string
   /** Standard error is a terminal. */
   readonly watched?: boolean
   /** Endpoints that cannot be reached. */
   readonly down?: readonly string[]
-  /** A real node's, for commands that need more than keys. */
+  /** The APIs of a real node, for commands that need more than keys. */
   readonly node?: Pick<Client, 'store' | 'leases' | 'session'> &
     Partial<Pick<Client, 'sync' | 'auth' | 'trust' | 'engine' | 'streams' | 'draws'>>
   readonly time?: Clock & Scheduler
   readonly runChild?: CliContext['runChild']
   readonly obstacleOf?: CliContext['obstacleOf']
-  /** Gets what a Ctrl-C calls. */
+  /** Receives the Ctrl-C handler. */
   readonly onInterrupt?: (interrupt: () => void) => void
 }
 
@@ -37,7 +40,7 @@ export interface Outcome {
   readonly err: string
   /** Endpoints of each connection, in order. */
   readonly connections: readonly (readonly string[])[]
-  /** Who each connection logs in as, with the password, or its token; empty for nobody. */
+  /** The credentials of each connection: user and password, or a token. Empty for an anonymous connection. */
   readonly logins: readonly string[]
   readonly closed: number
 }
@@ -175,5 +178,5 @@ function unused<T extends object>(): T {
   return {} as T
 }
 
-/** That of a cluster in plain text. */
+/** The trust API of an unencrypted cluster. */
 const plainTrust = { status: async () => ({ isRequired: false }) } as unknown as Client['trust']

@@ -1,4 +1,4 @@
-/** Services as commands: a real node in memory, and a real app that answers with what it was given. */
+/** Calling services from the CLI, with a real in-memory node and a real app that echoes its input. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { silentLogger } from '../../base/index.ts'

@@ -232,7 +232,7 @@ test('a person needs --force to replace a member that is connected, a script doe
   }
   expect(await replace({})).toMatch(/^2 error: InvalidArgument: n2 is running at b:2 and connected .*--force/)
   expect(replaced).toEqual([])
-  // It has stopped; its place was reserved and nobody has claimed it yet; the operator means it.
+  // Three cases: the member has stopped; its slot is reserved but unclaimed; the operator forces the replacement.
   const next = '0 Now start the node; DIR is its usual data directory, which must be empty:'
   expect(await replace({ connected: false })).toBe(next)
   expect(await replace({ incarnation: '' })).toBe(next)

@@ -1,4 +1,4 @@
-/** A development cluster as a person meets it: real processes, and the lines that it prints, pasted into another shell. */
+/** `nitrostate dev` with real processes. The commands that it prints are run in another shell, as a user would. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
@@ -29,7 +29,7 @@ beforeAll(() =>
 
 afterAll(() => rmSync(directory, { recursive: true }))
 
-/** A port that is free, and the one behind it. */
+/** Finds two consecutive free ports and returns the first. */
 async function freePorts(): Promise<number> {
   const listen = async (port: number): Promise<number> => {
     const server = createServer().listen(port, '127.0.0.1')

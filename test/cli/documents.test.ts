@@ -1,4 +1,4 @@
-/** Commands over documents, on a real node under virtual time. */
+/** The CLI's document commands, on a real node under virtual time. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { carryOut } from '../../src/documents/fold-task.ts'
 import { inlineFolding, openNode } from '../../src/node/index.ts'
@@ -163,7 +163,7 @@ test('a command line that says no document, or two, is refused', async () => {
 })
 
 test('a refusal names the permission of the key with the same name', () => {
-  // What is refused is a range of records, which nobody has typed.
+  // The error names a range of internal records, not the key that the user typed.
   const details = { user: 'ada', access: 'read', key: Uint8Array.of(0, 100, 97) }
   const hint = (line: string): string | undefined => permissionHint(line.split(' '), details)
   expect(hint('doc watch notes/7')).toContain('grant-permission ROLE read notes/7 &&')

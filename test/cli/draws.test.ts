@@ -1,4 +1,4 @@
-/** The command `draw`, and what other commands say about its key, over links to nodes under virtual time. */
+/** The CLI command `draw` (random beacon), and how other commands report its key. Nodes run under virtual time. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -64,7 +64,7 @@ describe('draw', () => {
     await run('draw one')
     await cluster.heldBy('a', 'b', 'c')
     await cluster.node('a').admin.transferLeadership('a')
-    // The dealing is under way when the deadline passes.
+    // Key generation is still in progress when the deadline passes.
     for (const name of ['a', 'b', 'c']) {
       cluster.habits.set(name, (honest) => ({ deal: (task) => cluster.world.pass(2000).then(() => honest.deal(task)) }))
     }

@@ -1,4 +1,6 @@
-/** Environments, in a home directory of their own. `npm run e2e -- run served` logs in to a real cluster. */
+/**
+ * The CLI's saved environments, in a temporary home directory. `npm run e2e -- run served` logs in to a real cluster.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

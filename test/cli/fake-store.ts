@@ -1,4 +1,6 @@
-/** A store in memory with the semantics commands rely on: ranges in byte order, one revision a write. */
+/**
+ * An in-memory store with the semantics that CLI commands rely on: ranges in byte order, and one revision per write.
+ */
 import { compareBytes, concatBytes, equalBytes, text, utf8 } from '../../base/index.ts'
 import type { BytesLike, Entry, KeyRange, RangeOptions, RangeResult, Store } from '../../src/api/index.ts'
 
@@ -112,7 +114,7 @@ export class FakeStore implements Store {
   }
 }
 
-/** Commands over these are tested on a real machine. */
+/** Commands that need more than keys are tested on a real state machine. */
 function notHere(): Error {
   return new Error('this store has only keys')
 }

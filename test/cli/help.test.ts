@@ -118,7 +118,7 @@ test('command lines of etcdctl, Consul and redis-cli are answered with the one t
     expect({ typed, code, connections }).toEqual({ typed, code: 2, connections: [] })
     expect(err.split('\n').at(-2), typed).toBe(`hint: nitrostate ${here}`)
     expect(err, typed).not.toContain('Did you mean')
-    // What is advised can be typed: it fails for want of a cluster, not for its words.
+    // The suggested command is valid: it fails because there is no cluster, not with a usage error.
     if (here !== 'dev') expect((await runBoxed(here.split(' '), { down: defaults })).code, here).not.toBe(2)
   }
 })

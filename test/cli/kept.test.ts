@@ -1,4 +1,4 @@
-/** How runner and gateway are kept running beside a node, under virtual time. */
+/** How the CLI supervises the runner and the gateway as sidecars of a node, under virtual time. */
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import { Kept, type KeptOptions, type LogRecord } from '../../src/cli/beside/kept.ts'
@@ -10,7 +10,7 @@ interface FakeChild {
   readonly end: () => void
 }
 
-/** Each child ends by itself after `lifeMs`, or when it is asked to. */
+/** Each child exits after `lifeMs`, or when it is asked to. */
 function keep(lifeMs: (count: number) => number, args: KeptOptions['args'] = async () => []) {
   const time = new VirtualTime()
   const children: FakeChild[] = []

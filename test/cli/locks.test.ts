@@ -1,4 +1,4 @@
-/** Commands over locks and elections, on a real node under virtual time. */
+/** The CLI's lock and election commands, on a real node under virtual time. */
 import { hostname } from 'node:os'
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:net'
@@ -157,7 +157,7 @@ describe('nitrostate elect, observe and locks', () => {
 })
 
 describe('a child', () => {
-  /** Runs a script that takes the signal in its own way, and asks it to end as soon as it says that it can. */
+  /** Runs a script with its own SIGTERM handler, and stops it as soon as it reports that it is ready. */
   async function ended(onTerm: string, killAfterMs: number): Promise<number> {
     const stop = new AbortController()
     const server = createServer((socket) => {
@@ -187,7 +187,7 @@ describe('a child', () => {
   })
 
   test('that can not be started is 127, and nobody else gets the signals that were for it', async () => {
-    // In a group of its own: a signal that goes astray goes to all of the group, which here would be the tests.
+    // Use a separate process group: a misdirected signal goes to the whole group, which would include the test runner.
     const body = `
       import { runChild } from ${JSON.stringify(join(root, 'src/cli/run-child.ts'))}
       process.on('SIGTERM', () => process.exit(99))

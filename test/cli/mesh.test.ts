@@ -1,4 +1,4 @@
-/** Commands over meshes, on a network in memory under virtual time. */
+/** The CLI's mesh commands, on an in-memory network under virtual time. */
 import { beforeEach, expect, test } from 'vitest'
 import { runCli } from '../../src/cli/index.ts'
 import type { Mesh } from '../../src/platform/mesh/index.ts'

@@ -1,4 +1,7 @@
-/** An encrypted cluster is restored elsewhere, on real nodes: what `restore` says, and what identity files learn. */
+/**
+ * Restoring an encrypted cluster at a new address, on real nodes: the output of `restore`, and how identity files are
+ * updated.
+ */
 import { copyFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,7 +66,7 @@ test('an identity learns new addresses from --endpoints, but only of its own clu
   const before = [old.address]
   expect((await restore('new', listen, '--keys', at('old'))).err).not.toContain('are lost')
   const restored = await world.node({ dataDir: at('new'), listen, sizes })
-  // It has a certificate of the cluster only once the restored secret is in its log.
+  // The node gets a cluster certificate only once the restored secret is in its log.
   await until(restored, async () => !(await run('get', 'a', '--endpoints', listen)).err.includes('CertificateInvalid'))
   const stranger = await world.bareNode()
   expect(await run('get', 'a', '--endpoints', listen)).toMatchObject({ code: 0, err: '' })
@@ -72,7 +75,7 @@ test('an identity learns new addresses from --endpoints, but only of its own clu
   expect(await remembered()).toEqual(before)
   expect((await run('get', 'a', '--timeout', '200ms')).err).toContain('if the cluster has moved, give --endpoints once')
 
-  // Another command logs in elsewhere while this one asks at the old addresses.
+  // Another command logs in elsewhere while this one is still trying the old addresses.
   const other = (await world.identity(await world.node(), { user: 'bob' })).content
   await copyFile(at('ada.json'), at('both.json'))
   const meanwhile: typeof connect = async (options) => {

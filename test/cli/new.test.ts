@@ -1,4 +1,7 @@
-/** What `new` writes and refuses. `npm run e2e -- run templates` checks the types of each project, and runs its test. */
+/**
+ * The files that `nitrostate new` writes and the arguments that it rejects. `npm run e2e -- run templates` type-checks
+ * each project and runs its test.
+ */
 import {
   existsSync,
   mkdirSync,

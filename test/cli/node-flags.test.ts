@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { beginWithFlags, serverFlags, type BeginningProcess } from '../../src/cli/node-flags.ts'
 
-/** The command lines that a process begins again with. */
+/** Returns the command lines with which the process re-executes itself. */
 function begun(part: Partial<BeginningProcess>): (readonly string[])[] {
   const lines: (readonly string[])[] = []
   beginWithFlags({

@@ -1,4 +1,4 @@
-/** How passwords come to the command line. */
+/** The ways in which the CLI reads a password. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { root } from '../sources.ts'
 import { FakeStore } from './fake-store.ts'
 import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
 
-/** Runs `user add ada` or `user passwd ada`, and gives the password that arrives. */
+/** Runs `user add ada` or `user passwd ada`, and returns the password that the CLI sends. */
 async function given(
   word: 'add' | 'passwd',
   options: BoxOptions,
@@ -54,13 +54,13 @@ test('the first line of standard input is enough, though its writer is not done'
   }
 })
 
-/** From util-linux: runs a command in a terminal of its own. Other systems have another one of that name. */
+/** From util-linux: runs a command in a pseudo-terminal. Other systems have a different tool with that name. */
 const script = '/usr/bin/script'
 const hasTerminal = process.platform === 'linux' && existsSync(script)
 
 test.runIf(hasTerminal)('a real terminal does not show what is typed', async () => {
   const command = `'${process.execPath}' --conditions=source --import tsx src/cli/main.ts user add ada; stty -a`
-  // It ends behind the question, for want of an endpoint.
+  // The command exits after the prompt, because it has no endpoint.
   const environment = { ...process.env, NITROSTATE_ENDPOINTS: 'none', NO_COLOR: '1' }
   const terminal = spawn(script, ['-qec', command, '/dev/null'], { cwd: root, env: environment })
   let shown = ''

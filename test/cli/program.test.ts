@@ -1,4 +1,4 @@
-/** The command `program`, over links to nodes under virtual time. */
+/** The CLI command `program`, against nodes under virtual time. */
 import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** What a person has typed stays text in messages and hints, also when they are pasted into a shell. */
+/** User input is quoted in the CLI's messages and hints, so that they are safe to paste into a shell. */
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { shellLine } from '../../src/server/index.ts'

@@ -1,4 +1,4 @@
-/** Exit codes of real children, as a shell would give them. */
+/** The CLI reports the exit codes of real child processes as a shell would. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** `run`, `services` and `service`, on a real node in memory without a runner. */
+/** The CLI commands `run`, `services` and `service`, on a real in-memory node without a runner. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { errorText } from '../../src/cli/index.ts'
@@ -118,7 +118,7 @@ test('a release that fails is told with its last lines', () => {
 test('the hint about a failed release names the service', async () => {
   await cli('run', folderWith({ 'app.js': '' }), '--name', 'broken', '--no-wait')
   const broken = placeOf('broken')
-  // The verdict is there first, for the revision that the update gets after it.
+  // Write the failure in advance, for the revision that the update will get.
   const revision = (await node.store.put('now', '')).revision + 2
   const failure = { code: 'ReleaseFailed', message: 'release 1 has ended', lines: [] } as const
   await node.store.put(progressKey(broken), bytesOf({ revision, state: 'failed', good: 0, since: 0, failure }))

@@ -1,4 +1,4 @@
-/** `service config` and `service stream`, on a real node in memory. */
+/** The CLI commands `service config` and `service stream`, on a real in-memory node. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
@@ -12,7 +12,7 @@ let cluster: NonNullable<BoxOptions['node']>
 beforeAll(async () => {
   node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
   await node.ready()
-  // A node in memory has no authority, which would give this key.
+  // An in-memory node has no certificate authority to provide this key.
   const auth = { namespaceKey: async () => new Uint8Array(32).fill(7) } as unknown as Node['auth']
   cluster = { store: node.store, leases: node.leases, session: node.session, streams: node.streams, auth }
   app = createApp({ cluster: node })
@@ -82,7 +82,7 @@ describe('service config', () => {
 })
 
 describe('service stream', () => {
-  /** Gives up the first events of a stream, as a consumer does. */
+  /** Dead-letters the first events of a stream, as a consumer would. */
   async function bury(name: string, group: string, count: number): Promise<void> {
     const stream = `default/${name}`
     await node.streams.begin(stream, group, 1)

@@ -1,4 +1,4 @@
-/** Files that are none, as the commands for backups tell of them. */
+/** How the CLI's backup commands report paths that are not usable backup files. */
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,8 @@ test('a directory in place of the file is named before anything is fetched', asy
   expect((await runBoxed(['snapshot', 'verify', root])).err).toContain(`${root} is a directory, not a file`)
 })
 
-// Root may read every file: there is no such test then, not one that is skipped, which stands for missing data.
+// Root can read every file. The test is then omitted rather than skipped, because a skipped test means missing test
+// data.
 test.each(process.getuid?.() === 0 ? [] : ['secret.snap'])(
   '%s may not be read, and is not taken for its directory',
   async (name) => {

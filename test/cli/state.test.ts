@@ -1,4 +1,4 @@
-/** Commands over history, transactions, watches and leases, on a real node under virtual time. */
+/** The CLI's history, transaction, watch and lease commands, on a real node under virtual time. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -363,7 +363,7 @@ describe('watch', () => {
     const mark = join(directory, 'early')
     const { revision } = await node.store.put('w/1', 'one')
     let watching: Promise<Outcome> | undefined
-    // The file is read in real time, so it is not told by the clock of the world when the watch can be ended.
+    // The file is read in real time, so the virtual clock cannot determine when the watch can be interrupted.
     const interrupt = await new Promise<() => void>((resolve) => {
       watching = run(`watch w/1 --resume ${mark}`, { onInterrupt: resolve })
     })

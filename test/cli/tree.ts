@@ -1,4 +1,4 @@
-/** The table of all commands, for tests that hold a rule for each of them. */
+/** The tree of all CLI commands, for tests that check a rule on every command. */
 import type { Command } from 'commander'
 import { wordsOf } from '../../src/cli/help.ts'
 import { buildProgram } from '../../src/cli/program.ts'
@@ -9,15 +9,18 @@ export const root = buildProgram(box().context, 0)
 const below = (command: Command): Command[] =>
   command.commands.filter((one) => one.name() !== '__complete').flatMap((one) => [one, ...below(one)])
 
-/** Groups and commands, by their words, in the order of the help. */
+/** Groups and commands by their full names, in the order of the help text. */
 export const commands: ReadonlyMap<string, Command> = new Map(below(root).map((one) => [wordsOf(one).join(' '), one]))
 
-/** Those that are no groups. */
+/** The leaf commands, without groups. */
 export const actions: ReadonlyMap<string, Command> = new Map(
   [...commands].filter(([, command]) => command.commands.length === 0),
 )
 
-/** The commands and flags in a line without `nitrostate` that do not exist. A word in capitals stands for any. */
+/**
+ * Returns the unknown commands and flags in a command line (given without `nitrostate`). A word in capitals is a
+ * wildcard.
+ */
 export function mistakesIn(line: string): string[] {
   const words = (line.split(' -- ')[0] ?? '').split(' ').filter((word) => word !== '')
   let command = root
@@ -27,7 +30,7 @@ export function mistakesIn(line: string): string[] {
     if (next === undefined) return [`"${line}": there is no command ${word}`]
     command = next
   }
-  // Where a group's command is filled in later, its flags are not known.
+  // If the subcommand is a placeholder, its flags are unknown.
   if (command !== root && command.commands.length > 0 && words.includes('ANY')) return []
   const known = ['--help', '--version', ...command.options.flatMap(({ short, long }) => [short, long])]
   const flags = words.flatMap((word) => /^--?[a-z][a-z-]*/.exec(word) ?? [])

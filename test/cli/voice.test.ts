@@ -1,4 +1,4 @@
-/** One word for one thing, and one form for lists, sizes, times and JSON: rules that hold for every command. */
+/** Conventions for every CLI command: consistent terms, and one format for lists, sizes, times and JSON. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { metricTable } from '../../base/index.ts'
 import { Measure, bytesOf, exactTime, millisecondsOf, shortSize } from '../../src/cli/measures.ts'

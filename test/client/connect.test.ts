@@ -119,7 +119,7 @@ describe('the leader', () => {
     for (let second = 0; second < 5; second++) {
       await time.pass(1_000)
       there.push(20 - arrived())
-      // Members tell it again and again.
+      // Members repeat the leader hint.
       b.hint('a:1')
     }
     expect(there[0]).toBeLessThan(12)
@@ -169,7 +169,7 @@ describe('the leader', () => {
     const a = await cluster.add('a')
     const client = await cluster.client({ endpoints: ['a:1', 'b:1'] })
     const b = await cluster.add('b')
-    // What arrives together is read together, before anything that waits for a part of it goes on.
+    // Frames that arrive together are read together, before any promise that waits for one of them continues.
     const time = cluster.time as unknown as { step(): boolean; next(): { readonly atMs: number } | undefined }
     const step = time.step.bind(time)
     time.step = () => {
@@ -178,7 +178,7 @@ describe('the leader', () => {
       return went
     }
     a.hint('')
-    // With its hello, so that all of it is there when the client begins to listen.
+    // Send together with the hello, so that everything has arrived when the client starts listening.
     const add = b.sessions.add.bind(b.sessions)
     b.sessions.add = (session) => {
       queueMicrotask(() => {

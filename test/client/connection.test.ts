@@ -4,7 +4,7 @@ import type { Session, SessionHandlers } from '../../net/index.ts'
 import { Connection } from '../../src/client/connection.ts'
 import { CommandBatchWriter, forEachCommand, frameKinds } from '../../src/wire/index.ts'
 
-/** A connection over a session that keeps what is sent, and moments that come when they are told to. */
+/** A connection over a session that records the sent frames. The test decides when deferred callbacks run. */
 function connected(moments: readonly ('turn' | 'task')[]): {
   readonly connection: Connection
   readonly sent: Uint8Array[]

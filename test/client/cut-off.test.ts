@@ -1,4 +1,4 @@
-/** Clients of a node that is cut off from the other nodes, but not from them. */
+/** Clients of a node that is partitioned from the other nodes but still reachable by its clients. */
 import { describe, expect, test } from 'vitest'
 import { checkHistory, cluster, recordStore } from '../../src/testing/index.ts'
 
@@ -18,7 +18,7 @@ describe('a client whose node is cut off from the majority', () => {
     const listening = (async () => {
       for await (const { revision } of watch) heard.push(revision)
     })()
-    // A watch of what is to come begins when it is opened.
+    // A watch of future events starts when it is opened.
     await three.clock.advance(500)
     const first = three.leader() ?? ''
     three.partition(

@@ -1,4 +1,4 @@
-/** A device in Node: a client with a folder, at a node in memory with real sockets. */
+/** Offline documents in Node: a client with folder storage, connected over real sockets to an in-memory node. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ test('a device that starts again without a network has its documents, and sends 
   await using client = await connect(online)
   const note = await client.store.doc('notes/7')
   expect(note.text('body').toString()).toBe('hello you')
-  // The log takes no change before those that it was made on.
+  // The log accepts a change only after the changes that it depends on.
   await note.change((doc) => doc.text('body').insert(9, '!')).anchored()
   expect((await node.store.doc('notes/7')).text('body').toString()).toBe('hello you!')
 })

@@ -1,4 +1,4 @@
-/** Devices that log in by a key of their own, at a node in memory with real sockets. */
+/** Devices that log in with their own key, over real sockets to an in-memory node. */
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

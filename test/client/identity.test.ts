@@ -24,14 +24,14 @@ test('a certificate is renewed halfway, and no clock makes its holder ask for on
   let wallMs = start
   const identity = new Identity(await issue(first.key, first.publicKey), { certificates, wallMs: () => wallMs })
   expect(identity.renewInMs).toBe(2 * day)
-  // This clock is a year ahead: every certificate looks as if it had ended.
+  // This clock is a year ahead, so every certificate looks expired.
   wallMs = start + 365 * day
   expect(identity.renewInMs).toBe(0)
   await identity.renew((publicKey) => issue(first.key, publicKey))
   expect(identity.renewInMs).toBe(day)
   wallMs += day
   expect(identity.renewInMs).toBe(0)
-  // It was set right: the certificate is as new as it is.
+  // After the clock is corrected, the certificate's real age counts.
   wallMs = start + day
   expect(identity.renewInMs).toBe(day)
 })
@@ -46,7 +46,7 @@ test('a good certificate is not given up for one of a member whose clock is wron
     await expect(renew(aheadMs)).rejects.toMatchObject({ code: 'CertificateInvalid' })
     expect(identity.content).toBe(content)
   }
-  // It asks again soon, and not at once.
+  // The next renewal is soon, but not immediate.
   expect(identity.renewInMs).toBe(day / 16)
   wallMs = start + 3 * day
   expect(identity.renewInMs).toBe(0)

@@ -15,7 +15,7 @@ const evicted = errorResult(new NitroError('SessionEvicted', ''))
 const full = errorResult(new NitroError('LimitExceeded', '', { details: { name: 'sessionAnswerBytes' } }))
 const missing = errorResult(new NitroError('LeaseNotFound', ''))
 
-/** Asks four members, of which two have to agree; those in `away` have no connection. */
+/** Polls four members, of which two must agree. The members in `away` are disconnected. */
 function ask(...away: number[]) {
   const time = new VirtualTime()
   const asked: Say[] = []

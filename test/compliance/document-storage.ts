@@ -1,6 +1,4 @@
-/**
- * What every storage of documents must do. The cases need no test runner, as they also run in a browser.
- */
+/** Compliance suite for `DocumentStorage`. The cases use no test runner, because they also run in a browser. */
 import { fromLatin1, isNitroError, latin1, utf8 } from '../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../../src/documents/index.ts'
 
@@ -12,9 +10,9 @@ export interface StorageUser {
 }
 
 export interface StorageScene {
-  /** Begins another process at the same place, which is empty at first. */
+  /** Starts another process on the same storage location, which is initially empty. */
   begin(): Promise<StorageUser>
-  /** Gives others time. */
+  /** Waits briefly so that other processes can make progress. */
   pause(): Promise<void>
 }
 
@@ -30,7 +28,7 @@ function same(found: unknown, expected: unknown, what: string): void {
 
 const read = async (list: ChangeList): Promise<string[]> => (await list.items()).map((item) => latin1(item))
 
-/** Takes lists over as soon as they can be found. */
+/** Polls until it has taken over `count` change lists. */
 async function taken(scene: StorageScene, { storage }: StorageUser, name: string, count = 1): Promise<ChangeList[]> {
   const lists: ChangeList[] = []
   for (let tries = 0; lists.length < count && tries < 100; tries++) {
@@ -52,12 +50,12 @@ async function codeOf(work: Promise<unknown>): Promise<string> {
     await work
     return 'none'
   } catch (error) {
-    // An error of another frame has another class.
+    // An error from another browser frame has a different class.
     return isNitroError(error) ? error.code : String((error as { code?: unknown }).code)
   }
 }
 
-/** Names that disks and databases could mix up, refuse or cut. */
+/** Names that file systems and databases could confuse, reject or truncate. */
 const names = [
   ...[
     'a',
@@ -97,7 +95,7 @@ export const storageCases: readonly StorageCase[] = [
         const found = await ben.storage.read('n')
         same([found?.length, found?.at(-1)], [record.length, record.at(-1)], 'what another process reads')
       }
-      // Only the part is meant, not the memory around it.
+      // Only the subarray must be stored, not its whole buffer.
       await ben.storage.write('n', long.subarray(5, 8))
       await ben.kill()
       same([...((await ann.storage.read('n')) ?? [])], [7, 7, 7], 'the record of a killed process')
@@ -185,7 +183,7 @@ export const storageCases: readonly StorageCase[] = [
       const found: string[] = []
       for (let tries = 0; found.length < 11 && tries < 100; tries++) {
         if (tries > 0) await scene.pause()
-        // The same process asks twice at a time, too, as it opens many documents at once.
+        // Each process also makes two concurrent calls, as it does when it opens many documents at once.
         const asked = [...others, ...others].map(({ storage }) => storage.takeOver('n'))
         for (const list of (await Promise.all(asked)).flat()) found.push(...(await read(list)))
       }

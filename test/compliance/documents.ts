@@ -1,4 +1,7 @@
-/** The conformance suite of documents: what the stores of nodes and clients must both do. `open` gives two stores of one cluster. */
+/**
+ * Compliance suite for documents, run against the stores of nodes and clients. `open` returns two stores of one
+ * cluster.
+ */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { DocumentChange, DocumentStore, Leases, LiveDocument, Store } from '../../src/api/index.ts'
@@ -7,7 +10,7 @@ import { put, unchanged } from '../../src/store/index.ts'
 export interface OpenDocuments {
   readonly store: Store
   readonly leases: Leases
-  /** Of another process. */
+  /** The store of another process. */
   readonly other: DocumentStore
 }
 

@@ -1,9 +1,9 @@
-/** What every adapter of the Files port must do. */
+/** Compliance suite for implementations of the `Files` port. */
 import { describe, expect, it } from 'vitest'
 import type { Files } from '../../base/index.ts'
 import { replaceFile, text, utf8 } from '../../base/index.ts'
 
-/** Tests an adapter; `setUp` gives it with the path of an empty directory that exists. */
+/** Tests an adapter. `setUp` returns it together with the path of an existing, empty directory. */
 export function testFiles(name: string, setUp: () => Promise<{ readonly files: Files; readonly root: string }>): void {
   describe(`files: ${name}`, () => {
     it('reads back what was written, also through another handle and before any sync', async () => {
@@ -51,7 +51,7 @@ export function testFiles(name: string, setUp: () => Promise<{ readonly files: F
       const { files, root } = await setUp()
       const closed = await files.open(`${root}/a`, { create: true, durableWrites })
       await closed.close()
-      // The system gives this file the descriptor of the closed one.
+      // The OS reuses the closed file's descriptor for this file.
       const next = await files.open(`${root}/b`, { create: true })
       await next.write(0, utf8('untouched'))
 
@@ -73,7 +73,7 @@ export function testFiles(name: string, setUp: () => Promise<{ readonly files: F
       const { files, root } = await setUp()
       const file = await files.open(`${root}/a`, { create: true })
       await file.write(0, utf8('hello'))
-      // A read past the end asks the system twice.
+      // A read past the end takes two system calls.
       const [bytes] = await Promise.all([file.read(0, 100), file.close()])
       expect(text(bytes)).toBe('hello')
     })
@@ -101,7 +101,7 @@ export function testFiles(name: string, setUp: () => Promise<{ readonly files: F
     it('writes many pieces one behind the other', async () => {
       const { files, root } = await setUp()
       const file = await files.open(`${root}/a`, { create: true })
-      // more than a system takes in one call, some of them empty
+      // More parts than one system call accepts, some of them empty.
       const parts = Array.from({ length: 3000 }, (_, at) => new Uint8Array(at % 7).fill(at % 251))
       await file.write(0, utf8('before'))
       await file.writeParts(3, parts)

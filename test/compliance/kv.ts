@@ -1,9 +1,9 @@
-/** What every adapter of the Kv port must do. */
+/** Compliance suite for implementations of the `Kv` port. */
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Kv, KvFactory, KvRange, KvView } from '../../base/index.ts'
 import { latin1, text, utf8 } from '../../base/index.ts'
 
-/** Tests an adapter; `setUp` gives it with a path at which nothing exists, in a directory that does. */
+/** Tests an adapter. `setUp` returns it together with an unused path in an existing directory. */
 export function testKv(
   name: string,
   setUp: () => Promise<{ readonly factory: KvFactory; readonly path: string }>,

@@ -1,9 +1,9 @@
-/** The conformance suite of leases and sessions: what a node's and a client's must both do. */
+/** Compliance suite for leases and sessions, run against both nodes and clients. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Leases, OpenSession, Store } from '../../src/api/index.ts'
 import { key, put } from '../../src/store/index.ts'
 
-/** What the suite needs; `pass` lets time go by for the cluster and the owner alike. */
+/** The suite's fixture. `pass` advances time for both the cluster and the lease owner. */
 export interface OpenLeases {
   readonly store: Store
   readonly leases: Leases
@@ -62,7 +62,7 @@ export function leaseSuite(open: () => Promise<OpenLeases>): void {
       await expect(store.put('', 'x', { ttl: 60_000 })).rejects.toMatchObject({ code: 'KeyTooLarge' })
       for (const wrong of [{ ttl: 0 }, { ttl: 5_000, lease: 7 }, { ttl: 5_000, ignoreLease: true }])
         await expect(store.put('t/5', 'x', wrong)).rejects.toMatchObject({ code: 'InvalidArgument' })
-      // Leases are given back behind the answer.
+      // Leases are revoked in the background, after the response.
       await opened.pass(200)
       expect(await leases.list()).toEqual(held)
     })

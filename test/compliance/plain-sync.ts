@@ -1,10 +1,10 @@
-/** The conformance suite of the plain interface: what it must do in memory and over a cluster alike. */
+/** Compliance suite for `PlainSync`, run both in memory and over a cluster. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { PlainSync } from '../../src/api/index.ts'
 
 let names = 0
 
-/** Registers the suite. With `graceMs` a longest hold may end so much later. */
+/** Registers the suite. A hold may outlast its time limit by up to `graceMs`. */
 export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): Promise<void> }, graceMs = 0): void {
   let sync: PlainSync
   let pass: (ms: number) => Promise<void>
@@ -78,7 +78,7 @@ export function plainSyncSuite(open: () => { sync: PlainSync; pass(ms: number): 
       expect(third.value).toBeUndefined()
       await pass(1_500 + graceMs)
       expect(third.value).toBeDefined()
-      // It has no limit, and those of who held it before are none of its own.
+      // This hold has no time limit, and does not inherit the limits of earlier holders.
       await pass(2_000)
       await expect(sync.lock(id, { wait: 0 })).rejects.toMatchObject({ code: 'Timeout' })
       await sync.unlock(id, { token: third.value })

@@ -1,9 +1,9 @@
-/** What every adapter of the Sharing port must do. It knows nothing of curves, so a stand-in can pass it. */
+/** Compliance suite for the `Sharing` port (threshold secret sharing). It assumes no curve, so a fake can pass it. */
 import { afterAll, describe, expect, it } from 'vitest'
 import { concatBytes, hex, present, sharedKeyBytes, sharedSignatureBytes, utf8 } from '../../base/index.ts'
 import type { CombineTask, Dealing, Joined, JudgeTask, Sharing } from '../../base/index.ts'
 
-/** What each holder has of one key, by place. */
+/** Each holder's share of one key, ordered by share index (`place`). */
 export type Holders = readonly Joined[]
 
 export const nth = <Item>(items: readonly Item[], place: number): Item => present(items[place - 1], `place ${place}`)
@@ -18,12 +18,12 @@ export function flipped(bytes: Uint8Array, at = bytes.length - 1): Uint8Array {
 interface Round {
   readonly threshold: number
   readonly count: number
-  /** Their places, in `before` if that is given. */
+  /** The dealers' share indexes. They refer to `before` if that is given. */
   readonly dealers: readonly number[]
   readonly before?: Holders
 }
 
-/** Lets the dealers deal, and every holder join what they dealt. */
+/** Runs one round of key generation: each dealer deals, and each holder combines the dealings. */
 export async function shareKey(sharing: Sharing, { threshold, count, dealers, before }: Round): Promise<Holders> {
   const dealt = await Promise.all(
     dealers.map(async (place) => {
@@ -44,7 +44,7 @@ export async function shareKey(sharing: Sharing, { threshold, count, dealers, be
   )
 }
 
-/** The honest parts of these places, ready to be combined. */
+/** Collects the valid partial signatures of the given holders, ready to be combined. */
 export async function gather(
   sharing: Sharing,
   holders: Holders,
@@ -61,7 +61,7 @@ export async function gather(
   return { commitments: nth(holders, 1).commitments, count, names, parts }
 }
 
-/** The task with other parts at one place. */
+/** Returns the task with one holder's partial signatures changed. */
 export function withParts(task: CombineTask, place: number, change: (parts: Uint8Array) => Uint8Array): CombineTask {
   return { ...task, parts: task.parts.map((one) => (one.place === place ? { place, parts: change(one.parts) } : one)) }
 }
@@ -73,7 +73,7 @@ export async function signaturesOf(sharing: Sharing, task: CombineTask): Promise
   return combined.signatures.map(hex)
 }
 
-/** Made at the first use, and kept. */
+/** Computes the value on first use and caches it. */
 export function once<Value>(make: () => Value): () => Value {
   let value: Value | undefined
   return () => (value ??= make())

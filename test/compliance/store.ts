@@ -1,6 +1,6 @@
 /**
- * The conformance suite of the Store interface: what a node's and a client's store must both do.
- * `open` gives an empty store before each test, new or emptied by `deleteRange({})`; `close` is called after it.
+ * Compliance suite for `Store`, run against both nodes and clients. Before each test, `open` returns an empty store,
+ * either new or emptied by `deleteRange({})`. `close` is called after the test.
  */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { isNitroError, utf8 } from '../../base/index.ts'

@@ -1,4 +1,4 @@
-/** The part of the conformance suite that is about leaders, shared locks, barriers and latches. */
+/** Compliance suite for elections, shared locks, barriers and latches. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Lock, Sync } from '../../src/api/index.ts'
 import { SyncScene, outcome } from './sync-scene.ts'
@@ -90,7 +90,7 @@ export function leaderSuite(open: () => OpenSync): void {
       await first.resign()
       const { value: seen } = await observed.next()
       expect(seen?.token).toBeGreaterThan(first.token)
-      // An observer may hear of it before the one who was elected.
+      // An observer may learn the result before the winner does.
       await opened.pass(200)
       expect([seen?.token, seen?.text()]).toEqual([second.value?.token, 'same'])
       await observed.return?.()

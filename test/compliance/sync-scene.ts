@@ -1,9 +1,9 @@
-/** What the suites of locks, elections and the rest start from. */
+/** Shared fixture of the compliance suites for locks, elections and the other synchronization primitives. */
 import { beforeEach } from 'vitest'
 import type { Lock, OpenSession, Store, Sync } from '../../src/api/index.ts'
 import { put } from '../../src/store/index.ts'
 
-/** What a suite needs; `pass` lets time go by for all alike. */
+/** The implementation under test. `pass` advances time for all participants. */
 export interface OpenSync {
   readonly sync: Sync
   readonly other: Sync
@@ -13,7 +13,7 @@ export interface OpenSync {
   pass(ms: number): Promise<void>
 }
 
-/** What became of a promise, if anything has. */
+/** Returns an object that receives the promise's value or error once it settles. */
 export function outcome<T>(promise: Promise<T>): { value?: T; error?: unknown } {
   const seen: { value?: T; error?: unknown } = {}
   promise.then(
@@ -23,7 +23,7 @@ export function outcome<T>(promise: Promise<T>): { value?: T; error?: unknown } 
   return seen
 }
 
-/** No test uses the name of another, whichever suite runs on the same cluster. */
+/** Keeps names unique across all suites that run on the same cluster. */
 let names = 0
 
 /** Two interfaces of one cluster, opened anew for each test, and a name that no test has used. */
@@ -38,7 +38,7 @@ export class SyncScene {
     })
   }
 
-  /** Lets time pass until so many wait for a lock. */
+  /** Advances time until the lock has `count` waiters. */
   async waiting(count: number, of: string): Promise<void> {
     const { sync } = this.opened
     for (let i = 0; i < 100; i++) {
@@ -48,7 +48,7 @@ export class SyncScene {
     throw new Error(`never ${count} waited for ${of}`)
   }
 
-  /** Whether a transaction that is guarded by a lock is let through. */
+  /** Whether a transaction guarded by the lock succeeds. */
   async isGuarded(lock: Pick<Lock, 'guard'>): Promise<boolean> {
     const { store } = this.opened
     return (await store.txn().if(lock.guard()).then(put('guarded', this.name)).commit()).succeeded

@@ -1,6 +1,6 @@
 /**
- * The conformance suite of locks and elections: what `sync` of a node and of a client must both do. Two interfaces of one cluster
- * stand for two processes.
+ * Compliance suite for locks and elections, run against `sync` of both nodes and clients. Two `Sync` instances of one
+ * cluster represent two processes.
  */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
@@ -10,7 +10,7 @@ import { leaderSuite } from './sync-leaders.ts'
 import { SyncScene, outcome } from './sync-scene.ts'
 import type { OpenSync } from './sync-scene.ts'
 
-/** Registers all of it. */
+/** Registers all suites for `Sync`. */
 export function syncSuite(open: () => OpenSync): void {
   lockSuite(open)
   leaderSuite(open)

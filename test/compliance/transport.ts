@@ -1,4 +1,4 @@
-/** What every transport must do: `transportCompliance` registers the suite for one implementation. */
+/** Compliance suite for network transports. `transportCompliance` registers it for one implementation. */
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { concatBytes, equalBytes, type ErrorCode, NitroError, type Scheduler } from '../../base/index.ts'
@@ -14,7 +14,7 @@ export interface TransportFixture {
   readonly address: string
   /** An address that can be dialed and where nobody listens. */
   readonly nowhere: string
-  /** Lets the world run until the promise is settled. */
+  /** Lets time and the network run until the promise settles. */
   until<T>(promise: Promise<T>): Promise<T>
   close(): Promise<void>
 }
@@ -22,7 +22,7 @@ export interface TransportFixture {
 export const frameLimit = 256 * 1024
 export const bufferLimit = 1024 * 1024
 
-/** Collects what a link delivers. */
+/** Records the frames and the close events of a link. */
 export class Recorder {
   readonly frames: Uint8Array[] = []
   readonly ends: (NitroError | undefined)[] = []
@@ -80,7 +80,7 @@ export async function codeOf(promise: Promise<unknown>): Promise<ErrorCode | und
   }
 }
 
-/** Bytes that begin elsewhere for each seed, and repeat themselves after 256. */
+/** A byte pattern with a period of 256, whose start depends on the seed. */
 function pattern(length: number, seed: number): Uint8Array {
   const bytes = new Uint8Array(length)
   for (let i = 0; i < Math.min(length, 256); i++) bytes[i] = (i * 31 + seed * 7) & 0xff
@@ -260,7 +260,7 @@ export function transportCompliance(name: string, open: () => Promise<TransportF
       near.start(atNear.handlers)
       const frame = pattern(50_000, 1)
       let taken = 0
-      // The network in between swallows some; the limit is met once it is full.
+      // The network buffers some frames. The limit is reached only once it is full.
       for (;;) {
         while (near.send(frame)) taken++
         expect(near.bufferedBytes).toBeLessThanOrEqual(bufferLimit + 1024)

@@ -1,4 +1,4 @@
-/** The part of the conformance suite of stores about transactions, writes with options, and the past. */
+/** Compliance suite for the transactions, write options and historical reads of a `Store`. */
 import { beforeEach, describe, expect, expectTypeOf, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { Condition, Entry, PutOpResult, Store } from '../../src/api/index.ts'
@@ -15,7 +15,7 @@ const codeOf = async (work: Promise<unknown>): Promise<string> => {
   return error.code
 }
 
-/** Registers the tests; `opened` gives the store that the running test has. */
+/** Registers the tests. `opened` returns the store of the running test. */
 export function txnSuite(opened: () => Store): void {
   let store: Store
   beforeEach(() => {

@@ -1,6 +1,6 @@
 /**
- * The conformance suite of watches: what `watch` and `follow` of a node's and of a client's store must both do.
- * `open` gives an empty store as for `storeSuite`, and its engine.
+ * Compliance suite for `watch` and `follow`, run against both nodes and clients. `open` returns an empty store, as for
+ * `storeSuite`, and its engine.
  */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { encodeCompactArgs } from '../../execution/codec.ts'
@@ -35,7 +35,7 @@ export interface OpenWatched {
   close(): Promise<void>
 }
 
-/** What one event looks like in a line. */
+/** Formats a batch of events as one line. */
 export function line(batch: WatchBatch): string {
   const events = batch.events.map((event) => {
     const before = event.previous === undefined ? '' : ` was ${event.previous.text()}`
@@ -76,7 +76,7 @@ export function watchSuite(open: () => Promise<OpenWatched>): void {
   }
   const compact = async (revision: number): Promise<void> => {
     await opened.engine.command('kv', 'compact', encodeCompactArgs(revision))
-    // A follower may hear of it after whoever asked; this waits until it has.
+    // A follower may apply the command after the caller has its result. This read waits until it has.
     await store.get('any')
   }
   const codeOf = async (watch: Watch): Promise<unknown> =>
@@ -356,7 +356,7 @@ export function watchSuite(open: () => Promise<OpenWatched>): void {
       const value = 'x'.repeat(100_000)
       const iteration = store.follow({ prefix: 'f/' })[Symbol.asyncIterator]()
       expect((await iteration.next()).value).toMatchObject({ type: 'state', entries: [] })
-      // The watch begins with the next step, behind all this.
+      // The watch starts with the next step, after all these writes.
       let last = 0
       for (let i = 0; i < 3; i++) last = (await store.put('f/1', `${i}${value}`)).revision
       await store.put('f/2', 'b')

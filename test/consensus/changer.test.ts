@@ -29,7 +29,7 @@ function next(base: ChangeBase, result: ChangeResult): ChangeBase {
   return result.ok ? { ...base, config: result.config, progress: result.progress } : base
 }
 
-/** Some configuration that can be reached, joint or not. */
+/** An arbitrary reachable configuration, joint or not. */
 const reachable = fc
   .tuple(
     fc.integer({ min: 1, max: 6 }),
@@ -44,7 +44,7 @@ const reachable = fc
     return base
   })
 
-/** The obvious model: what each node shall be, one after the other; the last word counts. */
+/** Reference model: applies the changes in order, so the last change to a node decides its role. */
 function roles(config: Configuration, changes: readonly ConfChangeSingle[]): Map<number, 'voter' | 'learner'> {
   const model = new Map<number, 'voter' | 'learner'>()
   for (const id of config.incoming) model.set(id, 'voter')

@@ -1,5 +1,6 @@
 /**
- * A group of cores over memory storage and a network that does what a test says. Nothing here waits or draws a lot.
+ * A cluster of Raft cores with in-memory storage and a network that the test controls. It is synchronous and
+ * deterministic.
  */
 import { text, utf8 } from '../../base/index.ts'
 import { MemoryStorage, RawNode, asV2, confChangeOf, emptyConfState } from '../../consensus/index.ts'
@@ -25,7 +26,7 @@ export interface Member {
   confState: ConfState
   /** Indexes of answered reads by name, in the order of the answers. */
   readonly reads: [name: string, index: number][]
-  /** A node that is down neither hears nor says anything. */
+  /** A node that is down neither receives nor sends messages. */
   up: boolean
 }
 
@@ -76,7 +77,7 @@ export class Cluster {
     return this.at(id).node
   }
 
-  /** Comes back with its disk: a snapshot, if there is one, and the log. */
+  /** Restarts a node from its storage: the snapshot, if there is one, and the log. */
   restart(id: number): void {
     const member = this.at(id)
     const snapshot = member.storage.snapshot()
@@ -119,12 +120,12 @@ export class Cluster {
     storage.compact(appliedIndex)
   }
 
-  /** Readys of all nodes until none is left; messages pile up. */
+  /** Processes the Readys of all nodes until none is left. Messages are queued, not delivered. */
   work(): void {
     for (const member of this.members.values()) while (member.up && member.node.hasReady()) this.handle(member)
   }
 
-  /** Delivers what is in the network once. */
+  /** Delivers the messages that are currently queued. */
   deliver(): void {
     for (const m of this.network.splice(0)) {
       const target = this.members.get(m.to)
@@ -133,7 +134,7 @@ export class Cluster {
     }
   }
 
-  /** Readys and messages until nothing is left. */
+  /** Processes Readys and delivers messages until the cluster is idle. */
   settle(): void {
     this.work()
     while (this.network.length > 0) {
@@ -162,7 +163,7 @@ export class Cluster {
       .refused
   }
 
-  /** Loses everything to and from the given nodes. */
+  /** Drops all messages to and from the given nodes. */
   isolate(...ids: readonly number[]): void {
     this.lose = (m) => ids.includes(m.to) || ids.includes(m.from)
   }
@@ -184,7 +185,7 @@ export class Cluster {
   }
 }
 
-/** A bare core and the means to see what it says. */
+/** Creates a single Raft core whose outgoing messages the test can inspect. */
 export function lone(
   id: number,
   voters: readonly number[],

@@ -1,6 +1,4 @@
-/**
- * What a run in the hostile world is made of: the draws of a seed, and the settings.
- */
+/** The inputs of a randomized consensus run: a seeded random generator and the cluster settings. */
 import type { RaftConfig } from '../../consensus/index.ts'
 
 /** mulberry32: small, seeded, good enough to draw schedules. */
@@ -14,7 +12,7 @@ export function draws(seed: number): (bound: number) => number {
   }
 }
 
-/** What kind of group lives in the world. */
+/** The settings of the simulated Raft group. */
 export interface Settings {
   readonly nodes: number
   readonly options: Partial<Omit<RaftConfig, 'id' | 'storage' | 'random'>>

@@ -71,7 +71,7 @@ describe('membership changes', () => {
     cluster.propose(2, 'committed')
     cluster.settle()
     expect(cluster.at(2).applied).toEqual(['committed'])
-    // The old leader comes back among all that could possibly vote for it.
+    // The old leader restarts, and can reach every node that might vote for it.
     cluster.restart(1)
     cluster.isolate(2)
     for (let i = 0; i < 3; i++) {
@@ -194,7 +194,7 @@ describe('membership changes', () => {
     const cluster = group(3, 1)
     cluster.change(1, [add(4)])
     cluster.settle()
-    // Handed out by the core, but the state machine has not come to it.
+    // The core has emitted the entry, but the state machine has not applied it yet.
     const member = cluster.at(2)
     cluster.restart(2)
     const { node } = cluster.at(2)

@@ -1,5 +1,6 @@
 /**
- * Random schedules in a hostile world: the promises hold at every step, and in calm times the group goes on.
+ * Raft under random schedules and faults: the safety properties hold at every step, and the group makes progress once
+ * faults stop.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -1,6 +1,4 @@
-/**
- * Transcripts as tests: our own, and those of etcd-io/raft where they are present.
- */
+/** Runs the Raft transcripts: our own, and those of etcd-io/raft if they are present. */
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -1,7 +1,7 @@
 /**
- * A hostile world for a group of cores: messages are lost, doubled, delayed and reordered, nodes crash between any two
- * steps, logs are compacted, members change. Everything is drawn from one seed, and after every step the promises of
- * Raft are checked (Raft paper, figure 3).
+ * A randomized simulation of Raft cores. Messages are lost, duplicated, delayed and reordered, nodes crash between any
+ * two steps, logs are compacted and the membership changes. One seed determines the run. Raft's safety properties (Raft
+ * paper, figure 3) are checked after every step.
  */
 import { compareBytes, text, utf8 } from '../../base/index.ts'
 import {
@@ -32,7 +32,7 @@ interface Body {
 
 interface Envelope {
   readonly message: Message
-  /** Links are bound to both processes' starts. */
+  /** Identifies the incarnations of sender and receiver, because a link does not survive a restart. */
   readonly starts: string
 }
 
@@ -45,9 +45,9 @@ export class World {
   readonly bodies: Body[] = []
   private starts = new Map<number, number>()
   network: Envelope[] = []
-  /** A node that nobody hears and that hears nobody, or 0. */
+  /** The id of the partitioned node, or 0. */
   private isolated = 0
-  /** What was applied at each index, by whoever was first. */
+  /** The first entry that any node applied at each index. */
   readonly history = new Map<number, Entry>()
   private readonly leaders = new Map<number, number>()
   /** For each read not yet answered, the highest index applied anywhere when it was asked. */
@@ -92,7 +92,7 @@ export class World {
     this.bodies[body.id - 1] = { ...this.born(body.id, body.storage), up: false }
   }
 
-  /** One step of the world, drawn. */
+  /** Performs one random step. */
   step(): void {
     const body = this.bodies[this.draw(this.bodies.length)] as Body
     if (!body.up && this.draw(10) === 0) body.up = true
@@ -119,7 +119,7 @@ export class World {
     if (this.bodies.filter(({ up }) => !up).length < 2) this.crash(body)
   }
 
-  /** Cuts off somebody, rather the leader than not, or heals. */
+  /** Partitions a node, preferably the leader, or heals the partition. */
   private isolate(): void {
     const leader = this.bodies.find(({ node, up }) => up && node.isLeader)
     if (this.isolated !== 0) this.isolated = this.draw(2) === 0 ? 0 : this.isolated
@@ -180,7 +180,7 @@ export class World {
     for (const message of messages) this.network.push({ message, starts: this.startsOf(message) })
   }
 
-  /** Any message, not the oldest; sometimes it is lost, sometimes it stays for a second time. */
+  /** Delivers a random message, not necessarily the oldest. It may be lost or duplicated. */
   private deliverOne(): void {
     if (this.network.length === 0) return
     const at = this.draw(this.network.length)
@@ -196,7 +196,7 @@ export class World {
     target.node.step(message)
   }
 
-  /** Some piece of a node's own work; in asynchronous mode writes are under way for a while. */
+  /** Performs a random piece of a node's pending work. In asynchronous mode, writes stay in flight for a while. */
   work(body: Body): void {
     if (!body.up) return
     const roll = this.draw(3)
@@ -235,7 +235,7 @@ export class World {
       return
     }
     if (this.draw(300) === 0) {
-      // Before the write: nothing of it has happened, nothing was sent.
+      // Crash before the write: nothing was persisted or sent.
       this.crash(body)
       return
     }
@@ -330,7 +330,7 @@ export class World {
     }
   }
 
-  /** A calm time: everybody is up, nothing is lost. Returns whether all voters agree on a new entry within it. */
+  /** Runs without faults. Returns whether all voters agree on a new entry within `rounds`. */
   calm(rounds: number): boolean {
     this.isolated = 0
     for (const body of this.bodies) body.up = true
@@ -352,7 +352,7 @@ export class World {
     return this.converged()
   }
 
-  /** The driver's part: whoever still waits for a snapshot did not get it. */
+  /** Acts as the driver: reports a failure for every follower that still waits for a snapshot. */
   private reportLostSnapshots(leader: Body): void {
     for (const [id, { state }] of leader.node.status().progress) {
       if (state === 'snapshot') leader.node.reportSnapshot(id, 'failed')

@@ -1,4 +1,4 @@
-/** The library as it is, bundled for browsers, in a real one. */
+/** Bundles the CRDT library and runs it in a real browser. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -65,7 +65,7 @@ test.skipIf(!hasChromium)(
   90_000,
 )
 
-/** The text of a body as it was before it was written as HTML. */
+/** Undoes the HTML escaping of the page's body. */
 function unescaped(html: string): string {
   return html.replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&nbsp;', '\u00a0').replaceAll('&amp;', '&')
 }

@@ -1,4 +1,7 @@
-/** What a compacted document can't merge any more, it refuses: at once where it can know, else when it comes. */
+/**
+ * A compacted document rejects updates that it can no longer merge: at compaction if the conflict is already known,
+ * otherwise when the update arrives.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
@@ -8,7 +11,7 @@ import { updateSince } from '../../crdt/doc/encode.ts'
 import { sealEnvelope } from '../../crdt/doc/envelope.ts'
 import { codeOf, must } from './support.ts'
 
-/** Two replicas that have each written without the other, and what the second has sent. */
+/** Two replicas with concurrent writes, and the update of the second. */
 function apart(): { a: Doc; b: Doc; late: Uint8Array } {
   const [a, b] = [new Doc({ replica: 1 }), new Doc({ replica: 2 })]
   a.map('m').set('k', 'a')
@@ -17,7 +20,7 @@ function apart(): { a: Doc; b: Doc; late: Uint8Array } {
   return { a, b, late: must(b.commit()) }
 }
 
-/** Refuses an update as too old, and shows that it left no trace. */
+/** Expects the update to be rejected as too old, and the document to be unchanged. */
 function expectTooOld(doc: Doc, update: Uint8Array): void {
   const [bytes, { pending }] = [doc.encode(), doc]
   expect(codeOf(() => doc.apply(update))).toBe('HistoryCompacted')
@@ -118,17 +121,17 @@ describe('a compacted document', () => {
   })
 })
 
-/** A bundle under way, with what its author had when it made it. */
+/** A bundle in flight, with its author's version at the time. */
 interface Letter {
   readonly from: number
   readonly bundle: Uint8Array
   readonly version: Version
 }
 
-/** Three replicas; each knows what the others have last said to have. */
+/** Three replicas, each of which knows the versions that the others last reported. */
 class Correspondence {
   readonly docs = [1, 2, 3].map((replica) => new Doc({ replica }))
-  /** Takes everything in and forgets nothing. */
+  /** Receives every update and is never compacted. */
   readonly control = new Doc({ replica: 9 })
   private readonly boxes: Letter[][] = [[], [], []]
   private readonly said: Version[][] = this.docs.map(() => this.docs.map(() => new Map<number, number>()))
@@ -144,7 +147,7 @@ class Correspondence {
     this.boxes.forEach((box, to) => to !== who && box.push({ from: who, bundle, version: doc.version() }))
   }
 
-  /** Takes a letter in; those of one author come in order. */
+  /** Delivers a message. Messages of one author arrive in order. */
   read(who: number, which: number): void {
     const box = this.boxes[who] as Letter[]
     if (box.length === 0) return
@@ -158,7 +161,7 @@ class Correspondence {
     ;(this.said[who] as Version[])[from] = version
   }
 
-  /** Returns how many events are forgotten by now. */
+  /** Returns the number of events compacted so far. */
   compact(who: number): number {
     const doc = this.docs[who] as Doc
     const others = (this.said[who] as Version[]).filter((_, other) => other !== who)
@@ -215,7 +218,7 @@ describe('the stable version', () => {
   test('leaves out what an event was made without that not all have', () => {
     const { a, b, late } = apart()
     a.apply(late)
-    // b has not got the first event of a, which was made without that of b.
+    // b lacks the first event of a, which is concurrent with that of b.
     expect(a.stableVersion([b.version()]).size).toBe(0)
     expect(codeOf(() => a.compact(b.version()))).toBe('InvalidArgument')
   })

@@ -1,4 +1,4 @@
-/** Many replicas that insert at one place, knowing nothing of each other. */
+/** Many replicas insert concurrently at the same position of a sequence. */
 import { expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { must } from './support.ts'

@@ -17,7 +17,7 @@ const moved =
     doc.movableList('it').move(from, 2 - from)
   }
 
-/** Pairs of edits that take as many events: what differs then is what can be seen. */
+/** Pairs of edits with the same number of events, so that only the visible content differs. */
 const pairs: readonly [what: string, one: Edit, other: Edit, found: string][] = [
   [
     'text',

@@ -1,4 +1,4 @@
-/** What a document keeps: its history, and itself in bytes. */
+/** The history and the binary encoding of a CRDT document. */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'

@@ -1,4 +1,6 @@
-/** Random editing histories of a text: fork, edit, merge; given to the sequence and to the oracle alike. */
+/**
+ * Generates random text editing histories (fork, edit, merge), to be replayed on both the sequence CRDT and the oracle.
+ */
 import fc from 'fast-check'
 import type { OpKind } from '../../crdt/text/op-log.ts'
 import { opKind } from '../../crdt/text/op-log.ts'
@@ -23,7 +25,7 @@ export interface EditSpan {
   readonly length: number
 }
 
-/** A history as it was made, and what the oracle says about it. */
+/** A generated history, with the oracle that has replayed it. */
 export interface EditHistory {
   readonly spans: readonly EditSpan[]
   readonly oracle: FugueOracle
@@ -32,7 +34,7 @@ export interface EditHistory {
 
 const alphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\u00e9\u20ac\ud83d'
 
-/** Histories; `beyond` lets some positions lie behind the end of what their author saw. */
+/** Arbitrary histories. With `beyond`, some positions are past the end of the text that their author saw. */
 export function editHistories(options: { maxLength: number; beyond?: boolean }): fc.Arbitrary<EditHistory> {
   const draws = fc.array(fc.nat({ max: 0xffff }), { minLength: 60, maxLength: 60 })
   return fc
@@ -63,7 +65,7 @@ function makeHistory(steps: readonly HistoryStep[], numbers: readonly number[], 
   return { spans, oracle, versions }
 }
 
-/** Adds the events of a run, and gives the frontier after it. */
+/** Adds the events of a run to the oracle, and returns the frontier after it. */
 function tellOracle(
   oracle: FugueOracle,
   seqs: Map<number, number>,
@@ -83,7 +85,7 @@ function tellOracle(
   return parents
 }
 
-/** A history that is written down: its spans, parents first. */
+/** Builds a history from explicit spans, parents first. */
 export function writtenHistory(spans: readonly Omit<EditSpan, 'length'>[]): EditHistory {
   const oracle = new FugueOracle()
   const seqs = new Map<number, number>()
@@ -111,7 +113,7 @@ function makeRun(size: number, next: (below: number) => number, beyond: boolean)
   return { kind: opKind.deleteBack, position, text: '', count: 1 + next(Math.min(3, position + 1)) }
 }
 
-/** Adds spans in the order of `order` (indexes of spans, parents first); `after` is told when each has been received. */
+/** Adds the spans in `order` (span indexes, parents first), and calls `after` once for each. */
 export function replay(
   history: EditHistory,
   sequence: TextSequence,
@@ -128,7 +130,7 @@ export function replay(
     starts.push(total)
     total += span.length
   }
-  /** LV here of an event of the history. */
+  /** Maps an event of the history to its local version (LV) in this replica. */
   const here = new Map<number, number>()
   for (const index of order) {
     const span = history.spans[index] as EditSpan

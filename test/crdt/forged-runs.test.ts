@@ -1,4 +1,7 @@
-/** Updates of a few bytes that stand for any number of units, forgotten or deleted: what they may stand for is bounded. */
+/**
+ * A CRDT update of a few bytes can claim any number of compacted or deleted units. These tests check that the number is
+ * bounded.
+ */
 import { describe, expect, test } from 'vitest'
 import { ByteWriter } from '../../base/index.ts'
 import { writeBase } from '../../crdt/doc/base.ts'
@@ -12,7 +15,9 @@ import { codeOf } from './support.ts'
 
 const tags = { movableList: 11, text: 12, list: 13 }
 
-/** An update in which replica 7 puts in so many units, all of them forgotten, in each of some sequences. */
+/**
+ * Forges an update in which replica 7 inserts runs of the given lengths, one per sequence, all with compacted content.
+ */
 function forged(tag: number, lengths: readonly number[], covered?: number): Uint8Array {
   const writer = new ByteWriter()
   const length = lengths.reduce((sum, one) => sum + one, 0)
@@ -39,7 +44,7 @@ function forged(tag: number, lengths: readonly number[], covered?: number): Uint
     section.uint(1)
     section.uint(0)
     section.uint(units - 1)
-    // No content, and nothing beside it.
+    // The content and the type's additional parts are empty.
     for (let parts = tag === tags.text ? 2 : tag === tags.list ? 0 : 1; parts > 0; parts--) section.uint(0)
     writer.blob(section.take())
     event += units
@@ -107,7 +112,10 @@ describe('an update that says content was forgotten', () => {
   })
 })
 
-/** An update in which a replica deletes so many units from the beginning on, in each of the ways that can be written down. */
+/**
+ * Forges an update that deletes `units` units from the start of a sequence. `kind` selects the encoding of the
+ * deletion.
+ */
 function deletion(kind: 1 | 2, tag: number, units: number, parents: readonly { rid: number; seq: number }[], rid = 7) {
   const writer = new ByteWriter()
   writeAllButSections(
@@ -149,7 +157,8 @@ describe('a deletion of far more than was ever inserted', () => {
             expect(codeOf(() => doc.apply(deletion(kind, tag, units, parents)))).toBe('LimitExceeded')
             expect(doc.encode()).toEqual(before)
           }
-          // A fence that is yet to come may have taken something out of sight: so much has no effect here, and is no error.
+          // A fence that has not arrived yet may have hidden content, so a deletion of this size is a no-op and not an
+          // error.
           doc.apply(deletion(kind, tag, 1000, parents))
           expect(doc.events).toBe(1003)
           const copy = Doc.decode(doc.encode(), { replica: 2 })

@@ -1,7 +1,7 @@
 /**
- * The obvious sequence: the FugueMax tree of the paper (M. Weidner, M. Kleppmann, 2023, algorithm 1 and section 5), one node per
- * unit, everything found by walking the whole tree, and the past of an event as a set. Slow and plain: what is right is what this
- * says.
+ * Reference implementation of the sequence CRDT: the FugueMax tree of the paper (M. Weidner, M. Kleppmann, 2023,
+ * algorithm 1 and section 5). It has one node per unit, walks the whole tree for every lookup, and stores the ancestors
+ * of an event as a set. It is slow but simple, and defines the correct result.
  */
 
 /** One operation on one unit, with what its author had seen. */

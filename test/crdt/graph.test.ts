@@ -5,7 +5,7 @@ import { diff, dominators, includes } from '../../crdt/graph/walk.ts'
 import { emptyHistory, historySteps, playHistory } from './histories.ts'
 import type { History } from './histories.ts'
 
-/** The obvious form: each version with the set of all it includes. */
+/** Reference model: the set of events that each version includes. */
 function ancestry(history: History): Set<number>[] {
   const past: Set<number>[] = []
   for (const span of history.spans) {

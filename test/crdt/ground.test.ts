@@ -1,4 +1,7 @@
-/** A document that has forgotten all below a floor: what it still knows, what it still does, and what it refuses. */
+/**
+ * A CRDT document that has dropped all history below a compaction frontier: the information and operations that remain,
+ * and the updates that it rejects.
+ */
 import { describe, expect, test } from 'vitest'
 import { ByteReader, isNitroError } from '../../base/index.ts'
 import { readUpdate } from '../../crdt/codec/update.ts'
@@ -11,7 +14,7 @@ import { lastingMarks } from '../../crdt/text/lasting.ts'
 import { openAgainAndAgain } from './laws/openings.ts'
 import { codeOf, must } from './support.ts'
 
-/** A document with a text of which half is deleted, settled at all there is. */
+/** A document with a half-deleted text, compacted up to its latest version. */
 function settled(): { doc: Doc; before: Version; old: Uint8Array } {
   const doc = new Doc({ replica: 1 })
   doc.text('t').insert(0, 'a secret note')
@@ -51,7 +54,7 @@ describe('a document that has forgotten everything', () => {
     expect([text.toString(), told, doc.value()]).toEqual(['first!', 1, { l: [1, 2], m: { k: 1 }, t: 'first!' }])
     expect([stack.undo(), stack.undo()]).toEqual([true, true])
     expect(doc.value()).toEqual({ t: 'first' })
-    // What was typed below the floor is no longer known as an edit.
+    // Text typed below the compaction frontier is no longer known as an edit.
     expect(stack.undo()).toBe(false)
     expect([stack.redo(), stack.redo()]).toEqual([true, true])
     expect(doc.value()).toEqual({ l: [1, 2], m: { k: 1 }, t: 'first!' })
@@ -122,7 +125,7 @@ describe('a document that has forgotten everything', () => {
 })
 
 describe('the newest writers', () => {
-  /** A document that so many writers have written one after the other. */
+  /** A document edited by `writers` writers, one after the other. */
   function crowd(writers: number): Doc {
     let update: Uint8Array | undefined
     const log = new Doc({ replica: 0 })
@@ -151,7 +154,7 @@ describe('the newest writers', () => {
     expect(codeOf(() => log.apply(next))).toBe('HistoryCompacted')
     whole.apply(next)
     expect(codeOf(() => log.merge(whole))).toBe('HistoryCompacted')
-    // One that is among them goes on.
+    // One of the newest writers continues to edit.
     Object.assign(whole['core'], { replica: 1100 })
     const late = Doc.decode(log.encode(), { replica: 1100 })
     late.text('t').insert(0, 'z')

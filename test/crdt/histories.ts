@@ -1,13 +1,13 @@
-/** Random histories: a few replicas that work, fork and merge. */
+/** Generates random causal graphs for CRDT tests: a few replicas edit, fork and merge. */
 import fc from 'fast-check'
 import { CausalGraph } from '../../crdt/graph/graph.ts'
 
-/** One thing that happens: replica `rid` makes `length` operations, or takes over all that `other` knows. */
+/** One step: replica `rid` makes `length` operations, or merges everything from `other`. */
 export type HistoryStep =
   | { readonly kind: 'work'; readonly rid: number; readonly length: number }
   | { readonly kind: 'merge'; readonly rid: number; readonly other: number }
 
-/** A graph with what was added to it, and every frontier a replica has stood at. */
+/** A graph with its spans, and every frontier that a replica has had. */
 export interface History {
   readonly graph: CausalGraph
   readonly spans: { rid: number; lv: number; length: number; parents: readonly number[] }[]
@@ -29,7 +29,7 @@ export function emptyHistory(): History {
   return { graph: new CausalGraph(), spans: [], versions: [[]] }
 }
 
-/** Plays the steps; `onSpan` is told of each span before it is added, with the frontier it is made at. */
+/** Plays the steps. `onSpan` is called before each span is added, with the frontier that the span builds on. */
 export function playHistory(
   steps: readonly HistoryStep[],
   history: History,

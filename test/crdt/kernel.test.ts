@@ -160,7 +160,7 @@ describe('rows', () => {
 })
 
 describe('spans', () => {
-  /** Spans of three replicas that now and then take in what another has; parents first. */
+  /** Spans of three replicas that occasionally merge from each other, parents first. */
   const histories = fc
     .array(fc.record({ rid: fc.nat(2), length: fc.integer({ min: 1, max: 5 }), from: fc.nat(2) }), { maxLength: 15 })
     .map((steps) => {

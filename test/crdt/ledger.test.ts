@@ -1,4 +1,7 @@
-/** The check of updates without a document: what it takes, what it refuses and why, and what it tells. */
+/**
+ * `Ledger`, which validates CRDT updates without loading the document: the updates that it accepts and rejects, and the
+ * details that it reports.
+ */
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { Doc, Ledger, ledgerSpansMax } from '../../crdt/index.ts'
@@ -83,7 +86,7 @@ describe('a ledger', () => {
     doc.compact(doc.version())
     const ledger = new Ledger()
     expect(codeOf(() => ledger.judge(doc.encode()))).toBe('UnsupportedFormat')
-    // Behind the envelope: two bytes, no method, one byte for the length.
+    // Skip the envelope: two bytes, the compression method (none), and one byte for the length.
     expect(codeOf(() => ledger.judge(doc.encode().subarray(4)))).toBe('NotCanonical')
     expect(codeOf(() => ledger.judge(new Uint8Array(0)))).toBe('NotCanonical')
   })

@@ -190,7 +190,10 @@ describe('marks', () => {
   })
 })
 
-/** The slow way: for each character, which marks cover it by the positions of their anchors, and who of a key wrote last. */
+/**
+ * Reference model: finds the marks that cover each character from their anchors' positions. The last write of a key
+ * wins.
+ */
 function expectedSpans(
   { sequence, graph }: Peer<RichText>,
   all: readonly { mark: Mark; dot: { rid: number; seq: number } }[],

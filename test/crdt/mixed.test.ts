@@ -1,4 +1,7 @@
-/** Everything at once: all kinds of value, in maps and out, epochs, undo and compaction, on three replicas that meet at times. */
+/**
+ * All CRDT features together (every type, nesting, epochs, undo and compaction), on three replicas that occasionally
+ * merge.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'

@@ -1,4 +1,4 @@
-/** Patches that put mistakes into the library still find their places. */
+/** The patches of the CRDT mutants still apply to the source. */
 import { expect, test } from 'vitest'
 import { readSource } from '../sources.ts'
 import { mutants } from './mutants/mutants.ts'

@@ -1,4 +1,4 @@
-/** Replicas of one sequence that exchange bytes: what a document does, without the document. */
+/** Test replicas of a bare sequence CRDT that exchange encoded operations, as documents do. */
 import fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../base/index.ts'
 import type { Dot } from '../../crdt/graph/graph.ts'
@@ -29,17 +29,17 @@ export class Peer<S extends Exchanged> {
     return this.graph.append(this.rid, count)
   }
 
-  /** Where it stands, in dots. */
+  /** Returns the frontier as dots. */
   version(): Dot[] {
     return this.graph.frontier.map((lv) => this.graph.dotOf(lv))
   }
 
-  /** LVs here of a version of any peer. */
+  /** Converts any peer's version to this replica's local versions (LVs). */
   here(version: readonly Dot[]): number[] {
     return version.map(({ rid, seq }) => this.graph.lvOf(rid, seq)).sort((a, b) => a - b)
   }
 
-  /** Takes over all that another one has; `all` sends also what is known. */
+  /** Merges everything from `other`. With `all`, known operations are sent too. */
   pull(other: Peer<S>, all = false, patches?: unknown[]): void {
     const spans = [...other.graph.spansSince(all ? new Map() : this.graph.versionVector())]
     if (spans.length === 0) return
@@ -68,7 +68,7 @@ export class Peer<S extends Exchanged> {
   }
 }
 
-/** One thing that happens: `act` says what replica `who` does, with numbers to draw positions from; or it pulls from `other`. */
+/** One step: replica `who` performs action `act`, with random numbers for the positions, or pulls from `other`. */
 export interface PeerStep {
   readonly who: number
   readonly other: number
@@ -84,7 +84,7 @@ export function peerSteps(maxLength: number): fc.Arbitrary<PeerStep[]> {
   return fc.array(fc.record({ who: replica, other: replica, act, draws: fc.tuple(draw, draw, draw) }), { maxLength })
 }
 
-/** Three replicas, and what makes them all know everything. */
+/** Creates three replicas. `settle` synchronizes them all. */
 export function threePeers<S extends Exchanged>(
   make: (graph: CausalGraph) => S,
 ): { peers: readonly [Peer<S>, Peer<S>, Peer<S>]; settle(): void } {

@@ -1,4 +1,4 @@
-/** Changes of one value that are made again one by one, as after a long time without a network. The laws make them again all at once. */
+/** Rebasing the changes of one value one at a time, as after a long time offline. The laws rebase them all at once. */
 import { describe, expect, test } from 'vitest'
 import { Doc, Redoer } from '../../crdt/index.ts'
 
@@ -64,7 +64,7 @@ describe.each(Object.entries(cases))('%s', (_name, steps) => {
 })
 
 describe('what two writers made while a document forgot its history', () => {
-  /** A document with a list, and two who change it; afterwards the document goes on, and forgets all that was. */
+  /** Two writers change a list concurrently. The document then advances and compacts its whole history. */
   function apart(others: (doc: Doc) => void, own: (doc: Doc) => void): Doc {
     const log = new Doc({ replica: 1 })
     log.movableList('x').insert(0, ['a', 'b', 'c'])

@@ -1,10 +1,12 @@
-/** What a document refuses at the call, so that no bundle ever holds what can't be written down. */
+/**
+ * A CRDT document rejects invalid arguments at the call, so that no bundle contains anything that cannot be encoded.
+ */
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 
-/** The code with which a call is refused, by a document that goes on as if it had never been made. */
+/** Returns the error code of a rejected call, and checks that the call left no trace in the document. */
 function refusal(run: (doc: Doc) => void): string {
   const doc = new Doc({ replica: 1 })
   doc.map('m').set('before', 1)

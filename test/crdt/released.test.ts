@@ -1,4 +1,7 @@
-/** Bytes as versions before take-backs wrote them, undo of a deletion (by inserting a copy) included: they open and merge unchanged. */
+/**
+ * CRDT encodings from releases without undo operations, which undid a deletion by inserting a copy, still open and
+ * merge unchanged.
+ */
 import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 

@@ -1,4 +1,7 @@
-/** Real editing sessions through the engine, where they are present: sequential ones, and one in which two people type at once. */
+/**
+ * Replays recorded editing sessions through the text CRDT, if the test data is present: sequential ones, and one in
+ * which two people type at once.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
@@ -39,7 +42,7 @@ function typed(trace: Trace): { graph: CausalGraph; text: TextSequence } {
   return made
 }
 
-/** Receives the transactions in order; `after` is told when one has come. */
+/** Receives the transactions in order, and calls `after` once for each. */
 function received(trace: Trace, after: (text: TextSequence, end: number) => void): ReturnType<typeof start> {
   const made = start()
   const { graph, text } = made
@@ -60,7 +63,7 @@ function received(trace: Trace, after: (text: TextSequence, end: number) => void
   return made
 }
 
-/** The same through bytes, into a fresh replica. */
+/** Copies the text into a fresh replica through its encoding. */
 function loaded({ graph, text }: ReturnType<typeof start>): TextSequence {
   const writer = new ByteWriter()
   text.writeOperations(writer, [0, graph.length])

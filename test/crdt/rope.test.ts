@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { Rope } from '../../crdt/text/rope.ts'
 
-/** Where edits of a rope meet its borders: fill some chunks, then insert or remove anywhere, some units or many. */
+/** Rope edits at chunk boundaries: fills some chunks, then inserts or removes a few or many units anywhere. */
 const edits = fc.array(fc.tuple(fc.nat(), fc.nat(7), fc.boolean()), { minLength: 30, maxLength: 60 })
 
 test.each([

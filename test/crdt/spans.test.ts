@@ -64,7 +64,7 @@ describe('the spans of an update', () => {
         const ordered = orderSpans(spans)
         const mixed = shuffled(spans, mix)
         if (mixed.every((span, i) => span === ordered[i])) return
-        // Some mixtures name a parent before it comes, which no span can say.
+        // Some orders refer to a parent before it appears, which the format cannot encode.
         let bytes: Uint8Array
         try {
           bytes = bytesOf(mixed)

@@ -1,12 +1,12 @@
-/** What tests of documents share. */
+/** Shared functions for the tests of CRDT documents. */
 import fc from 'fast-check'
 import { isNitroError } from '../../base/index.ts'
 import type { ErrorCode } from '../../base/index.ts'
 
-/** What the chunks and nodes of a document hold: their real sizes, or so few that short histories cross their borders. */
+/** Capacities of a document's chunks and tree nodes: the production sizes, or sizes that short histories overflow. */
 export const capacities: fc.Arbitrary<number | undefined> = fc.constantFrom(undefined, 2, 3, 4, 5)
 
-/** The code with which something is refused, or undefined. */
+/** Returns the code of the error that `run` throws, or undefined. */
 export function codeOf(run: () => unknown): ErrorCode | undefined {
   try {
     run()
@@ -17,7 +17,7 @@ export function codeOf(run: () => unknown): ErrorCode | undefined {
   return undefined
 }
 
-/** Bytes that must be there. */
+/** Returns the bytes of a commit, and throws if there are none. */
 export function must(bytes: Uint8Array | undefined): Uint8Array {
   if (bytes === undefined) throw new Error('nothing to commit')
   return bytes

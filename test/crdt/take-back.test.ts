@@ -1,4 +1,4 @@
-/** What undo does to texts and lists: the very events are taken back, so everything is there again under its own name. */
+/** Undo in texts and lists reverts the original events, so restored content keeps its ids. */
 import { describe, expect, test } from 'vitest'
 import { ByteWriter } from '../../base/index.ts'
 import { writeAllButSections } from '../../crdt/codec/update.ts'

@@ -168,7 +168,7 @@ describe('a text that several replicas edit', () => {
       // Both were made where the first unit was still there.
       { rid: 1, parents: [0], runs: [insert(1, 'y'), insert(0, 'x')] },
       { rid: 2, parents: [0], runs: [insert(1, 'z')] },
-      // It knows nothing of the others, so the first unit is merged like the rest.
+      // This edit is concurrent with all others, so the first unit is merged like the rest.
       { rid: 3, parents: [], runs: [insert(0, 'k')] },
     ])
     for (const order of [

@@ -1,4 +1,6 @@
-/** Editing histories of others, in all forms: read, replayed, and compared with the text they say they end in. */
+/**
+ * Parses and replays third-party editing traces in every format, and compares the result with each trace's final text.
+ */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -69,7 +69,7 @@ describe('siblings', () => {
       for (const doc of docs) doc.applyAll(updates)
       const [one] = docs
       for (const doc of docs) expect(doc.tree('t').children()).toEqual(one?.tree('t').children())
-      // Some 7 of them say what was done, and where the tree is.
+      // About 7 of these bytes encode the operation and the path of the tree.
       expect((one?.encode().length ?? 0) / (count * replicas)).toBeLessThan(16)
     }
   })

@@ -1,4 +1,4 @@
-/** The table of concurrent semantics, row by row: what stands in the header of each type. */
+/** Checks each row of the table of concurrent semantics in the header of each CRDT type. */
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'

@@ -18,7 +18,7 @@ class Receiver {
   readonly state = new DocState()
   readonly typing = new TypingReader()
 
-  /** Takes an update in with the general reader; false when something is missing. */
+  /** Applies an update with the general reader. Returns false if dependencies are missing. */
   general(bytes: Uint8Array): boolean {
     const { state } = this
     const prepared = decoding(() => prepare(state, readUpdate(new ByteReader(bytes), shapesOf)))
@@ -30,7 +30,7 @@ class Receiver {
     return true
   }
 
-  /** Takes an update in with the quick reader, if it is one for it. */
+  /** Applies an update with the fast-path reader, if that supports it. */
   quick(bytes: Uint8Array): boolean {
     const touched = new Map<Place, SequenceContent>()
     const taken = this.typing.take(this.state, bytes, undefined, touched)
@@ -63,7 +63,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   sees: fc.boolean(),
 })
 
-/** Bundles of three writers who sometimes see each other, in an order in which each comes after what it builds on. */
+/** Bundles of three writers that occasionally merge, in causal order. */
 function bundlesOf(steps: readonly Step[]): Uint8Array[] {
   const docs = [1, 300, 0xffff_fff0].map((replica) => new Doc({ replica }))
   const bundles: Uint8Array[] = []

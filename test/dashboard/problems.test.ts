@@ -44,7 +44,7 @@ const healthy: NodeStatus = {
 
 type Said = Partial<NodeStatus> | 'away' | 'silent'
 
-/** Members n1, n2 ... after one more round. */
+/** Returns the cluster status of members n1, n2, ... after one more polling round. */
 function round(all: readonly Said[], before?: Cluster, last: Partial<MemberInfo> = {}): Cluster {
   const table = all.map((said, i): MemberInfo => ({
     name: `n${i + 1}`,

@@ -39,7 +39,7 @@ class Writer {
     this.engine = engine
   }
 
-  /** Types and has it merged. While the document is folded for somebody, waits as clients do. */
+  /** Types text and merges it. Waits, as clients do, while the document is held for a fold. */
   async type(text: string): Promise<number> {
     this.doc.text('body').insert(0, text)
     const update = must(this.doc.commit())

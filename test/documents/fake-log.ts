@@ -1,4 +1,7 @@
-/** A log of documents in memory, as the program `documents` answers, whose network can fail in every way. */
+/**
+ * An in-memory fake of the `documents` program, with injectable network faults, for testing the client side of
+ * documents.
+ */
 import { ByteReader, ByteWriter, NitroError, emptyBytes, fromLatin1, latin1 } from '../../base/index.ts'
 import { Doc, Ledger } from '../../crdt/index.ts'
 import {
@@ -39,11 +42,11 @@ export class FakeLog implements Engine {
   readonly merges: MergeArgs[] = []
   /** `down`: nothing arrives. `deaf`: everything arrives, but no answer comes back. */
   network: 'up' | 'down' | 'deaf' = 'up'
-  /** Refuses the next merges, the first one first. */
+  /** The errors with which the next merges are rejected, in order. */
   readonly refusals: NitroError[] = []
   /** Nobody may read or write. */
   isForbidden = false
-  /** What watches can't go back behind. */
+  /** The compacted revision; watches cannot start before it. */
   compacted = 0
   private readonly time: VirtualTime
   private readonly history: DecodedRevision[] = []
@@ -109,12 +112,12 @@ export class FakeLog implements Engine {
     return answer.take()
   }
 
-  /** What a backup has of documents that are folded. */
+  /** Takes a backup. It has only the bases, so the documents must be folded. */
   backup(): ReadonlyMap<string, Stored> {
     return new Map([...this.documents].map(([name, stored]) => [name, { ...stored, updates: [] }]))
   }
 
-  /** Goes on from a backup, at revisions that were never used. */
+  /** Restores a backup, and continues at revisions that were never used. */
   restore(backup: ReadonlyMap<string, Stored>): void {
     this.revision += 1_000
     this.documents.clear()
@@ -249,7 +252,7 @@ export class FakeLog implements Engine {
     }
   }
 
-  /** Tells watchers what is new. */
+  /** Sends new events to the watchers. */
   tell(): void {
     if (this.network === 'down') return void this.time.after(20, () => this.tell())
     for (const watcher of this.watchers) {

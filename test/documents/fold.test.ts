@@ -43,7 +43,7 @@ describe('folding', () => {
         const second = folded(first, updates.slice(cut), { keepBytes: 40 })
         folded(second, [], 'all')
       } catch (error) {
-        // What was made without the forgotten part can't be merged any more, and the log takes none of it.
+        // An update concurrent with the compacted history cannot be merged, and the log would reject it.
         if (!isNitroError(error, 'HistoryCompacted')) throw error
       }
     })
@@ -84,7 +84,7 @@ describe('folding', () => {
       const made = [a, b].map((doc) => must(doc.transact(() => doc.text('body').insert(0, 'typed at once '))))
       updates.push(...made)
       a.apply(made[1] as Uint8Array)
-      // What the other one has is always one change behind.
+      // The other replica is always one change behind.
       b.apply((i === 0 ? made[0] : updates.at(-4)) as Uint8Array)
     }
     const { historyBytes, document } = foldDocument(none, updates, { keepBytes: 100 })

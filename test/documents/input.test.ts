@@ -1,4 +1,4 @@
-/** What programs may give wrongly, and how much they may change at once. */
+/** Invalid arguments to the document API, and the size limit of a change. */
 import { expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import { documentLimits } from '../../execution/index.ts'
@@ -6,7 +6,7 @@ import type { DocumentChanges, DocumentOptions, LiveDocument } from '../../src/a
 import { unchanged } from '../../src/store/index.ts'
 import { Scene } from './scene.ts'
 
-/** The code of what is thrown, at once or later; the name of anything else. */
+/** Returns the code of the thrown or rejected error, or its name if it has no code. */
 async function codeOf(work: () => unknown): Promise<string> {
   try {
     await work()
@@ -63,7 +63,7 @@ test('what an open document can not do is refused at once, and changes nothing',
   for (const call of wrong) expect(await codeOf(call), String(call)).toBe('InvalidArgument')
   const long = (doc: DocumentChanges): void => doc.register('r').set('x'.repeat(documentLimits.updateBytes))
   expect(await codeOf(() => note.change(long))).toBe('LimitExceeded')
-  // A change counts whole or not at all, so nothing of it leaves.
+  // A change is atomic, so no part of it is sent.
   const value = 'x'.repeat(documentLimits.updateBytes)
   const mixed: readonly ((doc: DocumentChanges) => void)[] = [
     (doc) => doc.register('r').set(value),

@@ -1,4 +1,4 @@
-/** The list of an opening when the disk is slower than the program. */
+/** A document handle's journal keeps its writes in order when the disk is slower than the program. */
 import { expect, test } from 'vitest'
 import { Journal, readJournal } from '../../src/documents/device/journal.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'

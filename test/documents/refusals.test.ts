@@ -1,4 +1,4 @@
-/** What becomes of changes that the log does not take as they are. */
+/** How a document handle deals with changes that the log rejects. */
 import { describe, expect, test } from 'vitest'
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { Ledger } from '../../crdt/index.ts'
@@ -67,7 +67,7 @@ describe('a change that the log refuses', () => {
     await Promise.resolve()
     receipts.push(type(note, 'b'), type(note, 'c'), type(note, 'd'))
     const tooMuch = new NitroError('LimitExceeded', 'too much')
-    // The first one has gone. Then come b, c and d together, then b, and c.
+    // The first change is already sent. Then b, c and d are sent together, then b alone, then c.
     const refuse = log.command.bind(log)
     let merges = 0
     log.command = (...args) => {
@@ -229,7 +229,7 @@ test('a document that is deleted while it is read anew does not come back', asyn
 })
 
 describe('a change that left before there was a document, while others began two in turn', () => {
-  /** The next command waits on its way there, or on its way back. */
+  /** Holds the next command's request or response until the returned function is called. */
   function delay(log: FakeLog, way: 'there' | 'back'): () => void {
     const command = log.command.bind(log)
     let goOn = (): void => undefined

@@ -1,4 +1,4 @@
-/** Processes with devices, which may end without a word, around one log. */
+/** Fixture for offline documents: client processes with device storage that share one fake log and may crash. */
 import type {
   Engine,
   LiveDocument,
@@ -15,7 +15,7 @@ import type { UpkeepHost } from '../../src/documents/device/upkeep.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 
-/** The way of one process to the log. */
+/** One process's connection to the log. */
 class Line implements Engine {
   isCut = false
   isUp: () => void = () => undefined
@@ -52,7 +52,7 @@ class Line implements Engine {
   }
 }
 
-/** A log and a device, whose processes end without a word. */
+/** A log, and a device whose processes can crash. */
 export class Scene {
   readonly time = new VirtualTime()
   readonly log = new FakeLog(this.time)

@@ -1,6 +1,6 @@
 /**
- * Random work under random faults: answers get lost, processes crash, history is cut off. Afterwards every word that was written is in the
- * log exactly once, unless its author was told otherwise, and everybody sees the same.
+ * Random document edits under random faults: lost responses, crashes and history compaction. Afterwards every word is
+ * in the log exactly once, unless its author got an error, and all copies are equal.
  */
 import { expect, test } from 'vitest'
 import type { LiveDocument } from '../../src/api/index.ts'
@@ -54,7 +54,7 @@ async function storm(seed: number): Promise<readonly unknown[]> {
       else log.network = network === 2 ? 'down' : 'deaf'
     } else if (dice === 16 && log.documents.has('n')) log.fold('n', (doc) => doc.settle(doc.version()))
     else if (dice === 17) {
-      // What the process has not written down is lost with it.
+      // A crash loses the changes that the process has not persisted.
       await time.pass(5)
       await person.crash()
       people[who] = await begin(person.disk)

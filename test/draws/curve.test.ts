@@ -1,4 +1,7 @@
-/** The short cuts against the plain ways of the package, and against members who know the curve. */
+/**
+ * Checks the optimized curve arithmetic of draws against the library's plain functions, and against points crafted by
+ * Byzantine members.
+ */
 import { bls12_381 as bls } from '@noble/curves/bls12-381.js'
 import { bytesToNumberBE, numberToBytesBE } from '@noble/curves/utils.js'
 import { describe, expect, test } from 'vitest'
@@ -16,7 +19,7 @@ const three = once(() => shareKey(sharing, { threshold: 2, count: 3, dealers: [1
 const names = [utf8('a'), utf8('b')]
 const honest = once(async () => gather(sharing, await three(), [1, 2], names))
 
-/** Adds a point to the part of each name. */
+/** Adds a point to the partial signature of each name. */
 const adding =
   (...points: G1[]) =>
   (parts: Uint8Array): Uint8Array =>
@@ -57,7 +60,7 @@ describe('false parts', () => {
   })
 
   test('two places whose lies cancel give the right signatures, and are both named if one lie is left', async () => {
-    // The weights of places 1 and 2 are 2 and -1.
+    // The Lagrange coefficients of shares 1 and 2 are 2 and -1.
     const first = withParts(await honest(), 1, adding(lie, lie))
     const cancelled = withParts(first, 2, adding(lie.double(), lie.double()))
     expect(await signaturesOf(sharing, cancelled)).toEqual(await signaturesOf(sharing, await honest()))

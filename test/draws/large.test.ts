@@ -1,4 +1,7 @@
-/** What takes seconds: the suite through a thread, many holders, full batches, a process of its own, and the linter. */
+/**
+ * The slow tests of threshold signatures: the compliance suite in a worker thread, many holders, full batches, a
+ * separate process, and the linter.
+ */
 import { execFile } from 'node:child_process'
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,7 @@
-/** Points that are on the curves and not in their groups, and bytes that the package refuses to write. */
+/**
+ * Invalid BLS12-381 inputs for tests: points on the curves but outside their subgroups, and encodings that the curve
+ * library refuses to produce.
+ */
 import { bls12_381 as bls } from '@noble/curves/bls12-381.js'
 import { numberToBytesBE } from '@noble/curves/utils.js'
 import { concatBytes, present } from '../../base/index.ts'
@@ -18,16 +21,16 @@ function flagged(x: Uint8Array, isGreater: boolean): Uint8Array {
   return x
 }
 
-/** The short form of any point, with `more` added to x. */
+/** The compressed encoding of any point, with `more` added to x. */
 export function compressed(point: G1, more = 0n): Uint8Array {
   const { x, y } = point.toAffine()
   return flagged(numberToBytesBE(x + more, 48), 2n * y > Fp.ORDER)
 }
 
-/** The short form of the point with x = 2 on G2's curve. */
+/** The compressed encoding of the point with x = 2 on G2's curve. */
 export const outsideG2 = flagged(concatBytes([Fp.toBytes(0n), Fp.toBytes(2n)]), false)
 
-/** Whether `outsideG2` is what it says; throws if it is not on the curve. */
+/** Whether `outsideG2` is really outside the subgroup. Throws if it is not on the curve. */
 export function isOutsideG2(): boolean {
   const x = Fp2.fromBigTuple([2n, 0n])
   return !G2.fromAffine({ x, y: Fp2.sqrt(Fp2.add(Fp2.pow(x, 3n), G2.CURVE().b)) }).isTorsionFree()

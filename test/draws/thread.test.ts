@@ -27,7 +27,7 @@ function thread(name?: string) {
   return { sharing, warnings }
 }
 
-/** A thread that answers with the size of the memory behind the share, or dies if there is none. */
+/** A worker thread that replies with the size of the share's underlying buffer, or exits if there is none. */
 async function measuring() {
   const program = `import { parentPort } from 'node:worker_threads'
     parentPort.on('message', ([, { share }]) =>

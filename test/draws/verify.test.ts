@@ -9,7 +9,7 @@ import type { Beacon, BeaconChain } from '../../src/draws/index.ts'
 import { flipped } from '../compliance/sharing.ts'
 import { compressed, identity, outsideG1, outsideG2 } from './points.ts'
 
-/** What a caller without types may pass. */
+/** Invalid arguments that an untyped caller might pass. */
 const junk = [undefined, null, 7, '', 'zz', 'abc', {}, [], new Uint8Array(3)] as never[]
 
 /** With so small a secret, signing takes no time. */

@@ -1,4 +1,4 @@
-/** The example program keeps what it promises, whatever it is asked. */
+/** The example bank program keeps its invariants under random commands. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeValue, encodeValue, utf8 } from '../../base/index.ts'

@@ -1,4 +1,4 @@
-/** The recipes, run as a reader would run them: each as a process of its own, told apart by what it prints. */
+/** Runs each example recipe in its own process, as a reader would, and checks its output. */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
@@ -48,7 +48,7 @@ describe('the example', { timeout: 120_000, concurrent: true }, () => {
     const lines = await run('leader-scheduler')
     const leaders = lines.flatMap((line) => /^(host-\w):80 (?:\(task \d\) )?leads, token \d+$/.exec(line)?.[1] ?? [])
     expect([...new Set(leaders)].toSorted()).toEqual(['host-a', 'host-b', 'host-c'])
-    // Who has led never leads again.
+    // A former leader never leads again.
     expect(leaders.filter((leader, at) => leader !== leaders[at - 1])).toHaveLength(3)
     const tokens = lines.flatMap((line) => /token (\d+)$/.exec(line)?.[1] ?? []).map(Number)
     expect(tokens).toEqual(tokens.toSorted((a, b) => a - b))

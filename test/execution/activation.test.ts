@@ -1,4 +1,6 @@
-/** Which version of a program runs: switched by the log, kept with the state, and never run by a machine that lacks it. */
+/**
+ * Program versions: the log activates one, the state records it, and a machine that lacks the version never runs it.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeValue, encodeValue } from '../../base/index.ts'
@@ -9,7 +11,7 @@ import { encodeOffer } from '../../src/replica/members/offers.ts'
 import { activateCommand } from '../support/activation.ts'
 import { Box, call, codeOf, payloadOf, put } from './harness.ts'
 
-/** Says its version. */
+/** A program that returns its version. */
 const bank = (version: number): Program => ({
   name: 'bank',
   version,
@@ -27,7 +29,7 @@ const setOf = (programs: readonly Program[], flags: readonly number[] = []): Pro
 }
 const who = call('bank', 'who', encodeValue(null))
 const answer = (result: Uint8Array): unknown => decodeValue(payloadOf(result))
-/** A box in which the first of its versions is in force. */
+/** A test machine on which the first given version is active. */
 const boxOf = (...programs: Program[]): Box => {
   const [first] = programs as [Program]
   const box = new Box({ programs, activate: false })

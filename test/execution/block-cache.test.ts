@@ -4,9 +4,9 @@ import { BlockCache } from '../../execution/keys/block-cache.ts'
 import { anyCapacity } from './capacities.ts'
 
 const kib = 1024
-/** The size of a piece of the cache's own memory: a small one, and the real one. */
+/** The size of the cache's pooled buffers: a small one, and the production size. */
 const piece = fc.constantFrom(12, 132 * kib)
-/** Sizes as parts of a piece, and bytes more: around the piece and half of it. */
+/** Block sizes as [fraction of a buffer, extra bytes], clustered around a whole and half a buffer. */
 const size = fc.oneof(
   { weight: 3, arbitrary: fc.constantFrom([1 / 2, 0], [3 / 4, 0], [1, 0]) },
   { weight: 1, arbitrary: fc.constantFrom([0, 1], [1 / 4, 0], [1 / 2, -1], [1, 1], [3, 0]) },
@@ -21,7 +21,7 @@ const step = fc.record({
     'delete' as const,
   ),
   size,
-  /** How long ago the block came that is asked for. */
+  /** How many blocks ago the requested block was added. */
   ago: fc.nat(6),
 })
 
@@ -30,11 +30,11 @@ interface Seen {
   readonly bytes: Uint8Array
 }
 
-/** What a cache gave: until when it must stay as it is, differs. */
+/** Tracks the bytes that a cache returned, and checks that each stays unchanged for as long as it must. */
 class Watcher {
   readonly cache: BlockCache
   private readonly sizes: number[] = []
-  /** Given since the last write. */
+  /** Returned since the last write. */
   private seen: Seen[] = []
   private readonly kept: Seen[] = []
 
@@ -65,7 +65,7 @@ class Watcher {
     this.cache.addWritten(id, memory)
   }
 
-  /** Ids of what is not as it was written. */
+  /** Returns the ids of the blocks whose bytes have changed. */
   wrong(): number[] {
     const all = [...this.seen, ...this.kept]
     return all

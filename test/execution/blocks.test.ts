@@ -1,4 +1,4 @@
-/** Where one block ends and the next begins, and when a block is read whole. */
+/** How stored records are split into blocks, and when a whole block is read. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BlockStore } from '../../execution/keys/block-store.ts'

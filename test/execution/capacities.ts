@@ -1,13 +1,13 @@
 /**
- * The capacities of machines under test. Each test has its own, drawn from a seed that is told when it fails; with `NITROSTATE_SEED=N`
- * the same are drawn again.
+ * Picks a random capacity for the data structures of each test's state machines. A failing test prints its seed, and
+ * `NITROSTATE_SEED=N` reproduces it.
  */
 import { randomInt } from 'node:crypto'
 import fc from 'fast-check'
 import { beforeEach } from 'vitest'
 import { capacities, capacityOf } from '../support/capacities.ts'
 
-/** For properties, which draw the capacity with all the rest. */
+/** For property tests, which generate the capacity with their other inputs. */
 export const anyCapacity: fc.Arbitrary<number | undefined> = fc.constantFrom(...capacities)
 
 const seed = process.env['NITROSTATE_SEED'] ?? String(randomInt(2 ** 31))

@@ -1,4 +1,4 @@
-/** Members that have applied the same log have the same digest, however their records lie on their disks. */
+/** Members that have applied the same log have the same state digest, whatever the layout of their records on disk. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeValue, fromLatin1, hex, latin1, utf8 } from '../../base/index.ts'
@@ -188,7 +188,7 @@ test('a deleted key does not count when its record outlives what says so', () =>
   const busy = new Box({ ...options, garbageBytes: 1 })
   const log: Uint8Array[] = []
   for (let at = 0; at < 120; at++) {
-    // What is deleted after a while is moved while it is history.
+    // Keys that are deleted later get relocated while they are still in the history.
     if (at % 6 === 0) log.push(put(`gone${at}`, 'v'))
     else if (at % 6 === 4) log.push(del({ start: utf8(`gone${at - 40}`) }))
     else log.push(put(`k${at % 5}`, 'v'))

@@ -1,4 +1,4 @@
-/** Documents beside everything else in the state: the history of keys, leases, transactions and permissions. */
+/** How documents interact with the rest of the state: key history, leases, transactions and permissions. */
 import { describe, expect, test } from 'vitest'
 import { encodeValue, utf8 } from '../../base/index.ts'
 import {
@@ -18,7 +18,7 @@ import { AuthBox } from './auth/box.ts'
 import { DocumentBox, Writer, eventsOf, hold, merge } from './documents-box.ts'
 import { Box, call, codeOf, payloadOf, put } from './harness.ts'
 
-/** The revisions at which watchers hear of strong keys. */
+/** Returns the revisions that have watch events for ordinary keys. */
 function keyRevisions(box: Box): number[] {
   const revisions: number[] = []
   box.machine.visitEvents(box.machine.compactRevision, ({ revision }) => revisions.push(revision) > 0)

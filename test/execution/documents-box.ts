@@ -1,4 +1,4 @@
-/** A machine with documents, and documents to put into it. */
+/** A test state machine with documents enabled, and writers that produce updates for it. */
 import { emptyBytes, fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import {
@@ -74,7 +74,7 @@ export class DocumentBox extends Box {
     return decodeDocuments(payloadOf(this.machine.query('nitro documents', 'list', args)))
   }
 
-  /** The document as whoever reads base and updates has it. */
+  /** Rebuilds the document from its base and updates, as a reader would. */
   open(key: string): Doc {
     let page = this.read(key)
     const document = page.base?.document ?? emptyBytes
@@ -88,7 +88,7 @@ export class DocumentBox extends Box {
   }
 }
 
-/** A writer, and the update of what it does. */
+/** A writer that returns the update for each of its edits. */
 export class Writer {
   readonly doc: Doc
 
@@ -107,7 +107,7 @@ export class Writer {
   }
 }
 
-/** What watchers hear from a revision on, in short. */
+/** Summarizes the watch events from a revision on. */
 export function eventsOf(box: Box, from = 1): string[] {
   const events: string[] = []
   box.machine.visitEvents(

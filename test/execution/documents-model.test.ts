@@ -57,7 +57,7 @@ describe('documents', () => {
         const answer = box.try(merge('a', bytes))
         const { doc } = new Writer(3)
         doc.apply(start)
-        // What the log takes, every document takes.
+        // Every document must accept an update that the log accepts.
         if (answer === 'ok') doc.apply(bytes)
         expect(box.open('a').value()).toEqual(doc.value())
       }),

@@ -30,7 +30,7 @@ interface ModelDocument {
   readonly created: number
   readonly lease: number
   changed: number
-  /** The revision since which nobody may change it; 0 for none. */
+  /** The revision at which the document was put on hold; 0 if it is not held. */
   heldAt: number
   readonly doc: Doc
 }
@@ -40,7 +40,7 @@ function same(actual: unknown, wanted: unknown): void {
   expect(actual).toEqual(wanted)
 }
 
-/** One thing that happens. */
+/** One random step. */
 export const step = fc.oneof(
   {
     weight: 6,
@@ -65,7 +65,7 @@ export const step = fc.oneof(
 )
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never
 
-/** A run: nodes that apply the same log, and what should come of it. */
+/** A run: nodes that apply the same log, and the model of the expected state. */
 export class Run {
   readonly nodes: readonly Node[]
   readonly log: Uint8Array[] = []

@@ -1,4 +1,4 @@
-/** Documents in the log: what is taken, what is refused, and who hears of it. */
+/** The `documents` program: the updates that it accepts and rejects, and the watch events that it emits. */
 import { describe, expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import { documentLimits } from '../../execution/index.ts'
@@ -113,7 +113,7 @@ describe('an update is refused', () => {
       new Writer(replica, () => ms).change((doc) => doc.register('r').set(1))
     expect(box.try(merge('a', late(3, 1_300_001)), 1_000_000)).toBe('InvalidArgument ahead')
     expect(box.try(merge('a', late(4, 1_300_000)), 1_000_000)).toBe('ok')
-    // Others go on from there, even if the clock of the log was set back.
+    // Later updates may continue from that timestamp, even if the log's clock was set back.
     expect(box.try(merge('a', late(5, 1_300_000)), 10)).toBe('ok')
     expect(box.try(merge('a', late(6, 1_300_002)), 10)).toBe('InvalidArgument ahead')
     box.flush()
@@ -193,7 +193,7 @@ describe('folding', () => {
     expect(box.try(merge('a', update))).toBe('ok')
     expect(eventsOf(box, 3)).toEqual(['3 released a', '4 merged a'])
     box.run(hold('a'))
-    // What was folded before the hold does not end it.
+    // A fold up to a revision before the hold does not release it.
     expect(box.try(fold('a', { created, upTo: 1, document: box.open('a').encode() }))).toBe('ok')
     expect(box.try(merge('a', ann.type('?')))).toBe('Overloaded folding')
     expect(box.try(fold('a', { created, upTo: 0, document: new Uint8Array() }))).toBe('ok')

@@ -11,7 +11,7 @@ const cluster = Uint8Array.of(7)
 const points = (count: number, key: number, rest = key): Uint8Array =>
   new Uint8Array(96 * count).fill(rest).fill(key, 0, 96)
 
-/** The program, with members who say what a test tells them to. */
+/** The `draws` program, with members whose statements the test scripts. */
 class Table {
   readonly state = new State(() => undefined, 1 << 20)
   readonly draws: Draws
@@ -40,7 +40,7 @@ class Table {
     return this.run(method, concatBytes([new Uint8Array(64), encodeValue({ ...when, ...fields, by })]))
   }
 
-  /** Each of them speaks, and then the phase is closed if somebody is missing. */
+  /** Submits each member's statement, and then closes the phase if a member is missing. */
   phase(members: readonly number[], fields: (by: number) => ValueMap): void {
     const phase = this.ceremony.round?.phase
     const refusal = members.map((by) => this.say(by, 'speak', fields(by))).find((code) => code !== 'ok')
@@ -48,7 +48,7 @@ class Table {
     if (this.ceremony.round?.phase === phase) this.say(1, 'close')
   }
 
-  /** Up to the first judgement. */
+  /** Runs a round up to the first verification of the dealings. */
   deal(members: readonly number[], present = members, isNew = false): void {
     this.say(1, 'begin', { cluster, round: this.ceremony.rounds + 1, members, isNew })
     this.phase(present, () => ({ keys: new Uint8Array(64), deals: true, unable: '' }))

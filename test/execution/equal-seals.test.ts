@@ -1,6 +1,6 @@
 /**
- * Machines that apply the same log and are sealed at the same indexes store the same bytes, whenever their flushes end and however often
- * they start anew from their disks.
+ * State machines that apply the same log and are sealed at the same indexes store the same bytes, regardless of when
+ * their flushes finish and how often they restart.
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -6,7 +6,7 @@ import { Records } from '../../execution/keys/records.ts'
 import type { RecordId } from '../../execution/keys/records.ts'
 import { anyCapacity } from './capacities.ts'
 
-/** Events that come, or a share of those there are that go. */
+/** A step appends events, or drops a fraction of the existing ones. */
 const step = fc.oneof(
   fc.record({ pushed: fc.integer({ min: 1, max: 9 }) }),
   fc.record({ dropped: fc.double({ min: 0, max: 1, noNaN: true }) }),
@@ -25,7 +25,7 @@ test('a log of events has each at its place and finds revisions, whatever was dr
         if ('pushed' in one) {
           for (let i = 0; i < one.pushed; i++) {
             const record = records.add(entry)
-            // Two events of each revision, and none of every other one.
+            // Two events at each even revision, and none at the odd ones.
             records.setMod(record, 2 * (++revision >> 1))
             log.push(record)
             model.push(record)

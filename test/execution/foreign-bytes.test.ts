@@ -1,4 +1,7 @@
-/** Whatever bytes a client sends as arguments: they are answered, they do not stop a node, and a refusal changes nothing. */
+/**
+ * Fuzzes the arguments of the built-in programs: any bytes get a response, never stop a node, and change nothing if
+ * rejected.
+ */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { utf8 } from '../../base/index.ts'

@@ -1,4 +1,4 @@
-/** What the first release finds where it would not know the rest. */
+/** The downgrade guard: a record that stops the first release from loading a state that it would not understand. */
 import { expect, test } from 'vitest'
 import { emptyBytes, utf8 } from '../../base/index.ts'
 import { encodeTrustArgs } from '../../execution/index.ts'
@@ -7,7 +7,9 @@ import { command } from './auth/box.ts'
 import { DocumentBox, Writer } from './documents-box.ts'
 import { Box, put } from './harness.ts'
 
-/** The format of the first record of all, as that release reads it, if this looks like a user or role. */
+/**
+ * Returns the format of the first stored record as the first release reads it, if the record looks like a user or role.
+ */
 function formatOfFirst(box: Box): number | undefined {
   box.flush()
   const [first = ''] = [...box.disk.keys()].sort()

@@ -23,7 +23,9 @@ import { capacityOfTest } from './capacities.ts'
 import type { Flush, KeyRange, MachineOptions, RangeRequest, Result, SessionHeader } from '../../execution/index.ts'
 
 export type Disk = Map<string, Uint8Array>
-/** Unless `activate` is false, the first entry puts the programs in force. What is about real sizes has `capacity: undefined`. */
+/**
+ * Unless `activate` is false, the first entry activates the programs. For production sizes, pass `capacity: undefined`.
+ */
 export type Options = Omit<MachineOptions, 'readBlock'> & { readonly activate?: boolean }
 
 export const bytesOf = (value: string | Uint8Array): Uint8Array => (typeof value === 'string' ? utf8(value) : value)
@@ -92,12 +94,12 @@ export class Box {
     this.disk = disk
     this.machine = this.load()
     if (disk.size > 0 || options.activate === false || (options.programs ?? []).length === 0) return
-    // On disk at once, as no test means to lose it.
+    // Flush at once, so that the activation survives restarts.
     activateAll(this.machine)
     this.flush()
   }
 
-  /** A machine over what the disk holds. */
+  /** Loads a machine from the disk. */
   load(): Machine {
     const readBlock = (id: number, offset = 0, length = Infinity): Uint8Array | undefined =>
       this.handOut(latin1(blockKey(id)))?.subarray(offset, offset + length)
@@ -107,7 +109,7 @@ export class Box {
     return machine
   }
 
-  /** As a database does: its own kind of byte string. */
+  /** Returns a Buffer, as a real database does. */
   private handOut(key: string): Uint8Array | undefined {
     const bytes = this.disk.get(key)
     return bytes === undefined ? undefined : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -145,7 +147,7 @@ export class Box {
     return this.inFlight !== undefined
   }
 
-  /** The batch reaches the disk; the machine has not heard of it yet. */
+  /** Writes the batch to the disk, without notifying the machine yet. */
   write(): void {
     for (const { key, value } of this.inFlight?.changes ?? []) {
       if (value === undefined) this.disk.delete(latin1(key))

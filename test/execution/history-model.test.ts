@@ -22,7 +22,7 @@ interface ModelEvent extends Change {
 
 type ModelState = Map<string, ModelEvent>
 
-/** Everything that ever happened; what can still be seen of it is decided when it is asked for. */
+/** Keeps every event. Compaction is applied only when the model is queried. */
 class Model {
   readonly events: ModelEvent[] = []
   revision = 0
@@ -104,7 +104,7 @@ class Model {
 
 const shown = ({ key, value, create, revision, version }: ModelEvent) => [key, value, create, revision, version]
 
-/** Several changes at one revision; a throw at the end takes them all back. */
+/** Makes several changes at one revision. A throw at the end rolls them all back. */
 const changer: Program = {
   name: 'changer',
   version: 1,
@@ -124,7 +124,7 @@ const changer: Program = {
 const names = Array.from({ length: 12 }, (_, n) => `k${n}`)
 const value = fc.tuple(fc.integer({ min: 0, max: 60 }), fc.nat(9)).map(([n, c]) => String(c).repeat(n))
 const keyed = (kind: 'put' | 'delete') => fc.record({ kind: fc.constant(kind), key: fc.constantFrom(...names), value })
-/** Each key once, and what is emitted behind it: the order in which a program's changes become events. */
+/** Each key at most once, followed by the emits: the order in which a program's changes become events. */
 const changes = fc
   .tuple(
     fc.uniqueArray(fc.oneof({ weight: 3, arbitrary: keyed('put') }, { weight: 2, arbitrary: keyed('delete') }), {
@@ -172,7 +172,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 const sorts: readonly RangeSort[] = ['key', 'version', 'create', 'mod', 'value']
-/** Where between the ends of the history a number lies; beyond them, too. */
+/** A revision as a fraction of the retained history. It may fall outside it. */
 const share = fc.double({ min: -0.1, max: 1.1, noNaN: true })
 const look = fc.record({
   share,
@@ -198,7 +198,7 @@ function outcome<T>(read: () => T): T | unknown[] {
   }
 }
 
-/** What a model answers for a revision it no longer, or not yet, has. */
+/** Returns the expected error for a compacted or future revision. */
 function refusal(model: Model, revision: number): unknown[] | undefined {
   if (revision < model.compactRevision) return ['Compacted', { compactRevision: model.compactRevision }]
   if (revision > model.revision) return ['FutureRevision', { revision: model.revision }]
@@ -269,7 +269,7 @@ function check(box: Box, model: Model, looks: readonly Look[]): void {
   }
 }
 
-/** A node whose flushes and restarts fall anywhere. */
+/** A node that flushes and restarts at arbitrary points. */
 class Flushing {
   box: Box
   private readonly log: Uint8Array[][] = []
@@ -296,10 +296,10 @@ class Flushing {
       this.box.machine.rest()
     } else {
       this.isWritten = false
-      // A copy goes on as another node that got a snapshot; both replay what is not in it.
+      // A copy acts as another node that received a snapshot. In both cases the unflushed entries are replayed.
       if (kind === 'copy') this.box = new Box(this.box.options, new Map(this.box.disk))
       else this.box.restart()
-      // The first entry of a box puts its program in force.
+      // The first entry of a test machine activates its program.
       for (let at = this.box.machine.appliedIndex - 1; at < this.log.length; at++) {
         this.box.apply(this.log[at] as Uint8Array[], at + 1)
       }

@@ -59,7 +59,7 @@ describe('compaction', () => {
     for (let round = 0; round < 20; round++) {
       fillSome(40, 100 * round)
       box.flush()
-      // of what is kept now, a part goes while it is on its way
+      // Part of the retained history is compacted while it is being flushed.
       box.run(compact(box.machine.revision - 45))
       fillSome(2, 100 * round + 40)
       expect(box.seal()).toBe(true)

@@ -5,7 +5,7 @@ import { KeyEntry } from '../../execution/keys/key-index.ts'
 import { KeyMap } from '../../execution/keys/key-map.ts'
 import { anyCapacity } from './capacities.ts'
 
-/** So few that they share the places of the shortcut. */
+/** Few keys, so that they share the slots of the lookup cache. */
 const keys = fc.integer({ min: 0, max: 60 }).map((number) => `key/${number}`)
 
 test('finds what was added last and not removed since, whatever was looked for before', () => {

@@ -1,4 +1,4 @@
-/** The life of leases against an obvious model: random grants, renewals, keys, and log time that moves by jumps. */
+/** Checks leases against a simple model, with random grants, renewals, keys and jumps in log time. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
@@ -23,7 +23,7 @@ interface ModelLease {
   deadline: number
 }
 
-/** Leases as the documentation tells of them: a list, looked through from the start each time. */
+/** Leases as documented, kept in a list that is scanned each time. */
 class Model {
   leases: ModelLease[] = []
   readonly keys = new Map<string, number>()
@@ -109,7 +109,7 @@ const write = (key: string, lease: number): Uint8Array =>
         }),
       )
 
-/** One command as an entry of its own, on the machine and on the model; both must say the same. */
+/** Runs one command in its own entry on the machine and on the model, and compares the results. */
 function play(step: Step, box: Box, model: Model): void {
   if (step.kind === 'flush' || step.kind === 'restart') {
     box.flush()

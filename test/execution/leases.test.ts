@@ -1,4 +1,4 @@
-/** Leases on the machine: what each operation answers, and what restarts, snapshots and damage leave of them. */
+/** Leases in the state machine: the result of each operation, and the effects of restarts, snapshots and corruption. */
 import { describe, expect, it } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import {
@@ -34,7 +34,7 @@ const attach = (key: string, lease: number, value = 'v') =>
     }),
   )
 
-/** Runs commands in one entry at this log time; what they answered. */
+/** Runs the commands in one entry at this log time, and returns their results. */
 const at = (box: Box, logTime: number, ...commands: Uint8Array[]): Uint8Array[] => box.apply(commands, logTime)
 const ids = (box: Box): readonly number[] =>
   decodeLeaseListResult(payloadOf(box.machine.query('lease', 'list', new Uint8Array())))

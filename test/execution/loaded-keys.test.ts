@@ -5,7 +5,7 @@ import type { KeyEntry } from '../../execution/keys/key-index.ts'
 import { LoadedKeys } from '../../execution/keys/loaded-keys.ts'
 import { anyCapacity } from './capacities.ts'
 
-/** Keys that end alike have the same hash. */
+/** Keys with the same suffix have the same hash. */
 const keys = fc
   .tuple(fc.integer({ min: 0, max: 30 }), fc.constantFrom('', '/which ends as others do'))
   .map(([number, end]) => `key/${number}${end}`)

@@ -1,4 +1,7 @@
-/** Random histories against an obvious model, on three nodes: one flushes and restarts, one never does, one is a copy. */
+/**
+ * Checks the state machine against a simple model with random histories, on three nodes: one flushes and restarts, one
+ * never does, and one is a copy.
+ */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
@@ -66,7 +69,10 @@ function command(step: Step): Uint8Array | undefined {
     : del({ start: utf8(step.start), end: utf8(step.end) })
 }
 
-/** The node that flushes. Restarts replay the log from where the disk stands, and flush states interleave with entries. */
+/**
+ * The node that flushes. A restart replays the log from the last flush, and the stages of a flush interleave with
+ * entries.
+ */
 class Flushing {
   readonly box: Box
   private readonly log: Uint8Array[][] = []
@@ -112,7 +118,7 @@ function check(box: Box, model: Model): void {
   expect(box.machine.revision).toBe(model.revision)
 }
 
-/** Of three nodes each has a capacity of its own. */
+/** Each of the three nodes has its own capacity. */
 function play([ofSteady, ofFlushing, ofCopy]: readonly (number | undefined)[], steps: readonly Step[]): void {
   const model = new Model()
   const steady = new Box({ capacity: ofSteady })

@@ -1,4 +1,4 @@
-/** A machine that runs modules, with a clock that a test moves. */
+/** A test state machine that runs WebAssembly modules, with a clock that the test advances. */
 import { decodeValue, encodeValue } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { decodeResult } from '../../execution/index.ts'
@@ -14,7 +14,7 @@ export const command = (program: string, method: string, args: Value = null): Ui
 export const deploy = (name: string, module: Uint8Array, delayMs = 1): Uint8Array =>
   command('nitro modules', 'deploy', { name, module, methods: [], delayMs })
 
-/** The value of a result; for an error `!` and its code, or that of the program. */
+/** Returns the value of a result. For an error, returns `!` followed by its code or the program's own code. */
 export function outcomeOf(result: Uint8Array | undefined): Value {
   const outcome = decodeResult(result as Uint8Array)
   if (outcome.ok) return decodeValue(outcome.payload)
@@ -34,7 +34,7 @@ export class ModulesBox extends Box {
     return this.apply([bytes], this.nowMs, 1_000_000 + this.nowMs)[0] as Uint8Array
   }
 
-  /** Deploys a module, and lets the time of its switch come. */
+  /** Deploys a module and advances time until it is active. */
   install(name: string, module: Uint8Array): Value {
     const outcome = outcomeOf(this.run(deploy(name, module)))
     this.apply([], ++this.nowMs)

@@ -299,7 +299,7 @@ describe('with every command run twice', () => {
 })
 
 describe('the guard around methods', () => {
-  /** Notes when it is entered and left, and says that a method used what it was told to say. */
+  /** A guard that counts entries and exits, and reports whichever violation the test sets. */
   class Recorder implements MethodGuard {
     inside = 0
     rounds = 0

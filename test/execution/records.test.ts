@@ -20,10 +20,10 @@ const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('unseal' as const), pick: fc.nat(40) }) },
 )
 
-/** Says what a table must hold, and that it does. */
+/** A model of the record table, checked against the real one. */
 class Model {
   readonly records: Records
-  /** What is kept of each key, newest first; dropped records that a flush has are in `sealed` only. */
+  /** The retained records of each key, newest first. Dropped records that a flush still holds are only in `sealed`. */
   readonly chains = new Map<number, RecordId[]>()
   readonly known = new Map<RecordId, Known>()
   readonly sealed: RecordId[] = []
@@ -89,7 +89,7 @@ class Model {
     if (!isKept) this.known.delete(record)
   }
 
-  /** What is kept, as the table says it and as it must be: of each record its key, revision, place in its chain and hash. */
+  /** Returns the actual and the expected records, each with its key, revision, chain position and hash. */
   compare(): readonly [unknown[], unknown[]] {
     const { records } = this
     const said: unknown[] = []

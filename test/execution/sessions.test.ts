@@ -234,7 +234,7 @@ describe('sessions over restarts', () => {
     box.restart()
     expect(codeOf(box.run(first))).toBe('Unavailable')
     expect(codeOf(box.run(put('k', 'v', numbered(1, 1))))).toBe('SessionEvicted')
-    // Nobody can ask as of later, to use the command again.
+    // A request dated in the future is rejected, because it would allow the command to be replayed.
     expect(codeOf(box.run(datedOpen(open(2), 1_000)))).toBe('Unavailable')
     expect(saidYes(box.run(ask(2)))).toBe(true)
   })

@@ -1,4 +1,4 @@
-/** A machine with streams in force, behind the interface that nodes and clients have. */
+/** A test state machine with streams enabled, behind the API that nodes and clients offer. */
 import { text } from '../../base/index.ts'
 import type { Machine } from '../../execution/index.ts'
 import type { Engine, EventStreams, Store, StreamEvent } from '../../src/api/index.ts'
@@ -15,7 +15,7 @@ export class StreamBox extends Box {
   /** The log time and the wall time of the next entry. */
   logTime = 0
   wallTime = 0
-  /** Gets each command, and its result. */
+  /** Called with each command and its result. */
   ran: (command: Uint8Array, result: Uint8Array) => void = () => {}
 
   constructor(options: Options = {}, flags = [1, 2, 3, 4, 5]) {
@@ -62,7 +62,7 @@ export class StreamBox extends Box {
       .sort(([a], [b]) => (a < b ? -1 : 1))
   }
 
-  /** What a start makes of the disk: `ok`, or the code of its error. */
+  /** Loads a machine from the disk, and returns `ok` or the error code. */
   tryLoad(): string {
     try {
       this.load() satisfies Machine

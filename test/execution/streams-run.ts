@@ -1,4 +1,7 @@
-/** Random requests to streams of tiny sizes, beside a model that keeps everything, and a twin that flushes and restarts at other times. */
+/**
+ * Runs random requests against event streams with tiny limits. Compares them with a model that keeps everything, and
+ * with a second machine that flushes and restarts at other times.
+ */
 import fc from 'fast-check'
 import { deepStrictEqual as same, ok, rejects } from 'node:assert'
 import { text } from '../../base/index.ts'
@@ -157,7 +160,7 @@ export class Run {
     })
   }
 
-  /** Does something, and checks that only what is too old or too much has gone. */
+  /** Runs `work`, and checks that retention dropped only events beyond the age or size limit. */
   private async retaining(name: string, work: (all: Kept[]) => Promise<unknown>): Promise<void> {
     const all = this.events.get(name) ?? []
     this.events.set(name, all)
@@ -165,7 +168,7 @@ export class Run {
     await work(all)
     const { first = 0, next, bytes = 0, retainBytes = 0, retainMs = 0 } = (await this.box.streams.status(name)) ?? {}
     same(next, all.length + 1)
-    // A block ends with the event that fills it; with its run that has less than 200 bytes.
+    // A block ends with the event that fills it. That event and its run take less than 200 bytes.
     ok(bytes < retainBytes + (this.sizes.blockBytes ?? 0) + 200)
     const isOld = this.box.logTime - (all[first - 2]?.logMs ?? 0) > retainMs
     same(first === before || isOld || bytes >= retainBytes, true)

@@ -29,7 +29,7 @@ export const resource = (name: string, kind: number = syncKinds.lock, namespace 
   name: utf8(name),
 })
 
-/** An acquire id that is told by its number. */
+/** Builds an acquire id from a number. */
 export const acquireId = (n: number): Uint8Array => {
   const id = new Uint8Array(16)
   new DataView(id.buffer).setUint32(12, n)
@@ -103,14 +103,14 @@ export const setOf = (result: Uint8Array | undefined) => {
 export const inspect = (box: Box, at: SyncResource, limit = 0, nowMs = 0) =>
   decodeInspectResult(payloadOf(box.machine.query('sync', 'inspect', encodeInspectArgs(at, limit), nowMs)))
 
-/** Who holds and who waits, by the numbers of their acquire ids. */
+/** Returns the holders and waiters, as the numbers of their acquire ids. */
 export const standing = (box: Box, at: SyncResource): { holders: number[]; waiters: number[] } => {
   const { holders, waiters } = inspect(box, at)
   const numbers = (entries: typeof holders) => entries.map((entry) => numberOf(entry.acquireId))
   return { holders: numbers(holders), waiters: numbers(waiters) }
 }
 
-/** The token under which someone holds it. */
+/** Returns the fencing token of holder `n`, or 0. */
 export const heldBy = (box: Box, at: SyncResource, n: number): number =>
   inspect(box, at).holders.find((entry) => numberOf(entry.acquireId) === n)?.token ?? 0
 

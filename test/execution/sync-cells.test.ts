@@ -1,4 +1,4 @@
-/** The sync program beside its grants: cells, limits, and what it answers to queries. */
+/** The sync program's cells, limits and queries. */
 import { describe, expect, it } from 'vitest'
 import { latin1, text, utf8 } from '../../base/index.ts'
 import { decodeCellResult, decodeSyncListResult, encodeCellArgs, encodeSyncListArgs } from '../../execution/index.ts'

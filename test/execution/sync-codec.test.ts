@@ -1,4 +1,4 @@
-/** The bytes of the sync program: what is written is read, and keys keep apart what is not the same. */
+/** The codec of the sync program: values round-trip, and distinct resources get distinct keys. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, compareBytes, latin1 } from '../../base/index.ts'
@@ -38,7 +38,7 @@ const entry = fc.record({
 })
 const maybe = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })
 
-/** What is written is read again, whatever lies around it. */
+/** Checks that values round-trip, whatever bytes surround them. */
 function expectRoundTrip<T>(
   arbitrary: fc.Arbitrary<T>,
   encode: (value: T) => Uint8Array,

@@ -1,4 +1,7 @@
-/** Guards: a transaction or a program asks whether a grant is held at this point of the log. And the keys that are reserved. */
+/**
+ * Lock guards, with which a transaction or program checks that a grant is held at this point of the log. Also tests
+ * reserved keys.
+ */
 import { describe, expect, it } from 'vitest'
 import { encodeValue, latin1, utf8 } from '../../base/index.ts'
 import {

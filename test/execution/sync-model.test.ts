@@ -1,4 +1,7 @@
-/** The sync program against an obvious model: one list of acquisitions, looked through from the start each time. */
+/**
+ * Checks the sync program (locks and semaphores) against a simple model: one list of acquisitions that is scanned each
+ * time.
+ */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeSyncEntry, decodeSyncKey, syncKinds } from '../../execution/index.ts'
@@ -26,7 +29,7 @@ import {
 
 const ttlMs = 4000
 
-/** What is fought for: a lock, a read-write lock and a semaphore of two. */
+/** The contended resources: a lock, a read-write lock and a semaphore of two. */
 const places: readonly { readonly at: SyncResource; readonly capacity: number; readonly modes: readonly Mode[] }[] = [
   { at: resource('lock'), capacity: 1, modes: ['exclusive'] },
   { at: resource('book', syncKinds.rwlock), capacity: 0, modes: ['shared', 'exclusive'] },
@@ -39,12 +42,12 @@ interface Acquisition {
   readonly lease: number
   readonly mode: Mode
   readonly maxHoldMs: number
-  /** Counts grants; 0 while it waits. */
+  /** The sequence number of the grant; 0 while waiting. */
   granted: number
   deadline: number
 }
 
-/** Everything that is over is taken out at once, and then whoever is first in a queue and fits gets it. */
+/** Removes expired acquisitions at once, and then grants to the head of each queue if it fits. */
 class Model {
   logTime = 0
   /** In the order of arrival. */
@@ -76,7 +79,7 @@ class Model {
     return this.list.filter((one) => one.place === place && one.granted === 0)
   }
 
-  /** Whether a newcomer of this mode would get it. */
+  /** Whether a new request in this mode is compatible with the holders. */
   fits(place: number, mode: Mode): boolean {
     const holders = this.holders(place)
     if (holders.length === 0) return true
@@ -142,7 +145,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 class Trial {
   readonly model = new Model()
   readonly box: Box
-  /** By token: which acquisition got it. */
+  /** Maps each token to the acquisition that received it. */
   readonly tokens = new Map<number, { readonly place: number; readonly n: number; readonly granted: number }>()
 
   constructor(box: Box) {
@@ -232,7 +235,7 @@ function playCancel(trial: Trial, pick: number, id: number, run: (command: Uint8
   model.marks.set(id, marks.add(n))
 }
 
-/** The machine shows what the model says. */
+/** Checks that the machine's state matches the model. */
 function show(trial: Trial): void {
   const { box, model, tokens } = trial
   for (const [place, { at }] of places.entries()) {
@@ -246,7 +249,7 @@ function show(trial: Trial): void {
       const { granted } = model.list.find((one) => one.n === n) as Acquisition
       const before = tokens.get(token)
       if (before !== undefined) expect([before.n, before.granted]).toEqual([n, granted])
-      // Of one place, who was granted later has the higher token.
+      // For one resource, a later grant has a higher token.
       const rising = [...tokens].every(([other, had]) => had.place !== place || other < token === had.granted < granted)
       expect(rising || before !== undefined).toBe(true)
       tokens.set(token, { place, n, granted })
@@ -256,7 +259,7 @@ function show(trial: Trial): void {
   expect(box.machine.nextDeadline).toBe(deadlines.length === 0 ? undefined : Math.min(...deadlines))
 }
 
-/** Every guard tells the truth. */
+/** Checks the guard of every known token against the model. */
 function ask(trial: Trial): void {
   const { box, model } = trial
   const known = [...trial.tokens]
@@ -357,7 +360,7 @@ describe('the sync program against a model', () => {
   })
 })
 
-/** The command of a step, whatever becomes of it. */
+/** Returns the commands of a step, whether or not they will succeed. */
 function commandsOf(step: Step, box: Box): Uint8Array[] {
   switch (step.kind) {
     case 'open':

@@ -1,4 +1,7 @@
-/** The sync program rule by rule: who gets what, in which order, under which token, and what ends a grant. */
+/**
+ * The rules of the sync program (locks and semaphores): which requests are granted, in which order, with which fencing
+ * token, and how a grant ends.
+ */
 import { describe, expect, it } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'
 import { decodeSyncEntry, decodeSyncKey, syncKey, syncKinds } from '../../execution/index.ts'
@@ -174,7 +177,7 @@ describe('what ends', () => {
     expect(standing(box, door)).toEqual({ holders: [1], waiters: [2] })
     box.apply([], 4500)
     expect(standing(box, door)).toEqual({ holders: [2], waiters: [] })
-    // The time of the second begins with its grant.
+    // The second holder's time limit starts at its grant.
     expect(box.machine.nextDeadline).toBe(6500)
     expect(codeOf(box.apply([release(door, 1)], 4500)[0] as Uint8Array)).toBe('NotHeld')
     box.apply([], 6500)

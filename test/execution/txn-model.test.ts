@@ -1,4 +1,4 @@
-/** Random transactions on a machine against an obvious model, in steps that may be flushed and restarted between. */
+/** Checks random transactions against a simple model, with flushes and restarts of the state machine in between. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareBytes, latin1, utf8 } from '../../base/index.ts'
@@ -40,7 +40,7 @@ type ModelOp =
   | { readonly kind: 'range'; readonly keys: Keys; readonly limit: number }
   | { readonly kind: 'txn'; readonly txn: ModelTxn }
 
-/** What conditions look at; grants have a model of their own. */
+/** The targets of conditions. Grants have their own model. */
 type ModelTarget = Exclude<Condition['target'], 'held' | 'unchanged'>
 
 interface ModelTxn {

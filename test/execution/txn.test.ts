@@ -1,4 +1,4 @@
-/** Transactions as data: their bytes, what is refused without looking at the state, and which way they go. */
+/** Transactions as data: their encoding, validation without the state, and branch selection. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteReader, isNitroError, latin1, utf8 } from '../../base/index.ts'
@@ -221,7 +221,7 @@ describe('a transaction is refused', () => {
   })
 })
 
-/** The operations of every way a transaction can go. */
+/** Returns the operations of every possible path through a transaction. */
 function ways(one: Txn): Operation[][] {
   return [one.success, one.failure].flatMap((branch) =>
     branch.reduce<Operation[][]>(

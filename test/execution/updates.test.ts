@@ -1,4 +1,4 @@
-/** Documents of kind 2 in the machine. */
+/** Documents of kind 2 (logs of opaque updates) in the state machine. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'

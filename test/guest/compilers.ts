@@ -1,4 +1,4 @@
-/** Builds programs as the manual says: in a folder that has copies of `guest/`. */
+/** Compiles WebAssembly programs with the commands of the manual, in a temporary copy of `guest/`. */
 import { execFile, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { root } from '../sources.ts'
 export interface Language {
   readonly name: string
   readonly ending: 'c' | 'rs' | 'ts'
-  /** The program that compiles; undefined if there is none. */
+  /** The compiler's executable; undefined if it is not installed. */
   readonly compiler: string | undefined
   readonly needs: string
   /** The command of the manual. */

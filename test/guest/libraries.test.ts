@@ -1,4 +1,7 @@
-/** The libraries of `guest/`, through real compilers and a whole node. Each language has to meet the same expectations. */
+/**
+ * Tests the WebAssembly guest libraries of `guest/` with real compilers and a full node. All languages must pass the
+ * same tests.
+ */
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isNitroError, text, utf8 } from '../../base/index.ts'

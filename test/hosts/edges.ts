@@ -1,4 +1,7 @@
-/** A module that does what engines and processors are free to do differently, and what it must answer all the same. */
+/**
+ * A WebAssembly module that exercises behaviour in which engines and CPUs may differ, and the results that it must
+ * return everywhere.
+ */
 import { guestModule } from '../support/wasm.ts'
 
 const n = `(call $arg_int 'n')`
@@ -31,7 +34,7 @@ export const edges = guestModule(`
   (func $down (export "recurse") (call $down) (call $down))
   (func (export "grow") (call $return_int (i64.extend_i32_s (memory.grow (i32.const 300)))))`)
 
-/** Answers that follow from the rules, so that hosts can't agree on nonsense. */
+/** Results that follow from the specification, so that the test fails even if all hosts agree on a wrong one. */
 export const knownAnswers = [
   ...['shop.add: 16', 'shop.add: shop.add failed with Negative'],
   ...['counter.add: 16', 'counter.add: counter.add failed with Negative'],

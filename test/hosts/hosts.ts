@@ -1,4 +1,4 @@
-/** How each host is given an entry of `entries/`, and how its answer comes back. */
+/** Runs an entry point of `entries/` on each JavaScript runtime (host), and collects its result. */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -14,7 +14,7 @@ import type { Modules, Proof } from './proof.ts'
 /** A program with the arguments that come before a script. */
 export type Runtime = readonly [program: string, ...args: string[]]
 
-/** Neither gets the network, or installs what it misses. */
+/** Neither runtime may use the network or install missing packages. */
 export const runtimes = {
   deno: (): Runtime => [
     installed('deno'),
@@ -38,7 +38,7 @@ export class Project {
     writeFileSync(join(directory, 'package.json'), JSON.stringify(manifest))
   }
 
-  /** What a script prints. The host itself loads the package. */
+  /** Runs a script and returns its output. The runtime itself loads the package. */
   async run([program, ...flags]: Runtime, entry: 'script' | 'node', ...args: string[]): Promise<string> {
     const { directory: cwd } = this
     writeFileSync(join(cwd, `${entry}.js`), await this.bundled(entry, 'node'))
@@ -55,7 +55,7 @@ export class Project {
     return ran.stdout
   }
 
-  /** The proof of a page that has this content security policy for scripts. */
+  /** Runs the check in a page with this content security policy for scripts. */
   async inChromium(policy: string): Promise<Proof> {
     const script = await this.bundled('page', 'browser')
     let found: string | undefined
@@ -115,7 +115,7 @@ export class Project {
   }
 }
 
-/** One worker without Node's modules, whose own requests reach nothing. */
+/** Configures one worker without Node's modules and without outbound network access. */
 function workerdConfig(address: string): string {
   return `using Workerd = import "/workerd/workerd.capnp";
 const config :Workerd.Config = (

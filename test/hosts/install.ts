@@ -1,4 +1,6 @@
-/** Deno, Bun and workerd from their makers' packages. They are too large for dependencies, and come at first use. */
+/**
+ * Installs Deno, Bun and workerd from their official npm packages on first use. They are too large to be dependencies.
+ */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,7 +9,10 @@ import { expect, root } from '../e2e/harness/index.ts'
 const { arch, platform } = process
 const isArm = arch === 'arm64'
 
-/** The version, and where its program is. No install script runs: it would copy that, or fetch it elsewhere. */
+/**
+ * The version and the path of the executable. Install scripts are not run: they would only copy it, or fetch it from
+ * elsewhere.
+ */
 const packages = {
   deno: ['2.9.6', `@deno/${platform}-${arch}${platform === 'linux' ? '-glibc' : ''}/deno`],
   bun: ['1.5.0', `@oven/bun-${platform}-${isArm ? 'aarch64' : arch}/bin/bun`],

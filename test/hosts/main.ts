@@ -1,11 +1,12 @@
 /**
- * One log through a bare machine on each host, which must give the answers and the state hash that this Node gives.
+ * Applies one log to a bare state machine on each JavaScript runtime (host). Each must produce the same results and
+ * state hash as this Node.
  *
  *   npm run hosts [-- --without deno,bun,chromium,workerd]
  *
- * Needs clang, lld and Debian's chromium. Deno, Bun and workerd are installed from npm into node_modules/.cache at the
- * first run. NODES names more Node binaries, with colons between them. A host that can't be had is a failure,
- * unless it is left out.
+ * Needs clang, lld and Debian's chromium. Deno, Bun and workerd are installed from npm into node_modules/.cache on the
+ * first run. NODES lists more Node binaries, separated by colons. An unavailable host is a failure unless --without
+ * excludes it.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -41,7 +42,7 @@ await main('hosts', async ({ report, directory }) => {
     const { answers, hash } = partOf(wanted.deployed)
     const missing = knownAnswers.filter((answer) => !answers.includes(answer))
     expect(missing.length === 0, `never answered: ${missing.join('; ')}`)
-    // The squares that this key was given: 9,187 by each counter, and 2,303 after the rollback.
+    // The sum of the squares added to this key: 9,187 by each counter, and 2,303 after the rollback.
     expect(answers.at(-1) === 'counter.add: 20677', `the count after the rollback is ${answers.at(-1)}`)
     return `${answers.length} calls, ${hash}`
   })
@@ -106,7 +107,7 @@ function partOf(deployed: Proof['deployed']): Part {
   return deployed
 }
 
-/** Gives the hash. */
+/** Compares results and state hash with the expected ones, and returns the hash. */
 function compare({ answers, hash }: Part, wanted: Part): string {
   const at = wanted.answers.findIndex((answer, index) => answer !== answers[index])
   expect(at === -1, `call ${at} gave ${answers[at]}, and not ${wanted.answers[at]}`)

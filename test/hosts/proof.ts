@@ -1,4 +1,7 @@
-/** What every host runs: one log through a bare machine. It uses the package as users have it. */
+/**
+ * The determinism check that every JavaScript runtime runs: it applies one log to a bare state machine, using the built
+ * package.
+ */
 import {
   ByteWriter,
   EntryBuilder,

@@ -4,7 +4,7 @@ import type { KeyObject } from 'node:crypto'
 import type { Certified } from '../../base/index.ts'
 import { nodeCertificates } from '../../src/identity/index.ts'
 
-/** Between these wall times everything here counts, unless a test says otherwise. */
+/** The default validity period of test certificates. */
 export const startMs = Date.UTC(2001, 0)
 export const endMs = Date.UTC(2101, 0)
 
@@ -21,7 +21,7 @@ export interface IssueWish {
   readonly rsaBits?: number
 }
 
-/** An authority that is no cluster's. */
+/** A certificate authority that does not belong to a cluster. */
 export class TestAuthority {
   private readonly certified: Certified
 

@@ -1,4 +1,4 @@
-/** Certificates of operators, in files as people save them. */
+/** Reading operator-supplied certificates from the file layouts that people use. */
 import { X509Certificate, createPublicKey } from 'node:crypto'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'

@@ -1,4 +1,4 @@
-/** Wrong arguments are refused where they are given, and do not end the process from a timer. */
+/** A mesh rejects invalid arguments at the call, instead of crashing the process later from a timer. */
 import { expect, test } from 'vitest'
 import { Shed } from './shed.ts'
 

@@ -1,4 +1,4 @@
-/** Cursors come from whoever may read a document. */
+/** Cursors are untrusted input, because any reader of a document can send them. */
 import { expect, test } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import type { Anchor } from '../../crdt/index.ts'

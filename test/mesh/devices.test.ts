@@ -1,4 +1,4 @@
-/** Documents of devices in a mesh: without the log, and when they meet it. */
+/** Documents on devices in a mesh: while the log is unreachable, and after they reconnect to it. */
 import { expect, test } from 'vitest'
 import { NitroError, below } from '../../base/index.ts'
 import type { DocumentOptions } from '../../src/api/index.ts'

@@ -1,4 +1,4 @@
-/** Those who get from a member what they have missed. */
+/** Peers that join a room late and catch up from a member. */
 import { expect, test } from 'vitest'
 import { silentMetrics, text, utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -31,7 +31,7 @@ test('a change whose writer has gone is taken although it comes before what it b
 
 const show = (seat: string, state: string) => ({ type: 'show', room: 'r', seat, user: '', state: utf8(state) }) as const
 
-/** What a link gets that has room for two frames. */
+/** Returns the frames sent to a link that has room for two. */
 function paid(owed: Owed): string {
   const words: string[] = []
   owed.pay((frame) => {

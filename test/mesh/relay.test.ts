@@ -1,4 +1,4 @@
-/** A relay and its bounds. */
+/** The room relay and its limits. */
 import { expect, test } from 'vitest'
 import { silentMetrics, text, utf8 } from '../../base/index.ts'
 import { decode, encode, roomMessage } from '../../net/gossip/codec.ts'

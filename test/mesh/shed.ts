@@ -1,4 +1,4 @@
-/** Devices in a mesh under virtual time, each with a way to one log that can be cut. */
+/** Test fixture: devices in a mesh under virtual time, each with a connection to one log that the test can cut. */
 import { NitroError, silentLogger } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import type {
@@ -18,7 +18,7 @@ import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
 import { FakeLog } from '../documents/fake-log.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 
-/** Watches go on where they were when the way is back, as those of a client do. */
+/** A device's connection to the log. Watches resume after a reconnect, as a client's do. */
 class Way implements Engine {
   isUp = false
   private readonly log: FakeLog
@@ -140,7 +140,7 @@ export class Shed {
     }
   }
 
-  /** The log forgets the history of the document. */
+  /** Compacts the document's whole history in the log. */
   forget(): void {
     this.log.fold('n', (doc) => doc.settle(doc.version()))
   }

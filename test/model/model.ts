@@ -1,6 +1,6 @@
 /**
- * The store as a small obvious model, written from what the documentation promises: a whole copy of the state for each
- * revision, and a list of what each revision changed. It knows nothing of how the product does it.
+ * A simple reference model of the store, written from the documentation and independent of the implementation. It keeps
+ * a full copy of the state and a list of changes for each revision.
  */
 import { related } from './relations.ts'
 import type { Bounds, ConditionStep, OpStep, PutStep, RangeStep, TxnStep } from './steps.ts'
@@ -26,7 +26,7 @@ export interface Event {
 
 interface Lease {
   readonly ttlMs: number
-  /** When it was granted or renewed last, in order. */
+  /** Orders leases by their last grant or renewal. */
   order: number
 }
 
@@ -55,11 +55,11 @@ export class Model {
   readonly events = new Map<number, readonly Event[]>()
   readonly leases = new Map<number, Lease>()
   private readonly states = new Map<number, State>()
-  /** Keeps so many revisions by itself. */
+  /** The number of revisions that automatic compaction retains. */
   private readonly keeps: number
   private clock = 0
   private pending: Event[] = []
-  /** The state under way; between commands that of `revision`. */
+  /** The working state. Between commands it equals the state at `revision`. */
   private now = new Map<string, Rec>()
 
   /** Begins with an empty state at a revision that deleted `key`, to which history is compacted. */
@@ -86,7 +86,7 @@ export class Model {
     if (event.type === 'delete') this.now.delete(event.key)
   }
 
-  /** Ends a command: what it changed is one revision. */
+  /** Ends a command. All its changes form one revision. */
   private commit(): number {
     if (this.pending.length > 0) {
       this.revision++
@@ -97,7 +97,7 @@ export class Model {
     return this.revision
   }
 
-  /** Ends an entry of the log: history is kept for so many revisions. */
+  /** Ends a log entry, and compacts the history automatically. */
   endEntry(): void {
     this.compactRevision = Math.max(this.compactRevision, this.revision - this.keeps)
   }
@@ -180,14 +180,14 @@ export class Model {
       const event = this.events.get(mod)?.find((one) => one.key === key && one.type !== 'emit')
       if (event === undefined) continue
       const deleted = event.type === 'delete'
-      // Of what was before the compact revision only the state at it is kept.
+      // Before the compact revision, only the version that was current at it is kept.
       if (mod >= this.compactRevision || !deleted) versions.push({ deleted, record: event.record, mod })
       if (mod <= this.compactRevision) break
     }
     return versions.filter(({ mod }) => revision === 0 || mod <= revision)
   }
 
-  /** Forgets what was before. Throws `Refused`. */
+  /** Drops the history before `revision`. Throws `Refused`. */
   compact(revision: number): void {
     if (revision <= this.compactRevision) throw new Refused('Compacted')
     if (revision > this.revision) throw new Refused('FutureRevision')
@@ -275,7 +275,7 @@ export class Model {
       .map(({ key }) => key)
   }
 
-  /** So much time passes that leases with less time to live end, those that were renewed first first. */
+  /** Advances time. Leases with a TTL below `ms` expire, least recently renewed first. */
   pass(ms: number): void {
     const due = [...this.leases].filter(([, { ttlMs }]) => ttlMs < ms).sort(([, a], [, b]) => a.order - b.order)
     for (const [id] of due) this.endLease(id)
@@ -290,7 +290,7 @@ export class Model {
   }
 }
 
-/** What a transaction answers. */
+/** The result of a transaction. */
 export interface TxnResult {
   readonly succeeded: boolean
   readonly answers: readonly (
@@ -318,7 +318,10 @@ interface Touched {
   readonly deletes: readonly Bounds[]
 }
 
-/** What a transaction may change, on any way through. Throws `Refused` for a key that two operations of one way would change. */
+/**
+ * Returns the keys that a transaction may change on any path. Throws `Refused` if two operations of one path would
+ * change the same key.
+ */
 function touchedBy({ success, failure }: TxnStep): Touched {
   const [a, b] = [listTouched(success), listTouched(failure)]
   return { puts: [...a.puts, ...b.puts], deletes: [...a.deletes, ...b.deletes] }

@@ -1,4 +1,6 @@
-/** Steps as calls of the product, and what both sides answer as plain values that can be compared. */
+/**
+ * Converts the model test's steps into store calls, and the results of store and model into comparable plain values.
+ */
 import type { Entry, Op, RangeQuery, RangeResult, WatchEvent } from '../../src/api/index.ts'
 import { del, key, keys, put, range as rangeOp, txn } from '../../src/store/index.ts'
 import type { Rec, TxnResult } from './model.ts'

@@ -1,4 +1,4 @@
-/** Plays a sequence on the product and on the model, step by step, and tells the first difference. */
+/** Runs a sequence of steps on the real store and on the model, and reports the first difference. */
 import { isNitroError } from '../../base/index.ts'
 import type { Engine, Leases, Store } from '../../src/api/index.ts'
 import { Model, Refused } from './model.ts'
@@ -20,7 +20,7 @@ import {
   modelResult,
 } from './plain.ts'
 
-/** What a sequence is played on. */
+/** The system under test. */
 export interface Target {
   readonly store: Store
   readonly leases: Leases
@@ -78,10 +78,10 @@ class Player {
     this.told = model.revision
   }
 
-  /** Plays one step; what the two say differently, if anything. */
+  /** Runs one step, and describes the difference between store and model, if any. */
   async step(drawn: Step): Promise<string | undefined> {
     const step = this.real(drawn)
-    // Stamps are whole milliseconds: no two renewals at one time.
+    // Timestamps are whole milliseconds, and no two renewals may share one.
     await this.target.pass(3)
     let mine: string
     let theirs: string
@@ -96,7 +96,7 @@ class Player {
     return mine === theirs ? undefined : `the model says\n  ${mine}\nand the store\n  ${theirs}`
   }
 
-  /** At the end each watch must have given what the model says, and no more. */
+  /** Checks that each watch delivered exactly the events that the model expects. */
   async end(): Promise<string | undefined> {
     await this.target.pass(50)
     for (const { expected, got, failed, close, bounds } of this.watches) {
@@ -152,7 +152,7 @@ class Player {
     return place === 0 ? 0 : (this.granted[place - 1] ?? 987_654_321)
   }
 
-  /** A share of the history as a revision. */
+  /** Converts a percentage of the history to a revision. */
   private place(share: number): number {
     const { revision, compactRevision } = this.model
     if (share === 0) return 0
@@ -233,7 +233,7 @@ class Player {
     }
   }
 
-  /** What the model says. An id that the store chose is taken over if it is a new one. */
+  /** Returns the model's result. It adopts an id that the store chose, if that id is new. */
   private modelled(step: Exclude<Step, { readonly do: 'watch' }>, theirs: string): string {
     try {
       return JSON.stringify(this.runModel(step, theirs))
@@ -333,14 +333,14 @@ class Player {
     this.watches.push(open)
     const first = from === 0 ? model.revision + 1 : from
     for (const [revision, events] of model.events) if (revision >= first) this.expect(open, revision, events)
-    // What has not come yet is not announced before it is due.
+    // A watch from a future revision expects no events before that revision.
     if (from > model.revision) this.notBefore.set(open, from)
     return ['opened', open.failed ?? 'opened']
   }
 
   private readonly notBefore = new Map<OpenWatch, number>()
 
-  /** The changes of this step are due on every watch. */
+  /** Adds this step's changes to the expected events of every watch. */
   private announce(): void {
     const { model } = this
     for (let revision = this.told + 1; revision <= model.revision; revision++) {
@@ -354,7 +354,7 @@ class Player {
 
   private expect(watch: OpenWatch, revision: number, events: readonly Event[]): void {
     const { bounds, prev, filter } = watch
-    // What an event at the compact revision replaced is compacted, if it was so when the event was read.
+    // The previous value of an event at the compact revision is missing if it was compacted before the event was read.
     const isOld = revision <= this.told && revision === this.model.compactRevision
     const due = events
       .filter(({ key }) => key >= bounds.start && (bounds.end === undefined || key < bounds.end))

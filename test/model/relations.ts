@@ -1,4 +1,4 @@
-/** Comparisons of conditions. */
+/** The comparison operators of transaction conditions, for the store's reference model. */
 
 /** How a condition compares. */
 export type Relation = 'eq' | 'ne' | 'lt' | 'gt'

@@ -1,6 +1,6 @@
 /**
- * The model test at length: `npm run model -- --runs 10000 [--seed N] [--only embedded]`. Half of the sequences are played on an
- * embedded node and half on a client. Ends with `N passed, N failed`.
+ * The long form of the store's model test: `npm run model -- --runs 10000 [--seed N] [--only embedded]`. Half of the
+ * sequences run on an embedded node and half on a client. Ends with `N passed, N failed`.
  */
 import fc from 'fast-check'
 import { play } from './play.ts'

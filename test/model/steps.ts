@@ -1,4 +1,4 @@
-/** What a sequence of the model test does, as data that can be drawn, shrunk and printed. */
+/** The steps of the store's model test, as data that can be generated, shrunk and printed. */
 import fc from 'fast-check'
 import type { RangeOrder } from '../../src/index.ts'
 import type { Relation } from './relations.ts'
@@ -9,13 +9,13 @@ export interface Bounds {
   readonly end?: string
 }
 
-/** Which keys, as the interface takes them. */
+/** A key range in the form that the API accepts. */
 export type RangeSpec =
   | { readonly prefix: string }
   | { readonly start: string; readonly end?: string }
   | { readonly key: string }
 
-/** A put; a lease is an id once the sequence runs, and a place in the list of granted ones before. */
+/** A put. `lease` is generated as an index into the granted leases, and resolved to an id when the step runs. */
 export interface PutStep {
   readonly key: string
   readonly value: string
@@ -25,7 +25,7 @@ export interface PutStep {
   readonly ignoreLease: boolean
 }
 
-/** A range read; revisions are real ones once the sequence runs, and shares of the history before. */
+/** A range read. Revisions are generated as percentages of the history, and resolved when the step runs. */
 export interface RangeStep {
   readonly range: RangeSpec
   readonly revision: number
@@ -40,7 +40,7 @@ export interface RangeStep {
   readonly countOnly: boolean
 }
 
-/** A condition; the operand of numbers is a share of the history before the sequence runs. */
+/** A condition. A numeric operand is generated as a percentage of the history. */
 export interface ConditionStep {
   readonly range: RangeSpec
   readonly target: 'value' | 'version' | 'create' | 'mod' | 'lease' | 'exists' | 'missing'
@@ -83,15 +83,18 @@ export type Step =
       readonly filter: 'put' | 'delete' | 'emit' | undefined
     }
 
-/** Leases with this end when time passes; others do not. */
+/** Only leases with this TTL expire when a step advances time. */
 export const shortTtlMs = 2_000
 
-/** So long time passes. */
+/** How far such a step advances time. */
 export const passMs = 6_000
 
 const key = fc.constantFrom('a', 'a/1', 'a/2', 'b', 'b/1', 'c')
 const value = fc.constantFrom('', 'u', 'v', 'vv', 'w')
-/** A revision: 0 is now, 1 to 100 lies within history, as a share, above is the future, and negative before history. */
+/**
+ * A revision: 0 is now, 1 to 100 is a percentage of the history, more is in the future, and a negative one is
+ * compacted.
+ */
 const place = fc.oneof(
   { weight: 3, arbitrary: fc.constant(0) },
   { weight: 3, arbitrary: fc.integer({ min: -3, max: 102 }) },

@@ -1,4 +1,4 @@
-/** What sequences are played on: an embedded node, and a client of a node, each under virtual time. */
+/** The targets of the store's model test: an embedded node, and a client of a node, both under virtual time. */
 import { cluster } from '../../src/testing/index.ts'
 import { noticeProgram } from '../../src/testing/workload/notices.ts'
 import { capacityOf } from '../support/capacities.ts'
@@ -7,16 +7,19 @@ import type { Target } from './play.ts'
 /** Which interface. */
 export type TargetKind = 'embedded' | 'remote'
 
-/** Few, so that history is also compacted by itself. */
+/** Few revisions, so that automatic compaction happens too. */
 const keepsFew = 25
 const keepsAll = 100_000
 
-/** What a target of this seed is like, for a report. */
+/** Describes the target of this seed, for a report. */
 export function describeTarget(kind: TargetKind, seed: number | string): string {
   return `${kind}, seed ${seed}, capacity ${capacityOf(String(seed)) ?? 'real'}`
 }
 
-/** Starts a cluster of one, with a client if that is what is tested. The seed also draws what the tables of its machine hold. */
+/**
+ * Starts a one-node cluster, with a client for a remote target. The seed also selects the capacity of the machine's
+ * tables.
+ */
 export async function openTarget(kind: TargetKind, seed: number | string): Promise<Target> {
   const capacity = capacityOf(String(seed))
   const keeps = kind === 'embedded' ? keepsAll : keepsFew

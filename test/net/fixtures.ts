@@ -39,7 +39,7 @@ export function wsFixture(): Promise<TransportFixture> {
   return socketFixture(wsTransport({ scheduler: systemScheduler, ...limits }))
 }
 
-/** The same in TLS; both ends show certificates. */
+/** WebSockets over TLS, with certificates on both ends. */
 export async function tlsFixture(): Promise<TransportFixture> {
   const { user } = await shown()
   return socketFixture(secured(await listening('never'), limits), secured(dialing('never', user), limits))
@@ -58,7 +58,7 @@ export async function tcpTlsFixture(): Promise<TransportFixture> {
   return socketFixture(of(await listening('never')), of(dialing('never', user)), () => 'tcp:127.0.0.1:0')
 }
 
-/** Files in a directory of their own. */
+/** Unix domain sockets in a temporary directory. */
 export async function unixFixture(): Promise<TransportFixture> {
   const transport = socketTransport({ scheduler: systemScheduler, ...limits })
   const directory = mkdtempSync(join(tmpdir(), 'unix-'))

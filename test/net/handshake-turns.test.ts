@@ -1,4 +1,4 @@
-/** Who shakes hands when, by a clock that moves only with the handshakes themselves. */
+/** The order and rate of TLS handshakes, under a clock that only the handshakes advance. */
 import { expect, test } from 'vitest'
 import { HandshakeTurns } from '../../net/sockets/handshake-turns.ts'
 import { VirtualTime } from './schedulers.ts'

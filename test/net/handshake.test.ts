@@ -16,7 +16,7 @@ import { memoryFixture, wsFixture } from './fixtures.ts'
 import { peer } from './peers.ts'
 import { ManualTimers } from './schedulers.ts'
 
-/** What a session delivered. */
+/** Records the messages and close events of a session. */
 class Inside {
   readonly messages: (readonly [number, Uint8Array])[] = []
   readonly ends: (NitroError | undefined)[] = []

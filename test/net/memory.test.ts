@@ -65,7 +65,7 @@ describe('memory network', () => {
     await time.pass(5_000)
     expect(atFar.frames).toEqual([])
     network.drop('b', 'a', 0)
-    // Who has waited for five seconds, doubling each time, waits no longer than as much again.
+    // With exponential backoff, the next retry after five seconds comes within five more.
     await time.pass(5_000)
     expect(atFar.frames.map((frame) => frame[0])).toEqual([1, 2])
   })

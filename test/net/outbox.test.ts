@@ -20,7 +20,7 @@ function frameOf(parts: readonly Uint8Array[]): Uint8Array {
   return concatBytes([Uint8Array.from(header), payload])
 }
 
-/** One link: what it has handed out must stay as it is until it says that all of it was sent. */
+/** One link. The buffers taken from its outbox must not change until it reports them as sent. */
 class Sender {
   readonly outbox: Outbox
   private waiting: Uint8Array[] = []

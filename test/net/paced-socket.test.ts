@@ -1,4 +1,4 @@
-/** Requests in very many chunks: everybody else is answered between them. */
+/** An HTTP request that arrives in very many chunks does not starve other connections. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'

@@ -7,7 +7,7 @@ import { VirtualTime } from './schedulers.ts'
 
 const limits = { maxFrameBytes: frameLimit, maxBufferedBytes: bufferLimit }
 
-/** What the suite needs around pairs: ports that can be dialed. */
+/** Wraps link pairs in a transport with dialable ports, as the compliance suite requires. */
 function transportOfPairs(scheduler: Scheduler): Transport {
   const ports = new Map<string, (link: Link) => void>()
   let free = 1

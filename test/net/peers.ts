@@ -1,4 +1,4 @@
-/** Hellos for tests. */
+/** Handshake hello messages for tests. */
 import { clientHello, type Hello } from '../../net/index.ts'
 
 /** A member's hello with every field filled. */

@@ -6,13 +6,13 @@ import { describe, expect, test } from 'vitest'
 import * as ws from 'ws'
 import { PlainFrames } from '../../net/sockets/plain-frames.ts'
 
-/** What `ws` reads with; its types do not name it. */
+/** The frame parser of `ws`, which its type declarations omit. */
 const { Receiver } = ws as unknown as {
   Receiver: new (options: { isServer: boolean; maxPayload: number }) => Writable
 }
 const maxBytes = 70_000
 
-/** How a frame is sent: what is told of it, and its bytes. */
+/** A frame's bytes, and the events that it must cause. */
 interface Sent {
   readonly told: readonly string[]
   readonly bytes: Buffer
@@ -72,10 +72,10 @@ const one = (first: number, payload: Uint8Array, key: Uint8Array | undefined): S
   bytes: frame(first, payload, key),
 })
 
-/** A socket that tells what it is given, with a receiver of `ws` behind the short way. */
+/** A fake socket that records its events, with a `ws` receiver behind our fast path. */
 class End {
   readonly told: string[] = []
-  /** Messages that took the short way. */
+  /** The number of messages that took the fast path. */
   short = 0
   readonly errors: string[] = []
   readonly receiver: Writable
@@ -101,11 +101,14 @@ class End {
   }
 
   read(chunk: Buffer): void {
-    // Memory of its own, as a socket's is: what begins within it must be counted from where it lies.
+    // Use a fresh buffer with a non-zero offset, as a socket may, to check that offsets are respected.
     this.socket.emit('data', Buffer.concat([Buffer.of(1, 2, 3), chunk]).subarray(3))
   }
 
-  /** Breaks. A paused socket still has some bytes; `ws` reads them past its own listener and ours, and a stream tells of that as ever. */
+  /**
+   * Closes the socket while it is paused with unread bytes. `ws` reads them directly, bypassing its listener and ours,
+   * but the stream still emits them.
+   */
   break(rest: Buffer): void {
     this.socket.emit('close', rest)
   }

@@ -1,4 +1,4 @@
-/** HTTP/1, links and HTTP/2 come to one port and are told apart by their first bytes, however these are cut. */
+/** One port distinguishes HTTP/1, links and HTTP/2 by their first bytes, however these are split. */
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect as connectHttp2, createServer } from 'node:http2'
@@ -141,13 +141,13 @@ test('a request that offers another protocol is answered as if it had not', asyn
     const socket = connect({ host, port, noDelay: true })
     let heard = ''
     socket.on('data', (bytes) => (heard += String(bytes)))
-    // Twice: the connection goes on.
+    // Twice, to show that the connection stays open.
     for (const times of [1, 2]) {
       socket.write(`POST /x HTTP/1.1\r\nHost: x\r\n${offer}X-Own: é\r\n${body}`, 'latin1')
       while (heard.split('POST /x é [body]').length <= times) await once(socket, 'data')
     }
     expect(heard.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(2)
-    // Who wants the connection to end gets that, too.
+    // `Connection: close` is honoured too.
     const ended = once(socket, 'close')
     socket.write('GET /x HTTP/1.1\r\nHost: x\r\nConnection: close, Upgrade\r\nUpgrade: h2c\r\n\r\n')
     await ended

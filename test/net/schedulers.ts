@@ -6,10 +6,10 @@ interface Event {
   readonly run: () => void
 }
 
-/** Who looks at the clock more often than this in one event waits for time that can't pass. */
+/** Code that reads the clock more often than this in one event is busy-waiting for time that cannot advance. */
 const looksMax = 1_000_000
 
-/** Virtual time: the next event runs when everything the last one caused in promises is done. */
+/** Virtual time. The next event runs once all promise callbacks of the previous one have run. */
 export class VirtualTime implements Scheduler, Clock {
   protected nowMs = 0
   protected readonly events = new Set<Event>()

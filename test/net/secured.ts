@@ -6,11 +6,11 @@ import type { Credentials, Encryption, ListenerCredentials, PlainText, Transport
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { nodeCertificates } from '../../src/identity/index.ts'
 
-/** OpenSSL looks at the real date, so that is within. */
+/** OpenSSL checks the real date, so this period must include it. */
 const span = { startMs: Date.UTC(2020), endMs: Date.UTC(2049) }
 const certificates = nodeCertificates
 
-/** What a member and a user of one cluster show. */
+/** The credentials of a member and a user of one cluster. */
 export interface Shown {
   readonly authority: string
   readonly member: Credentials
@@ -51,7 +51,7 @@ export async function listening(plain: PlainText, ticketKeys?: Uint8Array): Prom
   return { accepts: () => plain, dials: () => 'never', listener: () => listener }
 }
 
-/** The encryption of whoever connects, and shows a certificate or none. */
+/** The encryption settings of a client, with an optional certificate. */
 export function dialing(plain: PlainText, own?: Credentials): Encryption {
   return { accepts: () => 'never', dials: () => plain, own: () => own }
 }

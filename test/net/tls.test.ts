@@ -1,4 +1,7 @@
-/** TLS and plain text on one port: who is let in, who gets which protocol, and what both ends know of their connection. */
+/**
+ * TLS and plain text on one port: which connections are accepted, protocol negotiation, and the connection details on
+ * both ends.
+ */
 import { once } from 'node:events'
 import { request } from 'node:http'
 import { connect as connectPlain, createServer } from 'node:net'
@@ -21,7 +24,7 @@ afterEach(async () => {
   for (const end of ends.splice(0).toReversed()) await end()
 })
 
-/** A port that answers requests with the protocol they came by, and links with what it knows of them. */
+/** Opens a port that answers each request with its protocol, and each link with its connection details. */
 async function open(plain: PlainText, more: Partial<WsTransportOptions> = {}, ticketKeys?: Uint8Array): Promise<Port> {
   const links: Link[] = []
   const transport = secured(await listening(plain, ticketKeys), {
@@ -49,7 +52,7 @@ async function link(transport: Transport, address: string): Promise<Link> {
   return dialed
 }
 
-/** Any program that speaks TLS. */
+/** Connects as a generic TLS client. */
 async function shake(address: string, more: ConnectionOptions = {}): Promise<TLSSocket> {
   const socket = connect({ ...parseAddress(address), rejectUnauthorized: false, ...more })
   ends.push(() => socket.destroy())
@@ -66,7 +69,7 @@ async function answerTo(socket: Socket, text: string): Promise<string> {
 const http1 = 'GET / HTTP/1.1\r\nHost: x\r\n\r\n'
 const http2 = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
 
-/** A port that passes connections on, and lets `pass` see what comes from the side that connects. */
+/** Starts a TCP proxy that hands the client's bytes to `pass`. */
 async function between(address: string, pass: (bytes: Buffer, to: Socket) => void): Promise<string> {
   const server = createServer({ noDelay: true }, (near) => {
     const far = connectPlain({ ...parseAddress(address), noDelay: true })
@@ -117,7 +120,7 @@ describe('a port that also takes plain text', () => {
     const sizes: number[] = []
     const slowly = await between(listener.address, (bytes, to) => {
       sizes.push(bytes.length)
-      // Each write without its neighbours: the socket sends them one by one.
+      // Write byte by byte, so that the socket sends each separately.
       for (const byte of bytes) to.write(Uint8Array.of(byte))
     })
     const names = Array.from({ length: 8 }, (_, at) => `${at}`.repeat(250))
@@ -301,7 +304,7 @@ test('a handshake that stops halfway is ended when its time is over', async () =
   }
 })
 
-/** The first thing that a program says in TLS. */
+/** Captures a TLS ClientHello. */
 async function helloOf(options: ConnectionOptions): Promise<Buffer> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -54,7 +54,7 @@ test('a refused page is told what to look at, since its browser says nothing', a
 
 test('a page that came over TLS asks others for TLS, but not its own machine', async () => {
   const urls: string[] = []
-  // What a class is to whoever calls it with `new`.
+  // A function stands in for the class, since it can be called with `new`.
   const WebSocket = function none(url: string): never {
     urls.push(url)
     throw new Error('none here')

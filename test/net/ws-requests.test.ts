@@ -1,4 +1,4 @@
-/** Plain HTTP/1 on a port: how long connections may take, and what is never written into an answer. */
+/** Plain HTTP/1 on a link port: connection timeouts, and data that must never be written into a response. */
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect } from 'node:net'
@@ -25,7 +25,7 @@ afterEach(async () => {
   await listener.close()
 })
 
-/** A connection that has sent this, and what it has heard. */
+/** Opens a connection, sends `first`, and records the response. */
 async function open(first: string): Promise<{ readonly socket: Socket; readonly heard: () => string }> {
   const { host, port } = parseAddress(listener.address)
   const socket = connect(port, host)
@@ -38,7 +38,10 @@ async function open(first: string): Promise<{ readonly socket: Socket; readonly 
   return { socket, heard: () => said }
 }
 
-/** Connections that do not finish their head are ended by the same look that would end others. */
+/**
+ * Waits for `count` timeout sweeps. Each closes a connection with incomplete headers, and would close other timed-out
+ * ones too.
+ */
 async function looks(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await once((await open('GET / HTTP/1.1\r\n')).socket, 'close')
 }

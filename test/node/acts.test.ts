@@ -1,4 +1,4 @@
-/** Who is named in the log for changes of users, permissions, invites, members and encryption. */
+/** The actor that audit events (acts) name for changes of users, permissions, invites, members and encryption. */
 import { afterEach, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import type { LogFields, Logger } from '../../base/index.ts'
@@ -14,7 +14,7 @@ import { World } from './world.ts'
 const world = new TrustWorld()
 afterEach(() => world.close())
 
-/** Keeps the administrative acts that are logged. */
+/** A logger that collects the audit events. */
 function keeper(acts: LogFields[]): Logger {
   const say = (fields: LogFields, message: string): void => {
     if (message.startsWith('administrative act')) acts.push(fields)

@@ -1,4 +1,4 @@
-/** Clients with `agree` of a cluster in which one member answers wrongly. */
+/** Clients with the option `agree`, in a BFT cluster where one member returns false responses. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fromLatin1, isNitroError, latin1 } from '../../base/index.ts'
 import type { Link, Transport } from '../../net/index.ts'
@@ -11,7 +11,7 @@ import { World } from './world.ts'
 const names = ['a', 'b', 'c', 'd']
 const endpoints = names.map((name) => `${name}:1`)
 
-/** What the member at `d:1` sends arrives with other words in it. */
+/** Wraps a transport so that the responses of the member at `d:1` are falsified. */
 function lying(transport: Transport): Transport {
   const lie = (said: string): string => said.replaceAll('truth', 'a lie')
   const wrap = (link: Link): Link =>

@@ -1,4 +1,4 @@
-/** What the others notice of a member that lies, and what it can cost them. */
+/** How honest members detect a Byzantine member, and how much it can cost them. */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import type { Metrics } from '../../base/index.ts'
 import type { SimplexOptions } from '../../consensus/simplex/options.ts'

@@ -1,4 +1,4 @@
-/** The members of a cluster in which some may lie change by the operator's signature alone. */
+/** The membership of a BFT cluster changes only with the operator's signature. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { text } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -64,7 +64,7 @@ describe('the operator of a cluster of four', () => {
       const keys = new Set(entries.map((entry) => text(entry.key)))
       expect(acknowledged.filter((one) => !keys.has(one))).toEqual([])
     }
-    // Four bear one that is gone, so the new one counts.
+    // Four members tolerate one failure, so progress shows that the new member votes.
     await d.close()
     await e.store.put('without d', 'x')
     expect((await b.store.get('without d'))?.text()).toBe('x')
@@ -80,7 +80,7 @@ describe('the operator of a cluster of four', () => {
     expect(await codeOf(change(a, { leaving: ['x'] }))).toBe('MemberUnknown')
     expect(await membersOf(b)).toBe('a b c d')
     await change(a, { joining: [e] })
-    // What is signed counts once.
+    // A signed change cannot be replayed.
     const { clusterId } = await a.admin.card()
     const old = signChange({ clusterId, epoch: 0, leaving: ['b'], joining: [] }, (bytes) => key.sign(bytes))
     expect(await codeOf(a.admin.changeMembers(old))).toBe('ProposalDropped')
@@ -97,7 +97,7 @@ describe('the operator of a cluster of four', () => {
     expect((await again.store.get('k'))?.text()).toBe('before')
     await again.store.put('k', 'after')
     expect((await a.store.get('k'))?.text()).toBe('after')
-    // Whoever got no answer asks again, and does no harm.
+    // Retrying after a lost response is harmless.
     expect(await codeOf(change(b, { joining: [again], leaving: ['d'] }))).toBe('MemberExists')
   })
 

@@ -1,4 +1,7 @@
-/** While one member's clients write in quick succession, all members keep their turns and stay up to date. */
+/**
+ * While the clients of one BFT member write in quick succession, leadership keeps rotating and all members stay up to
+ * date.
+ */
 import { afterEach, expect, test, vi } from 'vitest'
 import type { Node } from '../../src/node/index.ts'
 import { Batches } from '../../src/replica/simplex/batches.ts'
@@ -10,7 +13,7 @@ async function cluster() {
   const world = new World()
   world.usual = { consensus: 'bft' }
   const nodes = (await world.form(...names)) as [Node, Node, Node, Node]
-  // By then all flags of the log are in force, and nothing else is ordered.
+  // By then all feature gates are active, and the log is idle.
   await world.pass(2_000)
   const puts = async (count: number): Promise<void> => {
     for (let at = 1; at <= count; at++) await nodes[0].store.put('k', `${at}`)

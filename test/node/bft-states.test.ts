@@ -1,4 +1,6 @@
-/** How a member of a BFT cluster gets a state that it can believe, when the others' logs begin behind its own. */
+/**
+ * BFT state transfer: how a member obtains a verified state when the others have dropped the log entries that it needs.
+ */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { fromLatin1, latin1, text } from '../../base/index.ts'
 import type { KvRecord, KvSnapshot } from '../../base/index.ts'
@@ -43,7 +45,7 @@ async function back(): Promise<Node> {
   return d
 }
 
-/** A state at the same place of the log, whole in itself, in which somebody has written something else. */
+/** Forges a self-consistent state at the same log position, with different content. */
 async function* forged(view: KvSnapshot): AsyncGenerator<readonly KvRecord[]> {
   const disk: Disk = new Map()
   for await (const page of view.pages()) for (const [key, value] of page) disk.set(latin1(key), value)
@@ -62,7 +64,7 @@ async function* forged(view: KvSnapshot): AsyncGenerator<readonly KvRecord[]> {
   yield [...box.disk].sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, value]) => [fromLatin1(key), value])
 }
 
-/** Whoever is the first to send a state sends another one. Returns how many have sent one. */
+/** Makes the first member that sends a state send a forged one. Returns a function that counts the transfers. */
 function firstLies(): () => number {
   let sent = 0
   const { stream } = SnapshotSender.prototype
@@ -96,7 +98,7 @@ test('a member that has lost its directory gets the right state, too, after the 
   await d.ready()
   expect(await valueOf(d, 'k99')).toBe('x'.repeat(1_000))
   expect(sent()).toBe(2)
-  // Five bear one that is gone, so the new one counts.
+  // Five members tolerate one failure, so progress shows that the new member votes.
   await c.close()
   await d.store.put('k', 'after')
   expect(await valueOf(a, 'k')).toBe('after')

@@ -1,4 +1,4 @@
-/** Clusters whose members may lie. `npm run test:bft` runs all suites on them that are the same for every protocol. */
+/** Tests specific to BFT clusters. `npm run test:bft` runs the protocol-independent suites on them. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
@@ -76,7 +76,7 @@ describe('a member that was away', () => {
     world.usual = { consensus: 'bft' }
     const nodes = await world.form(...names)
     const [a, , , d] = nodes as [Node, Node, Node, Node]
-    // By then all flags of the log are in force, and nothing else is ordered.
+    // By then all feature gates are active, and the log is idle.
     await world.pass(2_000)
     for (const name of ['a', 'b', 'c']) world.network.partition('d', name)
     await a.store.put('k', 'missed')
@@ -144,7 +144,7 @@ test('a member that catches up in parts does not send again what a later part ha
   const nodes = (await world.form('a', 'b', 'c', 'd')) as [Node, Node, Node, Node]
   const [a, , , d] = nodes
   await d.store.put('first', 'of the session')
-  // From here on d hears nothing, and its batch reaches the others behind more than one answer holds.
+  // From here on d receives nothing, and its batch reaches the others after more data than fits in one response.
   const { message } = SimplexOrdering.prototype
   const deaf = vi.spyOn(SimplexOrdering.prototype, 'message').mockImplementation(function (this: never, ...given) {
     return this['options']['parts']['raftId'] === d.status().id || message.apply(this, given)

@@ -25,7 +25,7 @@ import { HandTime, settled } from '../replica/support.ts'
 
 const kindNames = new Map<number, string>(Object.entries(frameKinds).map(([name, kind]) => [kind, name]))
 
-/** A port over a session that only notes what is sent, a replica that keeps what is submitted, and scripted calls. */
+/** A client port over a session and a replica that only record their input, with scripted calls. */
 function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none() {}) {
   const time = new HandTime()
   const sent: { kind: string; payload: Uint8Array }[] = []
@@ -37,7 +37,7 @@ function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none(
     remote: { name: 'client' },
     bufferedBytes: 0,
     takes: true,
-    /** Messages sent when the last one was asked to leave. */
+    /** The number of messages that had been sent at the last flush. */
     left: 0,
     start: (given: SessionHandlers) => void (handlers = given),
     send(kind: number, payload: Uint8Array) {
@@ -263,7 +263,7 @@ test('a stream that breaks ends with the error, and a fifth one is refused', asy
   for (const id of [1, 2, 3, 4, 5]) hear(frameKinds.call, encodeCall({ id, method: 'snapshot', params: {} }))
   await settled()
   expect(chunksOf(sent).find(({ id }) => id === 5)?.error?.code).toBe('Overloaded')
-  // The refused one frees no place: it never had one.
+  // The rejected call frees no slot, because it never had one.
   hear(frameKinds.call, encodeCall({ id: 6, method: 'snapshot', params: {} }))
   await settled()
   expect(chunksOf(sent).find(({ id }) => id === 6)?.error?.code).toBe('Overloaded')

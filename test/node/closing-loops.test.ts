@@ -1,4 +1,4 @@
-/** What becomes of loops in the background, and of what was asked, when a node or client is closed under them. */
+/** How async iterators and pending requests end when their node or client is closed. */
 import { expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
@@ -7,14 +7,14 @@ import { World } from './world.ts'
 
 type Engine = Node | Client
 
-/** Everything that can be followed for as long as there is somebody to ask. */
+/** Every API that yields values for as long as its node or client is open. */
 const loops: Readonly<Record<string, (engine: Engine) => AsyncIterable<unknown>>> = {
   watch: ({ store }) => store.watch({ prefix: 'a' }),
   follow: ({ store }) => store.follow({ prefix: 'a' }),
   observe: ({ sync }) => sync.observe('a'),
 }
 
-/** How a loop over it ends. */
+/** Iterates to the end, and returns how the loop ended. */
 async function endOf(steps: AsyncIterable<unknown>): Promise<unknown> {
   try {
     for await (const step of steps) void step

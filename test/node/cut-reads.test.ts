@@ -18,7 +18,7 @@ afterEach(async () => {
   world.stop()
 })
 
-/** A store whose answers hold so many bytes of records. */
+/** A store whose responses hold at most `rangeBytes` of records. */
 async function storeWith(name: string, rangeBytes: number): Promise<Store> {
   const node = await world.open(name, { limits: { rangeBytes } })
   nodes.push(node)

@@ -1,4 +1,4 @@
-/** What those hear who asked a node something that then ends by itself. */
+/** The errors that callers get when a node stops by itself while their requests are pending. */
 import { expect, test } from 'vitest'
 import { isNitroError, silentLogger, silentMetrics } from '../../base/index.ts'
 import type { LogFields } from '../../base/index.ts'
@@ -8,7 +8,7 @@ import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { World } from './world.ts'
 
-/** The ports of somebody who is no member. */
+/** The ports of a process that is not a member. */
 function outside(world: World, seed: number): Parameters<typeof callOnce>[0]['ports'] {
   const { time } = world
   return {
@@ -26,7 +26,7 @@ test('the end of a node is not taken for the own end of who asked it', async () 
   const world = new World()
   const nodes = await world.form('a', 'b', 'c')
   await nodes[1]?.close({ transfer: false })
-  // It comes back without its directory and must not go on. Whoever asks it meanwhile is somebody else.
+  // The node restarts without its data directory and must stop. Its callers in the meantime are other processes.
   world.disks.set('b', new MemoryFiles())
   const lost: Node = await world.open('b', { join: ['a:1', 'c:1'] })
   const ports = outside(world, 7)

@@ -1,4 +1,4 @@
-/** What callers without a compiler, or with a cast, give to the functions that everything begins with. */
+/** The package's entry functions reject the invalid arguments that untyped callers may pass. */
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Doc } from '../../crdt/index.ts'
 import { connect, openNode, restoreSnapshot } from '../../src/index.ts'

@@ -1,4 +1,4 @@
-/** A new cluster has no leader to wait for. */
+/** A new cluster holds its first election without waiting for an election timeout. */
 import { afterEach, expect, test } from 'vitest'
 import { defaultTiming } from '../../src/replica/index.ts'
 import { World } from './world.ts'

@@ -37,10 +37,10 @@ afterAll(() => rm(folder, { recursive: true }))
 const doc = new Doc({ replica: 1 })
 doc.text('note').insert(0, 'hello')
 const update = must(doc.commit())
-/** The thread takes the bytes away. */
+/** The bytes are transferred to the thread, so each fold needs a copy. */
 const source = () => ({ base: new Uint8Array(), updates: [update.slice()] })
 
-/** Folds in a thread, or so it should be. */
+/** Sets up folding in a worker thread that runs `file`, which may fail. */
 function folding(file: string, scheduler: Scheduler = systemScheduler) {
   const warnings: string[] = []
   const logger = { ...silentLogger, warn: (_fields: unknown, message: string) => void warnings.push(message) }

@@ -1,4 +1,4 @@
-/** The machine writes its answers to reads into the same memory; whoever reads keeps what it got. */
+/** The state machine reuses one buffer for read results, but a result that a caller holds never changes. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'

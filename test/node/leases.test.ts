@@ -1,4 +1,4 @@
-/** Leases in a cluster: they end without any write, on every member, and never early, whoever leads. */
+/** Leases in a cluster expire on every member without any write, and never early, even across leader changes. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { isNitroError, utf8 } from '../../base/index.ts'
 import {
@@ -42,7 +42,7 @@ const attach = (engine: Engine, key: string, lease: number) =>
     }),
   )
 const leader = (): Node => nodes.find((node) => node.status().role === 'leader') as Node
-/** What a member has applied, without asking anybody. */
+/** Whether the key exists in the member's local state. */
 const there = async (node: Node, key: string): Promise<boolean> =>
   (await node.store.get(key, { consistency: 'committed' })) !== undefined
 const untilGone = async (key: string, limitMs: number): Promise<number> => {

@@ -1,4 +1,4 @@
-/** What a node writes to its log for people. */
+/** The messages that a node logs for operators. */
 import { afterEach, expect, test } from 'vitest'
 import { type Logger, silentLogger } from '../../base/index.ts'
 import { World } from './world.ts'

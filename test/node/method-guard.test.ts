@@ -1,4 +1,4 @@
-/** What methods of programs can't reach while they run, with the real guard of a process. */
+/** The nondeterministic APIs that the real method guard blocks while a program's method runs. */
 import { execFileSync } from 'node:child_process'
 import crypto from 'node:crypto'
 import fs from 'node:fs'
@@ -20,7 +20,7 @@ const run = (method: Method, guard = methodGuard): Uint8Array => {
 
 const RealDate = Date
 const mark = performance.mark('before')
-/** Closed where every method runs twice. */
+/** These are blocked in the mode that runs every method twice. */
 const rarelyMeant = /^(?:fs|os|Event|PerformanceEntry)\.|cwd|cpuUsage|mark|timeOrigin/
 
 /** Clocks that only the newest releases of Node have. */
@@ -70,7 +70,8 @@ describe('a method can not use', () => {
     })
   })
 
-  // What a release of Node lacks is no test there, not one that is skipped: those stand for missing data.
+  // If this Node lacks the API, the test is omitted rather than skipped, because a skipped test means missing test
+  // data.
   const clocks = Temporal === undefined ? [] : [Temporal.Now ?? {}]
   test.each(clocks)('any clock of Temporal', (Now) => {
     const names = Object.getOwnPropertyNames(Now)

@@ -9,7 +9,7 @@ import { World } from './world.ts'
 
 let world: World
 let nodes: Node[]
-/** What the engine of a member waits for before it has compiled a module. */
+/** By member, a promise that delays the compilation of modules. */
 let held: Map<string, Promise<void>>
 
 beforeEach(() => {
@@ -30,7 +30,7 @@ afterEach(async () => {
   world.stop()
 })
 
-/** The leader first. */
+/** Forms a cluster of three, and returns the leader first. */
 async function three(): Promise<[Node, Node, Node]> {
   nodes = await world.form('a', 'b', 'c')
   await nodes[0]?.store.put('begun', '')

@@ -10,7 +10,7 @@ import { World } from './world.ts'
 
 let world: World
 let nodes: Node[]
-/** What the engine of a member waits for before it has compiled a module. */
+/** By member, a hook that delays the compilation of modules. */
 let compiling: Map<string, () => Promise<void>>
 
 beforeEach(() => {
@@ -49,7 +49,7 @@ const failureOf = (work: Promise<unknown>): Promise<string> =>
     (error: unknown) => (isNitroError(error) ? `${error.code}: ${error.message}` : String(error)),
   )
 
-/** A section of this name with so many bytes. */
+/** Builds a custom WebAssembly section with `length` bytes of content. */
 function custom(name: string, length: number): Uint8Array {
   const size = 1 + name.length + length
   const head = Uint8Array.of(0, size | 0x80, (size >> 7) | 0x80, (size >> 14) | 0x80, size >> 21, name.length)

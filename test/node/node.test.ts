@@ -248,7 +248,7 @@ describe('the limits of the machine', () => {
     expect(await codeOf(openNode({ ...options, limits: { valueBytes: 0 } }))).toBe('InvalidArgument')
     const bad = { name: 'kv', version: 1, methods: {} }
     expect(await codeOf(openNode({ ...options, programs: [bad] }))).toBe('InvalidArgument')
-    // Nothing holds the directory.
+    // The directory is not left locked.
     keep(await openNode(options))
   })
 })

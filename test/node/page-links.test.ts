@@ -1,4 +1,4 @@
-/** Links that listed web pages open to a node. */
+/** Links to a node from web pages with an allowed origin. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

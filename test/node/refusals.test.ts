@@ -1,4 +1,4 @@
-/** A refusal says the same to the caller on each way that a request can take. */
+/** A rejected request gives the caller the same error on every path that it can take. */
 import { describe, expect, test } from 'vitest'
 import { NitroError, utf8 } from '../../base/index.ts'
 import { connect, type Client, type ConnectOptions } from '../../src/client/index.ts'

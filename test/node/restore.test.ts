@@ -20,7 +20,10 @@ afterEach(async () => {
   world.stop()
 })
 
-/** A cluster of one with `keys` keys, its backup written as `backups/one` to the disks named, and what it last said. */
+/**
+ * Backs up a one-node cluster with `keys` keys to `backups/one` on the given disks. Returns its last revision and its
+ * id.
+ */
 async function backUp(keys: number, ...disks: string[]): Promise<{ revision: number; clusterId: string }> {
   const [node] = (await world.form('old')) as [Node]
   for (let i = 0; i < keys; i++) await node.store.put(`k${i}`, `v${i}`)

@@ -1,6 +1,6 @@
 /**
- * What Node 20 to 26 offer to a method of a program, by where it stands. Each name was looked at: what tells the time or differs by
- * chance is closed in `src/node/method-guard.ts`. A new one is looked at before it is added here.
+ * The runtime APIs that Node 20 to 26 expose to a program's method, grouped by object. Each has been checked: those
+ * that reveal time or randomness are blocked in `src/node/method-guard.ts`. Check a new name before adding it here.
  */
 export const runtimeNames: Readonly<Record<string, string>> = {
   globalThis: `

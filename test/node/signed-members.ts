@@ -1,4 +1,4 @@
-/** Changes of members as their operator makes them. */
+/** Signs and submits membership changes of a BFT cluster, as its operator would. */
 import { hex } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { signChange } from '../../src/replica/index.ts'
@@ -13,7 +13,7 @@ interface Wish {
   readonly by?: typeof key
 }
 
-/** Has a change made that a holder of a key has signed. */
+/** Signs a change with the key `by`, and submits it. */
 export async function change(at: Node, { joining = [], leaving = [], by = key }: Wish): Promise<void> {
   const { clusterId, epoch } = await at.admin.card()
   const cards = await Promise.all(joining.map(async (one) => ({ ...(await one.admin.card()), address: one.address })))

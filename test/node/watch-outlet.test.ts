@@ -90,7 +90,7 @@ describe('the watches of a client on the serving end', () => {
     expect(scene.frames.length).toBe(1)
     scene.unsentBytes = 0
     await scene.time.pass(100)
-    // Its credit is a mebibyte: that, and the piece that goes beyond it.
+    // The credit is 1 MiB, so the node sends that much plus the piece that exceeds it.
     const bytes = scene.frames.flat().reduce<number>((sum, told) => sum + Number((told as unknown[])[4] ?? 0), 0)
     expect(bytes).toBeGreaterThan(1 << 20)
     expect(bytes).toBeLessThan(3 << 19)
@@ -135,7 +135,7 @@ describe('the watches of a client on the serving end', () => {
     expect(specOf({ ...base, range: { start: a } })).toMatchObject({ start: 'a', end: 'a\0' })
     expect(specOf({ ...base, range: { start: a, end: b } })).toMatchObject({ start: 'a', end: 'b' })
     expect(specOf({ ...base, range: { start: a, fromKey: true } })).toMatchObject({ start: 'a', end: undefined })
-    // Reserved keys are for those who ask for nothing else.
+    // A watch sees reserved keys only if its range contains no other keys.
     const zero = Uint8Array.of(0)
     const one = Uint8Array.of(1)
     expect(specOf({ ...base, range: { start: zero, fromKey: true } })).toMatchObject({ start: '\x01', end: undefined })

@@ -92,7 +92,7 @@ describe('a member that was cut off', () => {
   let nodes: Node[]
   beforeAll(async () => {
     const peers = Object.fromEntries(members.map((name) => [name, `${name}:1`]))
-    // So little log is kept that whoever missed a few entries needs a snapshot.
+    // Retain so little log that a member that missed a few entries needs a snapshot.
     const sizes = { logSegmentBytes: 4 << 10, logRetainEntries: 4, logRetainBytes: 2 << 10, flushIntervalMs: 20 }
     const metrics: Metrics = {
       ...silentMetrics,

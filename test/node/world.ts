@@ -25,23 +25,23 @@ export class World {
   readonly time = new VirtualTime()
   readonly network: MemoryNetwork
   readonly disks = new Map<string, MemoryFiles>()
-  /** Names of nodes that read a wrong byte from their state next time. */
+  /** The nodes whose next state read returns a corrupted byte. */
   readonly rotten = new Set<string>()
-  /** Happens while a password is being made or checked. */
+  /** Runs while a password is being hashed or verified. */
   meanwhile: () => Promise<void> = () => Promise.resolve()
   private readonly secrets: Secrets = {
     ...simulatedSecrets,
     derive: (...args) => this.meanwhile().then(() => simulatedSecrets.derive(...args)),
   }
-  /** Options of nodes for which a test gives no others. */
+  /** The default options of nodes. */
   usual: NodeOptions = { consensus }
-  /** What folds documents. Default: a thread, which this time does not wait for. */
+  /** The port that folds documents. Default: a worker thread, which virtual time does not wait for. */
   folding: Folding | undefined
-  /** What computes draws for a node. Default: a thread, too. */
+  /** The port that computes a node's draws. Default: also a worker thread. */
   sharing: ((name: string) => Sharing) | undefined
-  /** What runs modules for a node. */
+  /** The WebAssembly engine of a node. */
   wasm: (name: string) => Wasm = () => compilingAtOnce
-  /** What nodes have in place of `import()`. */
+  /** The loaders that nodes use in place of `import()`. */
   code: CodeLoaders = loadedCode
   private readonly random = seededRandom(5)
   private running = true
@@ -118,7 +118,7 @@ export class World {
     return { clock: time, scheduler: time, random, transport: this.network.transport('client') }
   }
 
-  /** A client that keeps documents. */
+  /** Connects a client with local document storage. */
   device(name: string, storage: DocumentStorage): Promise<Client> {
     const ports = { ...this.clientPorts, openStorage: () => Promise.resolve(storage) }
     return connect({ endpoints: [`${name}:1`], storage: 'documents', ports })
@@ -133,7 +133,7 @@ export class World {
     return new Promise((resolve) => this.time.after(ms, resolve))
   }
 
-  /** Time stands still; call it when nothing is awaited any more. */
+  /** Stops the clock. Call it when nothing is awaited any more. */
   stop(): void {
     this.running = false
     this.end()

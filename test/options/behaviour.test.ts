@@ -1,4 +1,4 @@
-/** What options select and expire, and which objects programs may go on passing as options. */
+/** The effect of the store's range and expiry options, and which objects callers may still pass as options. */
 import { expect, test } from 'vitest'
 import { del, get, keys, openNode, put } from '../../src/index.ts'
 import { service } from '../../src/platform/service/index.ts'

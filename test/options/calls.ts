@@ -28,7 +28,7 @@ function needing(required: object, call: (options) => unknown): Calls[string] {
   return (options) => call(options.constructor === Object ? { ...required, ...options } : options)
 }
 
-/** What a node and a client both offer. */
+/** The calls that both a node and a client offer. */
 export async function engineCalls(host: nitro.Node | nitro.Client, name: string): Promise<Calls> {
   return { ...(await storeCalls(host, name)), ...(await syncCalls(host.sync, name)), ...operatorCalls(host) }
 }

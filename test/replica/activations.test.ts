@@ -5,7 +5,10 @@ import { encodeOffer } from '../../src/replica/members/offers.ts'
 import { Activations } from '../../src/replica/simplex/activations.ts'
 import type { ActivationsOptions } from '../../src/replica/simplex/activations.ts'
 
-/** The verdict on an activation of a flag, by a lone member that offers flags 2 and 5, of which 2 is on. */
+/**
+ * Validates the activation of a flag (feature gate) on a single member that supports flags 2 and 5, of which 2 is
+ * active.
+ */
 function verdictOn(flag: number, more = {}, check: ActivationsOptions['check'] = checkCommand) {
   const activation = { active: { programs: [], flags: [2] }, offer: { programs: [], flags: [2, 5] } }
   const options = { check, standing: { machine: { activation } }, configuration: () => ({ members: [] }) }

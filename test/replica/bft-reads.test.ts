@@ -36,7 +36,7 @@ function cluster(promised: readonly number[]) {
     return { core, reads }
   })
   const coreOf = (id: number): Simplex => members[id - 1]?.core as unknown as Simplex
-  /** Carries all frames, but for those of members that are gone. */
+  /** Delivers all frames except those of the members in `gone`. */
   const pass = (gone: readonly number[] = []): void => {
     for (let next = frames.shift(); next !== undefined; next = frames.shift()) {
       const { frame, from, to } = next

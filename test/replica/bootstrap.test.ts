@@ -112,7 +112,7 @@ test('facts come back from their bytes as they were', () => {
   expect(() => decodeFacts(Uint8Array.of(3))).toThrow('format 3')
 })
 
-/** A node of the model: what is on its disk, and what it has heard in this life. */
+/** A node of the model: its disk, and the messages that it has received since its last start. */
 interface ModelNode {
   readonly name: string
   incarnation: Uint8Array
@@ -131,7 +131,7 @@ const says = (node: ModelNode): BootstrapFacts => ({
   founders: node.founders,
 })
 
-/** `gather`: one node hears both others, as late as said, and decides. */
+/** `gather`: one node receives the messages of both others, delayed by `late`, and decides. */
 const eventOf = (...kinds: readonly string[]) =>
   fc.record({ kind: fc.constantFrom(...kinds), a: fc.nat(2), b: fc.nat(2), late: fc.nat(3) })
 const event = fc.oneof(
@@ -152,7 +152,7 @@ describe('any interleaving of messages, restarts and wipes of three nodes', () =
       heard: new Map(),
     })
     const nodes = names.map(fresh)
-    /** Everything each node ever said, newest last: late frames are old ones. */
+    /** All messages of each node, newest last. A delayed frame is an older one. */
     const said = nodes.map((node) => [says(node)])
     const decide = (node: ModelNode): void => {
       if (node.lost || node.stage === 'member') return
@@ -186,7 +186,10 @@ describe('any interleaving of messages, restarts and wipes of three nodes', () =
     return nodes
   }
 
-  /** Members agree on one list, each is in it as itself, and a founder wiped since is in no cluster. */
+  /**
+   * Members agree on one founding list that has their own incarnations, and a founder wiped since then is in no
+   * cluster.
+   */
   const check = (nodes: readonly ModelNode[]): void => {
     const members = nodes.filter(({ stage }) => stage === 'member')
     const lists = new Set(

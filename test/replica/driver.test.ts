@@ -9,7 +9,7 @@ import { HandTime } from './support.ts'
 
 const tickMs = 50
 
-/** A core that notes what it is told and hands out what the test gives it. */
+/** Sets up the driver with a fake Raft core that records its input and returns scripted Readys. */
 function setUp() {
   const told: string[] = []
   const readies: Partial<Ready>[] = []
@@ -57,7 +57,7 @@ function setUp() {
   driver.start(writer as unknown as LogWriter)
   time.allTurns()
   told.length = 0
-  /** A turn in which the core hands out these messages, and those that leave in it. */
+  /** Runs a turn in which the core emits these messages. Returns the messages sent in that turn. */
   const turn = (...messages: Message[]): string[] => {
     readies.push({ messages })
     driver.wake()

@@ -12,7 +12,7 @@ const ofTwoBlocks = (signer: number, view = 5, epoch = 0): [Vote, Vote] => {
   return [voteOf(signer, 'notarize', 'a', view, epoch), voteOf(signer, 'notarize', 'b', view, epoch)]
 }
 
-/** A member that finds a signature right unless its first byte is 1. */
+/** A member that accepts every signature whose first byte is not 1. */
 async function open(files = new MemoryFiles()) {
   await files.makeDirectory('data')
   const sent: { readonly to: number; readonly proof: Uint8Array }[] = []
@@ -113,6 +113,6 @@ test('who does not know the members of an epoch yet judges its proofs later, and
   expect([forged, evidence.found]).toEqual([[], []])
   epochs.newest = 1
   evidence.tell([])
-  // Nobody makes others keep more than a few.
+  // A member can make others store only a few proofs.
   expect([forged, evidence.found.length]).toEqual([[4], 16])
 })

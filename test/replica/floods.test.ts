@@ -1,4 +1,4 @@
-/** What is done about members that send wrong signatures, and what the metrics tell of the order. */
+/** How BFT members that send invalid signatures are banned, and the metrics of BFT ordering. */
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
@@ -20,7 +20,7 @@ test('a wrong signature cuts a peer off for a minute', async () => {
   const cutOff = new CutOff({ clock, logger: silentLogger, metrics })
   cutOff.add('n4')
   await clock.pass(59_999)
-  // It has not been let in meanwhile, so this is about something older.
+  // The member is still banned, so this report is about an older message.
   cutOff.add('n4')
   expect([cutOff.refusal('n4')?.message, cutOff.refusal('n3')]).toEqual([
     'n4 has sent a wrong signature and is cut off for a minute',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Gathering } from '../../src/replica/simplex/gathering.ts'
 
-/** The name of a batch is how many commands of 256 bytes it has. A block of view 1 was seen at time 0. */
+/** A batch's id is its number of 256-byte commands. A block of view 1 was seen at time 0. */
 function after(commands: number) {
   const time = { nowMs: 0 }
   const get = (id: string) => ({ commands: Number(id), bytes: { length: 256 * Number(id) } }) as never

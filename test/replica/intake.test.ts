@@ -1,4 +1,6 @@
-/** Commands between a follower and the leader: what each side is told when links and nodes come and go. */
+/**
+ * Forwarding commands from a follower to the leader: the outcomes on each side when links and nodes fail and return.
+ */
 import { expect, test } from 'vitest'
 import { ByteWriter, NitroError, concatBytes, silentMetrics } from '../../base/index.ts'
 import type { RawNode } from '../../consensus/index.ts'
@@ -115,7 +117,7 @@ test('while more commands are under way than wait, these wait for more, but not 
   expect(log.length).toBe(1)
   submit(1)
   expect(log.length).toBe(2)
-  // Ten are under way now, until the first entry is applied.
+  // Ten are now in flight, until the first entry is applied.
   submit(5)
   expect(log.length).toBe(2)
   proposals.applying(1, 3)

@@ -1,4 +1,4 @@
-/** The state that a member keeps for others, and what they can make it do. */
+/** The checkpoints that a BFT member keeps for state transfer, and the work that peers can cause by requesting them. */
 import { beforeEach, expect, test } from 'vitest'
 import { NitroError, fromLatin1, silentLogger } from '../../base/index.ts'
 import type { KvRecord, KvSnapshot } from '../../base/index.ts'

@@ -1,6 +1,7 @@
 /**
- * The bound that leases stand on: between two entries log time moves by no more than real time times the rate of the fastest
- * clock. Three nodes with wrong clocks, pauses, lost and late heartbeats, and changes of leader at the worst moments.
+ * The bound that leases rely on: between two entries, log time advances by at most real time multiplied by the rate of
+ * the fastest clock. Tested on three nodes with skewed clocks, pauses, lost and late heartbeats, and badly timed leader
+ * changes.
  */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -81,7 +82,7 @@ class Cluster {
     else if (step.kind === 'elect') this.elect(step.at)
   }
 
-  /** Real time, in ticks of 10 ms; who is not paused reads its clock at each. */
+  /** Advances real time in ticks of 10 ms. Every running member reads its clock at each tick. */
   private pass(ms: number): void {
     for (let left = ms; left > 0; left -= 10) {
       for (const member of this.members) {
@@ -181,7 +182,7 @@ describe('log time', () => {
 })
 
 describe('the time in a frame', () => {
-  /** What a follower of term 5 believes after a frame of this term, with this time and this kind of message. */
+  /** Returns the log time of a follower in term 5 after it receives a frame with this term, time and message type. */
   const believed = (term: number, logTimeMs: number, type: 'MsgApp' | 'MsgVote', from = 2, lastTerm = 5): number => {
     const frames: Uint8Array[] = []
     const outbox = new Outbox(

@@ -13,7 +13,7 @@ const entries = (from: number, to: number, term = 1): Entry[] =>
     data: new Uint8Array(1),
   }))
 
-/** What the core hands out to be written; it answers `name`. */
+/** A storage write from the core, whose response carries `name` as its index. */
 function append(name: number, part: Partial<Message> = {}): Message {
   return Object.assign(newMessage('MsgStorageAppend'), {
     responses: [Object.assign(newMessage('MsgAppResp', 2), { index: name })],

@@ -24,7 +24,7 @@ function chainFrom(first: number, parentHash = 'earlier'): Block[] {
   return blocks
 }
 
-/** A member that began behind view 50, and has both batches. */
+/** A member whose log starts after view 50, and that has both batches. */
 function member() {
   const asked: number[] = []
   const batches = newBatches()

@@ -1,4 +1,7 @@
-/** Exchanging the state of a running member: what core, machine and waiting changes learn of it. */
+/**
+ * Replacing the state of a running member (repair), and its effect on the Raft core, the machine and pending membership
+ * changes.
+ */
 import { describe, expect, test } from 'vitest'
 import { NitroError, silentLogger, silentMetrics } from '../../base/index.ts'
 import { encodeConfChange } from '../../consensus/index.ts'
@@ -19,7 +22,7 @@ import { HandTime, founded, member, settled } from './support.ts'
 
 const machineAt = (appliedIndex: number): Machine => ({ appliedIndex }) as Machine
 
-/** An exchange over parts that only note what happens to them. */
+/** Sets up a state replacement over fakes that record their calls. */
 function setUp() {
   const told: string[] = []
   const ends: (() => void)[] = []
@@ -122,7 +125,7 @@ describe('an exchange', () => {
   })
 })
 
-/** Members over a core that only notes which changes it is told to put in force. */
+/** Membership changes over a fake core that records which changes are applied. */
 function membersOf(configuration: Configuration) {
   const told: string[] = []
   const barriers: BarrierWaiter[] = []
@@ -182,7 +185,7 @@ const removeThree = (index: number): Entry => change(index, [{ type: 'removeNode
 const addFour = (index: number): Entry => change(index, [{ type: 'addNode', nodeId: 4 }], member(4))
 
 describe('after a repair', () => {
-  /** What a peer's state says at 150: n3 left at 130, n4 came at 140. */
+  /** A peer's configuration at index 150: n3 left at 130, and n4 joined at 140. */
   const repaired = (base: Configuration): Configuration => ({
     ...base,
     members: [member(1), member(2), member(4)],

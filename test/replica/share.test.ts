@@ -1,10 +1,10 @@
-/** The share of time of deployed programs, at a member whose thread and log are made of virtual time. */
+/** Throttling the CPU time of deployed programs, on a member whose thread and log are simulated in virtual time. */
 import { expect, test } from 'vitest'
 import type { ModulesOptions } from '../../src/replica/modules/options.ts'
 import { Share } from '../../src/replica/modules/share.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
-/** What a call takes. */
+/** The cost of a call. */
 interface Work {
   readonly ms: number
   readonly fuel: number
@@ -83,13 +83,13 @@ class Member extends VirtualTime {
     this.share.queue(name, 'calls', { run, fail })
   }
 
-  /** So many callers that each ask again as soon as they have an answer. */
+  /** Starts closed-loop callers, each of which calls again as soon as it has a response. */
   press(name: string, work: Work, callers: number, isQuery = false): void {
     const again = (): void => this.ask(name, work, isQuery, () => this.after(1, again))
     for (let count = 0; count < callers; count++) again()
   }
 
-  /** The part of the next seconds that each kind takes. */
+  /** Runs for `ms`, and returns the fraction of time that each kind of work took. */
   parts(ms = 10_000): Record<string, number> {
     this.busyMs.clear()
     this.runFor(ms)

@@ -1,4 +1,7 @@
-/** Log clock, hash check, compaction, frames of raft messages and snapshots, change signal, lateness. */
+/**
+ * Small parts of the replica: log clock, hash check, compaction, Raft and snapshot frames, change signal and event loop
+ * lag.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { NitroError, concatBytes } from '../../base/index.ts'

@@ -1,4 +1,4 @@
-/** Two ends of snapshot traffic, over links that lose what is on them. */
+/** Test fixture: the sender and receiver of a snapshot transfer, over links that can lose frames in flight. */
 import { expect } from 'vitest'
 import { hashText, silentLogger, silentMetrics } from '../../base/index.ts'
 import { EntryBuilder, Machine } from '../../execution/index.ts'
@@ -37,7 +37,7 @@ export class End {
     snapshot(): Promise<unknown>
   }
   open = true
-  /** Whether the core takes what it is offered. */
+  /** Whether the core accepts an offered snapshot. */
   accepts = true
   linked: readonly number[] = [1, 2, 3]
   term = 3
@@ -99,12 +99,12 @@ export class End {
     this.snapshots = this.begin(seed)
   }
 
-  /** The turn after a state has come. */
+  /** Runs the event loop turn that follows the arrival of a state. */
   turn(): void {
     for (const run of this.nextTurn.splice(0)) run()
   }
 
-  /** A new life of the process: nothing is known of what was under way. */
+  /** Restarts the process, which forgets all transfers in progress. */
   begin(seed: number): Snapshots {
     const random = seededRandom(seed)
     const scheduler = { after: (_ms: number, run: () => void) => void this.nextTurn.push(run) }
@@ -162,7 +162,7 @@ export async function exchange(ends: readonly End[], most = Infinity): Promise<n
   return chunks
 }
 
-/** A sender with so many large values, a receiver with none, and their time. */
+/** Creates a sender with `values` large values, an empty receiver, and their clock. */
 export const two = async (values = 20): Promise<[End, End, HandTime]> => {
   const time = new HandTime()
   return [await End.make(1, time, values), await End.make(2, time, 0), time]

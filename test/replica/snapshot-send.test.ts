@@ -3,7 +3,7 @@ import { silentLogger } from '../../base/index.ts'
 import { decodeChunk, decodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
 import { Sending } from '../../src/replica/snapshots/snapshot-send.ts'
 
-/** A sending of `total` chunks over a link that is up, and what went out. */
+/** Starts sending `total` chunks over a working link, and records the output. */
 function sending(total: number, windowChunks = 16) {
   const out: string[] = []
   let ended: boolean | undefined

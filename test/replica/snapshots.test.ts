@@ -1,4 +1,4 @@
-/** Snapshots between two nodes over links that lose what is on them. */
+/** Snapshot transfers between two nodes, over links that can lose frames in flight. */
 import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { decodeChunk, decodeControl, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'

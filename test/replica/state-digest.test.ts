@@ -1,4 +1,4 @@
-/** A member goes on with its work while it digests its state. */
+/** Computing the state digest yields regularly, so that the member keeps working. */
 import { expect, test } from 'vitest'
 import { fromLatin1, hex } from '../../base/index.ts'
 import type { Crypto, KvRecord, KvView } from '../../base/index.ts'

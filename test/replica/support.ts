@@ -1,4 +1,4 @@
-/** What the replica tests share: incarnations, members, owners that count, and time that passes when told. */
+/** Shared fixtures of the replica tests: incarnations, members, recording command owners, and a manual clock. */
 import { ByteWriter, utf8 } from '../../base/index.ts'
 import type { Clock, NitroError, Scheduler, Timer } from '../../base/index.ts'
 import { encodeCommand, encodePutArgs } from '../../execution/index.ts'
@@ -51,7 +51,7 @@ export class RecordingOwner implements CommandOwner {
   }
 }
 
-/** A clock and timers that move only by {@link pass}; ends of turns run at {@link turn}. */
+/** A clock and timers that only {@link pass} advances. End-of-turn callbacks run at {@link turn}. */
 export class HandTime implements Clock, Scheduler {
   nowMs = 0
   private turns: (() => void)[] = []
@@ -80,14 +80,14 @@ export class HandTime implements Clock, Scheduler {
     return this.timers.length
   }
 
-  /** Runs what was left for the end of the turn, once; what that leaves waits for the next call. */
+  /** Runs the pending end-of-turn callbacks. Those that they add wait for the next call. */
   turn(): number {
     const due = this.turns.splice(0)
     for (const run of due) run()
     return due.length
   }
 
-  /** Runs ends of turns until there are none. */
+  /** Runs end-of-turn callbacks until none is left. */
   allTurns(): void {
     while (this.turn() > 0);
   }
@@ -104,7 +104,7 @@ export class HandTime implements Clock, Scheduler {
   }
 }
 
-/** Lets promises of any depth go on. */
+/** Waits until all pending promise callbacks have run. */
 export const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** The code of the NitroError that `run` throws; `none` if it does not. */

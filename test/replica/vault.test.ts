@@ -1,4 +1,4 @@
-/** The data directory: each row of the vault's table, on a disk in memory. */
+/** Opening a data directory: each row of the table in the header of `DataDirectory`, on an in-memory disk. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import {
   ByteWriter,
@@ -90,7 +90,7 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
     (error: unknown) => (isNitroError(error) ? error.code : String(error)),
   )
 
-/** Turns one byte in the middle of a file around. */
+/** Corrupts one byte in the middle of a file. */
 async function damage(path: string): Promise<void> {
   const file = await files.open(path)
   const bytes = (await files.readFile(path)) as Uint8Array
@@ -101,7 +101,7 @@ async function damage(path: string): Promise<void> {
 }
 
 describe('the keys of a member', () => {
-  /** Makes a member whose founding list names its keys, and returns what opening it comes to after `harm`. */
+  /** Creates a member whose founding list names its keys, runs `harm`, and returns the outcome of reopening it. */
   async function reopened(count: number, harm: (keys: Uint8Array) => Promise<void>): Promise<string> {
     const vault = await open()
     const own = { incarnation: vault.identity.incarnation, keys: vault.keys.pair.publicKeys }

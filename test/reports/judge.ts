@@ -1,4 +1,7 @@
-/** Judges a run of the tests by vitest's JSON report. vitest itself accepts skipped tests, which would let a check vanish unnoticed. */
+/**
+ * Evaluates a test run from vitest's JSON report. vitest itself accepts skipped tests, which would let a check vanish
+ * unnoticed.
+ */
 import { relative } from 'node:path'
 
 /** The fields of a report that are read. */

@@ -1,6 +1,7 @@
 /**
- * Judges a run of the tests for the scripts in `.ci/`. Its two arguments are the file that vitest's JSON reporter wrote, and a file to which
- * the line `passed failed skipped` is added. The exit code is 1 if a test failed or was skipped without a reason.
+ * Evaluates a test run for the scripts in `.ci/`. Its two arguments are the file that vitest's JSON reporter wrote, and
+ * a file to which the line `passed failed skipped` is appended. The exit code is 1 if a test failed or was skipped
+ * without a reason.
  */
 import { appendFileSync, readFileSync } from 'node:fs'
 import { root } from '../sources.ts'

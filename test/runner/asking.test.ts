@@ -1,4 +1,4 @@
-/** Questions to runners, which are apps on a virtual cluster here, with logs that the test holds. */
+/** The client that queries runners. The runners are apps on a virtual cluster, with logs that the test supplies. */
 import { expect, test } from 'vitest'
 import { answersOf, askedEndpoints } from '../../src/platform/runner/answering.ts'
 import { askLogs, askStats, bytesOf, hostsPrefix } from '../../src/platform/runner/index.ts'

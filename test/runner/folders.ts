@@ -1,4 +1,4 @@
-/** Folders on the real disk, which are gone after the test. */
+/** Temporary folders on the real disk, removed after the test. */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A node that does nothing but answer, and a process that only records. */
+/** Fakes for the server tests: a node with canned responses, and a process that records calls. */
 import { type NitroError, type Scheduler } from '../../base/index.ts'
 import type { Engine, NodeAuth, NodePosition, NodeStatus } from '../../src/api/index.ts'
 import type { EtcdNodeFor } from '../../src/platform/gateway/etcd/index.ts'
@@ -37,7 +37,7 @@ export function nodeStatus(overrides: Partial<NodeStatus> = {}): NodeStatus {
   }
 }
 
-/** What nobody asks a fake node for. */
+/** A stub that throws on any access, for the APIs that the fake node lacks. */
 function unused<T extends object>(): T {
   const get = (): never => {
     throw new Error('a fake node has only what it is asked for')
@@ -50,7 +50,7 @@ export class FakeNode implements ServedNode {
   readonly engine = unused<Engine>()
   readonly auth = unused<NodeAuth>()
   readonly closes: unknown[] = []
-  /** Whether close ends by itself. */
+  /** If true, `close` does not resolve by itself. */
   hangs = false
   readonly stopped: Promise<NitroError | undefined>
   fail: (error: NitroError) => void = () => {}
@@ -138,7 +138,7 @@ export class ManualScheduler implements Scheduler {
   }
 }
 
-/** Lets everything that is already decided happen. */
+/** Waits until all pending promise callbacks have run. */
 export function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

@@ -1,4 +1,4 @@
-/** Where a member listens at a later start. The node is a fake, so nothing binds the default address. */
+/** The address that a member listens on after a restart. The node is a fake, so nothing binds the default address. */
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type AddressInfo, type Server } from 'node:net'

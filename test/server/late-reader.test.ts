@@ -3,7 +3,7 @@ import { text, utf8 } from '../../base/index.ts'
 import { LateReader } from '../../src/server/late-reader.ts'
 import { ManualScheduler } from './fixtures.ts'
 
-/** A pipe with some room, which its reader empties when it is told to. */
+/** A pipe of limited capacity, which the test drains. */
 function setUp(roomBytes: number, keptBytesMax = 1_000) {
   const pipe = { roomBytes, read: '', gone: false, pauses: 0, whilePaused: () => {} }
   const scheduler = new ManualScheduler()

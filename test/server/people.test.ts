@@ -1,4 +1,4 @@
-/** How people and pages log in over a server's port. */
+/** The HTTP login routes of a server, for users and web pages. */
 import { createRemoteJWKSet, jwtVerify } from 'jose'
 import { once } from 'node:events'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
@@ -68,7 +68,7 @@ const userOf = async (token = ''): Promise<string> => (await served.node.auth.pr
 test('a user logs in with a password', async () => {
   const asked = vi.spyOn(served.node.auth, 'authenticate')
   const { status, json } = await post('/v1/login', { user: 'ada', password: 'lovelace' }, { origin: listed })
-  // Whoever guesses delays only its own address.
+  // Wrong passwords delay only the address that sends them.
   expect(asked.mock.lastCall?.[2]).toMatchObject({ address: '127.0.0.1' })
   asked.mockRestore()
   expect([status, json['user'], await userOf(json['token'])]).toEqual([200, 'ada', 'ada'])
@@ -90,7 +90,7 @@ test('what is no login is refused with its reason', async () => {
 
 describe('a device', () => {
   const algorithm = { name: 'ECDSA', namedCurve: 'P-256' }
-  /** As a page makes it: the private half can't be read out. */
+  /** Generates a key as a web page does, with a non-extractable private key. */
   const newKey = async (): Promise<{
     readonly jwk: Readonly<Record<string, unknown>>
     sign(text: string): Promise<string>

@@ -13,7 +13,10 @@ export interface Served extends AsyncDisposable {
   readonly url: string
 }
 
-/** Permissions are in force: root has the password `secret`, and ada, who may read and write `app/`, has `lovelace`. */
+/**
+ * Starts the node with authentication enabled. root has the password `secret`; ada, who may read and write `app/`, has
+ * `lovelace`.
+ */
 export async function serve(...origins: string[]): Promise<Served> {
   const allowOrigins = new Set(origins)
   let node: Node | undefined = undefined

@@ -1,4 +1,4 @@
-/** Values on their ways through a real app: calls, HTTP, broadcasts, streams, records and settings. */
+/** How values survive each path through a real app: calls, HTTP, broadcasts, streams, records and settings. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import { openNode, type Node } from '../../src/node/index.ts'

@@ -10,7 +10,7 @@ import type { DurableLog, LogBatch } from '../../src/storage/index.ts'
 import { MemoryFiles, nodeFiles } from '../../src/storage/index.ts'
 import { ManualTime, openOn, settled } from './harness.ts'
 
-/** What a log must hold, kept the obvious way. */
+/** A simple model of the log's expected content. */
 interface Model {
   base: { index: number; term: number }
   entries: Entry[]

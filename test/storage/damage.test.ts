@@ -64,7 +64,7 @@ function changed(image: Image, path: string, change: (bytes: Uint8Array) => Uint
   return new Map([...image, [path, change((image.get(path) as Uint8Array).slice())]])
 }
 
-/** Where the data of a file ends; zeros after it belong to nobody. */
+/** Returns the length of a file's data, without the trailing zeros. */
 function usedBytes(image: Image, path: string): number {
   const bytes = image.get(path) as Uint8Array
   if (path === witness) return bytes.length
@@ -347,7 +347,7 @@ describe('a batch that was being written when the machine died', () => {
         expect(found.length).toBeGreaterThanOrEqual(acknowledged.length)
         expect(found).toEqual(all.slice(0, found.length))
         if (set === (1 << dirty.length) - 1) expect(found).toEqual(all)
-        // what is written next is not mixed up with what was torn
+        // New writes must not be confused with the remains of the torn one.
         await again.write({
           entries: entriesFrom(found.length + 1, 2, 2, 90),
           hardState: { term: 2, vote: 0, commit: 0 },

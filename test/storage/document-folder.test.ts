@@ -91,7 +91,7 @@ describe('a folder of documents', () => {
       const { files, scene } = folderInMemory(async () => {
         if (left-- <= 0) throw new NitroError('DiskFailed', 'no power')
       }, random)
-      // What is there for sure, and what may be there instead.
+      // The acknowledged content, and the content after the write in flight. Either may be found.
       let items: string[] = []
       let next = items
       let [record, nextRecord] = ['', '']

@@ -1,4 +1,7 @@
-/** Which calls of the system make a write durable, by platform. A sync that stops at the drive's cache can't be seen, only its call. */
+/**
+ * The system calls that make a write durable on each platform. A test cannot see whether a sync gets past the drive's
+ * cache, so it checks the calls.
+ */
 import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'

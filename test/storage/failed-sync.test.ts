@@ -1,12 +1,13 @@
 /**
- * After a sync that failed, Linux takes what it could not write for written: it is read back from the cache, later syncs work,
- * and a loss of power shows that it never was on the disk. A log that is opened then must not rely on what it reads.
+ * After a failed sync, Linux marks the unwritten pages as clean. Reads return them from the cache and later syncs
+ * succeed, but a power loss reveals that they never reached the disk. A log that is opened in this state must not trust
+ * the data that it reads.
  */
 import { describe, expect, test } from 'vitest'
 import { MemoryFiles } from '../../src/storage/index.ts'
 import { entriesFrom, openOn } from './harness.ts'
 
-/** A disk whose `nth` sync of the file fails; later ones work. */
+/** A disk on which `failNext` makes the next sync of a file fail. Later syncs succeed. */
 function failing(): { files: MemoryFiles; failNext: (path: string) => void } {
   let fails: string | undefined
   const files = new MemoryFiles({

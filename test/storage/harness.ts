@@ -1,4 +1,4 @@
-/** What the storage tests share: a disk in memory, a manual clock, entries. */
+/** Shared fixtures of the storage tests: an in-memory disk, a manual clock and log entries. */
 import type { Clock, Files, Scheduler } from '../../base/index.ts'
 import type { Entry } from '../../consensus/index.ts'
 import type { DurableLog, LogOptions } from '../../src/storage/index.ts'
@@ -43,7 +43,7 @@ export class ManualTime implements Scheduler, Clock {
   }
 }
 
-/** Lets everything that is only waiting for microtasks go on. */
+/** Waits until all pending microtasks have run. */
 export const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** Opens `data/log/` with small segments on a disk. */

@@ -3,7 +3,7 @@ import { AssertionError, NitroError } from '../../base/index.ts'
 import { MemoryFiles } from '../../src/storage/index.ts'
 import { ManualTime, contentOf, entriesFrom, entry, openOn, settled } from './harness.ts'
 
-/** A disk that writes down what is done to it, and can be told to fail or to stop. */
+/** A disk that records its operations, and can be made to fail or stall. */
 class RecordingFiles {
   readonly inner = new MemoryFiles({ delay: (operation, bytes, path) => this.before(operation, bytes, path) })
   readonly calls: string[] = []

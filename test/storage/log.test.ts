@@ -134,7 +134,7 @@ describe('a log of which old entries are not needed', () => {
         expect(again.term(first - 1)).toBe(whole.term(first - 1))
         expect(contentOf(again).entries).toEqual(before.entries.slice(first - 1))
         if (first > 1) shorter++
-        // What it says of itself holds for the next time as well.
+        // The log has the same content after another reopening.
         await again.close()
         expect(contentOf(await openOn(files))).toEqual(contentOf(again))
       }),

@@ -270,7 +270,7 @@ it('has all of a synced batch after a loss of power, whatever the disk kept of w
     const kv = await open(place, true)
     for (let at = 0; at < 5; at++)
       await kv.batch([put(`k${at}`, long(at)), put(`k${at - 3}`, undefined)], { sync: true })
-    // under way when the power goes
+    // This batch is in flight when the power fails.
     const lost = kv.batch([put('k9', long(9, 20_000)), put('k4', undefined)], { sync: true })
     for (let turns = 0; turns < seed % 8; turns++) await Promise.resolve()
     place.files.crash(random)
@@ -294,7 +294,7 @@ it('moves values that stay out of files whose other values are gone, and loses n
   const kv = await openSeparated(small, path, { create: true })
   const wanted = new Map<string, string>()
   for (let i = 0; i < 100; i++) {
-    // One that stays, in each file; now and then the batch that moves one replaces it, too.
+    // Each file gets one long-lived value. Sometimes the batch that relocates a value also overwrites it.
     const stays = [`stays${i}`, ...(i % 3 === 0 ? [`stays${i >> 1}`] : [])]
     await kv.batch([...stays.map((key) => put(key, long(i, 50))), put('passes', long(i, 950))], { sync: true })
     for (const key of stays) wanted.set(hex(utf8(key)), hex(long(i, 50)))

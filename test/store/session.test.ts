@@ -1,4 +1,4 @@
-/** Sessions by the clock alone: what an owner is told, whatever happens to its renewals. */
+/** The timing of lease sessions: when the owner learns that its session is lost, however its renewals fare. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
@@ -9,7 +9,7 @@ import { VirtualTime } from '../net/schedulers.ts'
 
 const ttlMs = 10_000
 
-/** A cluster of which each test says how it answers a renewal. */
+/** A fake cluster whose responses to renewals each test scripts. */
 class Scripted {
   readonly time = new VirtualTime()
   /** When each renewal was sent. */

@@ -1,9 +1,9 @@
-/** The entry with which a leader puts programs and flags in force. */
+/** Builds the log entry with which a leader activates programs and flags (feature gates). */
 import { ByteWriter } from '../../base/index.ts'
 import { EntryBuilder, encodeCommand, writeProgramSet } from '../../execution/index.ts'
 import type { Machine, ProgramSet } from '../../execution/index.ts'
 
-/** The command that puts these in force. */
+/** The command that activates the given programs and flags. */
 export function activateCommand(changes: ProgramSet): Uint8Array {
   const args = new ByteWriter()
   writeProgramSet(args, changes)
@@ -12,7 +12,7 @@ export function activateCommand(changes: ProgramSet): Uint8Array {
   return command.take()
 }
 
-/** Puts the highest version of everything that the machine offers in force, as its first entry. */
+/** Activates the highest version of everything that the machine supports, as its first entry. */
 export function activateAll(machine: Machine): void {
   const { programs, flags } = machine.activation.offer
   const highest = programs.filter(({ name }, at) => programs[at + 1]?.name !== name)

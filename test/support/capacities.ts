@@ -1,10 +1,13 @@
-/** Capacities for tests: the real ones, and so small ones that a few keys come to every border. */
+/**
+ * Capacities of data structures for tests: the production ones, and tiny ones with which a few keys reach every
+ * boundary.
+ */
 import { checksum32, utf8 } from '../../base/index.ts'
 
-/** Undefined stands for the real ones. */
+/** Undefined selects the production capacities. */
 export const capacities = [undefined, 2, 3, 4, 5] as const
 
-/** The one that a seed draws. */
+/** Picks a capacity from a seed. */
 export function capacityOf(seed: string): number | undefined {
   return capacities[(checksum32(utf8(seed)) >>> 0) % capacities.length]
 }

@@ -1,4 +1,7 @@
-/** An event log in memory, written from the rules of watches alone: what the hub is tested against without a machine. */
+/**
+ * An in-memory event log for testing the watch hub without a state machine. It is written from the rules of watches
+ * alone.
+ */
 import { NitroError, latin1, utf8 } from '../../base/index.ts'
 import type { EventView } from '../../execution/index.ts'
 import type { EventSource } from '../../src/replica/watch/types.ts'
@@ -49,7 +52,7 @@ export class FakeSource implements EventSource {
     this.events = this.events.filter((event) => event.revision >= revision)
   }
 
-  /** Another node's log, which stands at this revision. */
+  /** Returns a copy of the log up to this revision, as a lagging node has it. */
   at(revision: number): FakeSource {
     const copy = new FakeSource()
     copy.revision = revision
@@ -58,7 +61,7 @@ export class FakeSource implements EventSource {
     return copy
   }
 
-  /** Takes over what happened meanwhile in the log this one is a copy of. */
+  /** Advances this copy to `revision` of the original log. */
   catchUp(original: FakeSource, revision: number): void {
     const next = original.at(revision)
     this.revision = next.revision

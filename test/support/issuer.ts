@@ -1,10 +1,10 @@
-/** A login service of a company, on a free port of this machine. */
+/** A test OIDC provider on a free local port. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import type { JWTPayload } from 'jose'
 
-/** What differs from a good token. */
+/** Deviations from a valid token. */
 export interface TokenWish {
   readonly claims?: JWTPayload
   readonly audience?: string
@@ -18,7 +18,7 @@ export interface Issuer extends AsyncDisposable {
   token(user: string, wish?: TokenWish): Promise<string>
   /** Replaces the signing key. */
   rotate(): Promise<void>
-  /** Ends the service. Tokens can still be made, as if they had been before. */
+  /** Stops the provider. Tokens can still be created, as if they had been issued earlier. */
   stop(): Promise<void>
 }
 

@@ -1,6 +1,7 @@
 /**
- * A channel that loses, delays, doubts and evicts, before a small reference machine that counts executions. The machine
- * is written from the rules of sessions alone, so that the session is checked against something it does not share code with.
+ * A command channel that loses and delays commands, reports unknown outcomes and evicts sessions, in front of a small
+ * reference machine that counts executions. The machine follows the session rules but shares no code with the session
+ * under test.
  */
 import { hex, NitroError, text, utf8, type Random, type Scheduler } from '../../base/index.ts'
 import { decodeCommand, errorResult, okResult } from '../../execution/codec.ts'
@@ -11,7 +12,7 @@ interface ModelSession {
   answeredUpTo: number
 }
 
-/** Executes `echo` commands; what it answers is `done:` and the arguments. */
+/** Executes `echo` commands, and returns `done:` followed by the arguments. */
 export class ModelMachine {
   readonly sessions = new Map<string, ModelSession>()
   /** How often each argument text was executed. */
@@ -59,7 +60,7 @@ function failure(code: 'SessionEvicted' | 'Superseded' | 'LimitExceeded'): Uint8
   return errorResult(new NitroError(code, code))
 }
 
-/** How often a submission meets each fate, as weights; the rest is answered well. */
+/** The weight of each fault. All other submissions succeed. */
 export interface Faults {
   /** Refused, and certainly not executed. */
   readonly refused: number
@@ -76,7 +77,7 @@ export interface Faults {
 /** No faults at all. */
 export const noFaults: Faults = { refused: 0, lost: 0, answerLost: 0, answeredTwice: 0, evicted: 0 }
 
-/** Carries commands to a {@link ModelMachine}, each submission at most once, each told about at least once. */
+/** Delivers each submission to a {@link ModelMachine} at most once, and reports its outcome at least once. */
 export class LossyChannel implements CommandChannel {
   readonly machine: ModelMachine
   faults: Faults

@@ -1,4 +1,7 @@
-/** A real machine behind nothing: each command is an entry of its own, answered at once. What clients are tested against. */
+/**
+ * A real state machine without log or network, for testing clients. Each command is its own entry and is answered at
+ * once.
+ */
 import {
   type Answer,
   EntryBuilder,

@@ -1,4 +1,4 @@
-/** A channel whose submissions wait until the test says how each one ends. */
+/** A fake command and query channel whose submissions stay pending until the test completes them. */
 import { type ErrorOptions, NitroError, type ErrorCode } from '../../base/index.ts'
 import { type Command, decodeCommand, errorResult, okResult } from '../../execution/codec.ts'
 import type { CommandChannel, CommandOwner, QueryChannel } from '../../src/wire/index.ts'
@@ -29,13 +29,13 @@ export class Submission {
     this.done.completed(this.tag, errorResult(new NitroError(code, code, options)))
   }
 
-  /** The channel gave it up. */
+  /** Fails the submission in the channel. */
   fail(code: ErrorCode, options?: ErrorOptions): void {
     this.done.failed(this.tag, new NitroError(code, code, options))
   }
 }
 
-/** Keeps submissions in order; `opens` says whether session.open is answered by itself. */
+/** Records submissions in order. With `opens`, session.open is answered automatically. */
 export class ScriptedChannel implements CommandChannel, QueryChannel {
   readonly submissions: Submission[] = []
   opens: boolean

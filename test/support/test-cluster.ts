@@ -1,4 +1,4 @@
-/** Some test nodes over one machine, on a memory network under virtual time, and clients to them. */
+/** Fixture for client tests: fake nodes that share one state machine, on an in-memory network under virtual time. */
 import { type Client, connect, type ConnectOptions } from '../../src/client/index.ts'
 import { MemoryNetwork, type MemoryNetworkOptions } from '../../net/index.ts'
 import { seededRandom, VirtualTime } from '../net/schedulers.ts'

@@ -1,4 +1,4 @@
-/** A node as clients see one: a port that answers frames from a machine, with knobs for what may go wrong. */
+/** A fake node for client tests: a listener that answers frames from a state machine, with injectable faults. */
 import { NitroError, type Scheduler } from '../../base/index.ts'
 import {
   acceptSession,

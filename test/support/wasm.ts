@@ -28,8 +28,8 @@ const imports = Object.entries(hostTypes).map(([name, type]) => {
 })
 
 /**
- * A module with these fields, a page of memory that can grow, and all functions of the host under their names. Each `'text'` stands
- * for the two arguments that say where this text is, and how long; the texts lie from 60,000 on.
+ * Builds a module with these fields, one growable page of memory, and all host functions imported under their names.
+ * Each `'text'` expands to two arguments, the text's address and length. Texts are stored from address 60,000.
  */
 export function guestModule(fields: string): Uint8Array {
   let data = ''

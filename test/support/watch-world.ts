@@ -1,6 +1,6 @@
 /**
- * Nodes with a hub each over logs that lag behind one another, and one client whose connection breaks, on a link with
- * delays and bounds. Everything from frames to the iteration is the product's; log, link and time are not.
+ * Test fixture for watches: nodes with a watch hub each over lagging logs, and a client whose connection is delayed,
+ * bounded and can break. Everything from the frames to the iterator is production code; log, link and time are fakes.
  */
 import { NitroError, text } from '../../base/index.ts'
 import type { Entry, WatchBatch, WatchOptions } from '../../src/api/index.ts'
@@ -38,7 +38,7 @@ export class WatchNode {
         time.after(1, look)
       },
       failed: () => {
-        // As a repair does: no state for a while, then one that is as far.
+        // Like a repair: the node has no state for a while, and then one at the same revision.
         const whole = this.source as FakeSource
         this.source = undefined
         time.after(100, () => {
@@ -56,7 +56,7 @@ export class WatchNode {
   }
 }
 
-/** A connection: frames take their time, in order, and wait unsent up to a bound. */
+/** A connection that delivers frames in order after a delay, with a bounded send buffer. */
 class FakeConnection {
   readonly watches: ConnectionWatches
   private readonly outlet: RemoteOutlet
@@ -104,7 +104,7 @@ class FakeConnection {
   }
 }
 
-/** One watch of the world with what it gave so far. */
+/** One watch, with the batches that it has delivered so far. */
 export class WorldWatch {
   readonly record: WatchRecord & { batches: WatchBatch[]; from: number; until: number }
   ended: unknown
@@ -142,13 +142,13 @@ export class WorldWatch {
     )
   }
 
-  /** The last revision that was told. */
+  /** The last delivered revision. */
   get through(): number {
     return this.record.batches.at(-1)?.revision ?? 0
   }
 }
 
-/** The world. */
+/** The nodes, the client's watch session and their clock. */
 export class WatchWorld {
   readonly time = new VirtualTime()
   readonly master = new FakeSource()

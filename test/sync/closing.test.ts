@@ -1,4 +1,4 @@
-/** What becomes of the waiters and holders of a client or node that closes. */
+/** What happens to lock waiters and holders when their client or node closes. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Sync } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'

@@ -1,4 +1,4 @@
-/** Locks over an engine that loses replies, and in processes that are stopped: nothing is left behind, and nobody acts too late. */
+/** Locks under lost replies and paused processes: no grant is leaked, and no holder acts after losing its lock. */
 import { getEventListeners } from 'node:events'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, systemAsyncContext } from '../../base/index.ts'
@@ -278,7 +278,7 @@ describe('when a process is stopped', () => {
     const successor = await next
     expect(lock.state).toBe('lost')
     expect(() => lock.throwIfLost()).toThrow(expect.objectContaining({ code: 'LockLost' }))
-    // The timers of a stopped process come late; what it is told at a call does not.
+    // A paused process's timers fire late, but a guarded transaction fails at once.
     expect(lock.signal.aborted).toBe(false)
     expect(await isGuarded(lock)).toBe(false)
     box.process.goOn()

@@ -1,4 +1,4 @@
-/** Jobs that run once in a cluster, and items that are shared out. */
+/** Scheduled jobs that run once per cluster, and work items that are assigned among its members. */
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Assignment, OnceRun, OwnedItem } from '../../src/api/index.ts'
@@ -273,7 +273,7 @@ describe('assign', () => {
     }
     const begin = (by: number): Assignment =>
       (clients[by] as Client).sync.assign({ group: 'shards', items, ttl: 1_000 }, work(by))
-    /** Lets the shares settle after one change; only an item whose owner is another then was taken from anybody. */
+    /** Lets the assignment settle after one change, and checks that only items with a new owner were interrupted. */
     const settled = async (loads: readonly number[]): Promise<void> => {
       const before = new Map(owners)
       const begun = history.length

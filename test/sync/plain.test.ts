@@ -1,4 +1,4 @@
-/** The plain interface in memory and over a cluster. */
+/** `PlainSync`, the simplified lock API, in memory and over a cluster. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Node } from '../../src/node/index.ts'
 import { plainSync } from '../../src/sync/index.ts'

@@ -1,6 +1,4 @@
-/**
- * Comparing what happened with what a transcript says: everything but log lines counts.
- */
+/** Compares actual output with a Raft transcript's expected output, ignoring log lines. */
 
 const logLine = /^\s*(DEBUG|INFO|WARN|ERROR|FATAL)\b/
 

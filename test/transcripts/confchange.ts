@@ -1,5 +1,5 @@
 /**
- * The transcripts of configuration arithmetic: simple, enter-joint, leave-joint with steps like `v1 l2 r3`.
+ * Runs the Raft transcripts of configuration changes: simple, enter-joint and leave-joint, with steps like `v1 l2 r3`.
  */
 import { messageOf } from '../../base/index.ts'
 import {
@@ -15,7 +15,7 @@ import { valuesOf } from './datadriven.ts'
 import type { Case } from './datadriven.ts'
 import { parseSteps } from './handlers-members.ts'
 
-/** The commands that tell such a transcript. */
+/** The commands that identify this kind of transcript. */
 export const confChangeCommands: readonly string[] = ['simple', 'enter-joint', 'leave-joint']
 
 /** Carries out the cases one after the other on one configuration. The log grows by an entry per case. */

@@ -1,6 +1,7 @@
 /**
- * The format of the transcripts: a command line, optional input lines, `----`, and the expected output up to the next
- * blank line. Output that holds blank lines stands between doubled `----`. Lines that begin with `#` are comments.
+ * Parses Raft transcripts. A case is a command line, optional input lines, `----`, and the expected output up to the
+ * next blank line. Output that contains blank lines is enclosed in doubled `----`. Lines that begin with `#` are
+ * comments.
  */
 
 /** `key`, `key=value` or `key=(value, value)`. */

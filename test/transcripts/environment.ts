@@ -1,5 +1,6 @@
 /**
- * The group of an interaction transcript: nodes 1..n over memory storage, and one flat list of messages in flight.
+ * The Raft group that an interaction transcript runs on: nodes 1..n with in-memory storage, and one flat list of
+ * messages in flight.
  */
 import type {
   MemoryStorage,

@@ -1,4 +1,4 @@
-/** Finding transcript files. */
+/** Finds the files of Raft transcripts. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 

@@ -1,5 +1,5 @@
 /**
- * What a driver does to one node: ticks, campaigns, proposals, reads, transfers, reports.
+ * Raft transcript commands that drive one node: ticks, campaigns, proposals, reads, leadership transfers and reports.
  */
 import { utf8 } from '../../base/index.ts'
 import { describeMessage, newMessage } from '../../consensus/index.ts'

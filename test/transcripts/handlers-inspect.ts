@@ -1,5 +1,5 @@
 /**
- * Looking at nodes: log, roles, progress; the log level; compaction, which shows the log it leaves.
+ * Raft transcript commands that print a node's log, role and progress, set the log level, or compact and print the log.
  */
 import { allVoters, describeEntries, describeProgressMap, describeRole, noLimit } from '../../consensus/index.ts'
 import { firstId, toNumber } from './datadriven.ts'

@@ -1,5 +1,6 @@
 /**
- * add-nodes N voters=(1,2) learners=(3) index=10 content=x, and options of the core; propose-conf-change; crash.
+ * Raft transcript commands that change the group: `add-nodes N voters=(1,2) learners=(3) index=10 content=x` (which
+ * also takes options of the core), `propose-conf-change` and `crash`.
  */
 import { emptyBytes, utf8 } from '../../base/index.ts'
 import { MemoryStorage, RawNode, emptyConfState, emptySnapshot } from '../../consensus/index.ts'

@@ -1,5 +1,6 @@
 /**
- * Carrying out Readys and storage work, and delivering messages, one by one or until nothing is left.
+ * Raft transcript commands that process Readys and storage work and deliver messages, step by step or until the group
+ * is idle.
  */
 import { concatBytes } from '../../base/index.ts'
 import {

@@ -1,6 +1,4 @@
-/**
- * The commands of the interaction transcripts, and where each is carried out.
- */
+/** Dispatches the commands of Raft interaction transcripts to their handlers. */
 import { messageOf } from '../../base/index.ts'
 import { parseCommand } from './datadriven.ts'
 import type { Argument, Case } from './datadriven.ts'

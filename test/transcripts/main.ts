@@ -1,6 +1,6 @@
 /**
- * `npm run transcripts -- DIR_OR_FILE...`: runs transcripts and shows where they fail. Log lines are not compared.
- * With `--rewrite` the files are changed to what happens now; keep such a change only if you understand what caused it.
+ * `npm run transcripts -- DIR_OR_FILE...`: runs Raft transcripts and shows where they fail. Log lines are not compared.
+ * `--rewrite` replaces the expected output with the actual output; keep such a change only if you understand its cause.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { scriptArgs } from '../../bench/harness/usage.ts'

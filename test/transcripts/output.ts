@@ -1,5 +1,6 @@
 /**
- * What a case prints: handlers' lines and log lines, filtered by level. The highest level silences both.
+ * Collects the output of a Raft transcript case: handler output and log lines, filtered by level. The highest level
+ * silences both.
  */
 import type { LogLevel } from '../../consensus/index.ts'
 
@@ -46,7 +47,7 @@ export class Output {
     if (written !== '') for (const line of written.split('\n')) this.line(`  ${line}`)
   }
 
-  /** Sets the level by name; returns the way back. Throws for an unknown name. */
+  /** Sets the level by name, and returns a function that restores it. Throws for an unknown name. */
   setLevel(name: string): () => void {
     const next = levels.indexOf(name.toLowerCase() as (typeof levels)[number])
     if (next === -1)

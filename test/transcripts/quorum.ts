@@ -7,7 +7,7 @@ import type { AckedIndexer, VoteResult } from '../../consensus/index.ts'
 import { toNumber, valuesOf } from './datadriven.ts'
 import type { Case } from './datadriven.ts'
 
-/** The commands that tell such a transcript. */
+/** The commands that identify this kind of transcript. */
 export const quorumCommands: readonly string[] = ['committed', 'vote']
 
 const voteNames: Readonly<Record<VoteResult, string>> = { pending: 'VotePending', lost: 'VoteLost', won: 'VoteWon' }
@@ -76,7 +76,7 @@ function runCommitted(
   for (const id of config) {
     const own = acked.get(id) ?? 0
     if (own === 0 || index <= own) continue
-    // Whoever is below the result may fall further without changing it.
+    // Lowering the index of a voter that is below the result must not change the result.
     for (const lower of [own - 1, 0]) {
       text += expect(
         `overlaying ${id}->${lower}`,

@@ -1,6 +1,4 @@
-/**
- * Running one transcript: its kind is told by its commands.
- */
+/** Runs one Raft transcript. Its commands determine its kind. */
 import { messageOf } from '../../base/index.ts'
 import { difference, significantLines } from './compare.ts'
 import { confChangeCommands, confChangeRunner } from './confchange.ts'
@@ -39,7 +37,7 @@ export function runTranscript(text: string): Failure[] {
   return failures
 }
 
-/** The transcript as it would be if what happens now were right; comments and commands stay as they are. */
+/** Returns the transcript with the actual output in place of the expected output. Comments and commands are kept. */
 export function rewriteTranscript(text: string): string {
   const lines = text.split('\n')
   const cases = parseTranscript(text)

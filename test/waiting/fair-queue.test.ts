@@ -19,7 +19,7 @@ function setUp({ concurrency = 1, waitingPerUserMax = 3, waiting = 5 } = {}) {
       },
       options,
     )
-  /** Ends the oldest work under way. */
+  /** Finishes the oldest running task. */
   const end = async (): Promise<void> => {
     ends.shift()?.()
     await settled()
@@ -54,7 +54,7 @@ test('who has given up, or has no more time, is dropped and hears of it at once'
   gone.abort('gone')
   time.pass(50)
   expect(await codes).toEqual(['gone', 'gone', 'Timeout'])
-  // What had begun keeps its place until it is through.
+  // A task that has started keeps its slot until it finishes.
   expect(begun).toEqual(['first'])
   await end()
   expect(begun).toEqual(['first', 'fourth'])

@@ -1,4 +1,7 @@
-/** Writes modules as bytes, for those that are too many or too large to go through their text. It shares no code with the product. */
+/**
+ * Encodes WebAssembly modules directly as bytes, where they are too many or too large for the text format. It shares no
+ * code with the product.
+ */
 import { op } from '../../execution/wasm/opcodes.ts'
 import type { Signature } from '../../execution/wasm/sections.ts'
 
@@ -15,7 +18,7 @@ export interface Body {
 export interface Parts {
   readonly types: readonly Signature[]
   readonly functions: readonly Body[]
-  /** The functions in the table, which has one more place. */
+  /** The functions in the table, which has one extra slot. */
   readonly table?: readonly number[]
   readonly memory?: readonly [least: number, most?: number]
   /** Each is mutable, and begins with this constant. */
@@ -50,7 +53,7 @@ export const vector = (items: readonly Bytes[]): Bytes => [unsigned(items.length
 export const sized = (bytes: Bytes): Bytes => vector(flat(bytes))
 export const header: Bytes = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]
 
-/** Unless it says otherwise, its first function is the method `run`. */
+/** Encodes a module. By default, its first function is exported as the method `run`. */
 export function binary(parts: Parts): Uint8Array<ArrayBuffer> {
   const { types, functions, table, memory, globals = [], exports = [['run', 0, 0]], start, data = [] } = parts
   const section = (id: number, items: readonly Bytes[]): Bytes => (items.length === 0 ? [] : [id, sized(vector(items))])

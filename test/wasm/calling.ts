@@ -1,4 +1,4 @@
-/** Calls modules as the machine does, without deploying them. */
+/** Calls WebAssembly modules as the state machine does, without deploying them. */
 import { encodeValue, isNitroError } from '../../base/index.ts'
 import type { NitroError, Value, Wasm } from '../../base/index.ts'
 import { Machine } from '../../execution/index.ts'
@@ -9,7 +9,7 @@ import { whole } from '../../execution/wasm/rewrite.ts'
 export const engine = (globalThis as unknown as { WebAssembly: Wasm & { validate(bytes: Uint8Array): boolean } })
   .WebAssembly
 
-/** Gives what calls a method in a machine of its own, and answers the code of its failure. */
+/** Returns a function that calls a method on a dedicated machine and returns its failure code, if any. */
 export function callerOf(program: Runnable): (method: string, args?: Value) => string | undefined {
   const machine = new Machine({ programs: [], readBlock: () => undefined })
   machine.finishLoad()
@@ -20,7 +20,7 @@ export function callerOf(program: Runnable): (method: string, args?: Value) => s
   }
 }
 
-/** Undefined for a module that passes the checks. Throws what is no `InvalidModule`. */
+/** Returns the validation error, or undefined for a valid module. Rethrows errors other than `InvalidModule`. */
 export function refusalOf(bytes: Uint8Array): NitroError | undefined {
   try {
     whole(checked(bytes))

@@ -1,4 +1,4 @@
-/** Runs a script of this folder on other releases of Node, and with other compilers of V8. */
+/** Runs a WebAssembly check in a child process, on other releases of Node and with other V8 compilers. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,13 +13,13 @@ export const compilers = {
   TurboFan: ['--no-liftoff'],
 } as const
 
-/** Takes programs, or the folders they are in, with commas between. */
+/** Parses a comma-separated list of Node executables, or of their directories. */
 export function nodesOf(paths: string): string[] {
   return paths.split(',').map((path) => (statSync(path).isDirectory() ? join(path, 'node') : path))
 }
 
 export class Child {
-  /** Goes with the child. */
+  /** A temporary directory that is removed with the child. */
   readonly directory = mkdtempSync(join(tmpdir(), 'nitrostate-wasm-'))
   private readonly bundle = join(this.directory, 'child.mjs')
 

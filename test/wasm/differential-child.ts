@@ -1,4 +1,7 @@
-/** Prints what the modules of so many seeds do, a line for each. `differential.ts` starts it. */
+/**
+ * Child process of `differential.ts`: runs the random WebAssembly modules of a range of seeds, and prints one line for
+ * each.
+ */
 import { observed } from './observe.ts'
 
 const [first = 0, count = 0] = process.argv.slice(2).map(Number)

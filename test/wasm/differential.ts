@@ -1,7 +1,7 @@
 /**
- * `npm run wasm -- differential [--node <path>,<path>] [--modules <n>] [--seed <n>]`: runs random modules on each Node, with V8's usual
- * compilers, with Liftoff alone and with TurboFan alone. Prints one digest of results, codes, fuel, globals and memory, or where they
- * differ. Half of the modules are also compared with themselves as they were written.
+ * `npm run wasm -- differential [--node <path>,<path>] [--modules <n>] [--seed <n>]`: runs random modules on each Node,
+ * with V8's default compilers, with Liftoff alone and with TurboFan alone. Prints one digest of results, codes, fuel,
+ * globals and memory, or the differences. Half of the modules are also compared with their uninstrumented originals.
  */
 import { createHash } from 'node:crypto'
 import { scriptArgs } from '../../bench/harness/usage.ts'

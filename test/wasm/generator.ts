@@ -1,4 +1,4 @@
-/** Valid modules from a seed, with every instruction that is allowed. */
+/** Generates valid WebAssembly modules from a seed, using every allowed instruction. */
 import { seededRandom } from '../../bench/harness/random.ts'
 import { below } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
@@ -37,7 +37,7 @@ export interface Generated {
   readonly bytes: Uint8Array<ArrayBuffer>
   /** Which function to call, and with what. */
   readonly calls: readonly (readonly [name: string, args: readonly (number | bigint)[]])[]
-  /** Its memory can't grow and it hides the bits of NaNs itself, so it does the same without being rewritten. */
+  /** Whether its memory is fixed and it hides NaN bits itself, so that it behaves the same without instrumentation. */
   readonly isTame: boolean
 }
 
@@ -56,7 +56,7 @@ class Generator {
   private current = 0
   /** The last five are scratch: one of each type, and the rounds that loops have left. */
   private locals: readonly number[] = []
-  /** What a jump to each carries, the innermost first. */
+  /** The value types that a branch to each label carries, innermost first. */
   private labels: readonly (readonly number[])[] = []
 
   constructor(random: Random) {
@@ -190,7 +190,7 @@ class Generator {
     return [this.values(carried, depth - 1), this.value(i32, 0), op.brTable, vector(alike), label]
   }
 
-  /** Behind a jump, operands may be missing. */
+  /** Unreachable code after a branch, where operands may be missing. */
   private dead(depth: number): Bytes {
     return this.oneIn(2)
       ? []
@@ -203,7 +203,7 @@ class Generator {
     return [this.address(), this.seen(type, this.value(type, depth)), this.access(code)]
   }
 
-  /** Compilers differ in which of two NaNs comes out, and in what they compute ahead. */
+  /** Compilers differ in which of two NaNs they propagate, and in their constant folding. */
   private storeOfNaNs(): Bytes {
     const [type, store, firstOperator] = this.oneIn(2) ? [f32, 0x38, 0x92] : [f64, 0x39, 0xa0]
     const operand = (): Bytes => (this.oneIn(2) ? this.constant(type, true) : this.value(type, 0))
@@ -220,7 +220,7 @@ class Generator {
     return [code, this.below((accessWidths[code - op.firstLoad] as number) + 1), unsigned(this.oneIn(2) ? 0 : offset)]
   }
 
-  /** Near the borders of the memory and of the steps in which stores are marked, or computed. */
+  /** An address that is computed, or near a boundary of the memory or of its dirty-tracking blocks. */
   private address(): Bytes {
     const end = this.pages * wasmPageBytes
     if (this.oneIn(60)) return int(this.pick([end, 2 ** 32]) - this.below(12))
@@ -294,7 +294,7 @@ class Generator {
     ]
   }
 
-  /** A value whose bits can be seen. A tame module takes 1 for a NaN. */
+  /** Wraps a value whose bits are observable. With `isTame`, a NaN is replaced by 1. */
   private seen(type: number, value: Bytes): Bytes {
     if (!this.isTame || type === i32 || type === i64) return value
     const scratch = this.locals.length - 5 + i32 - type

@@ -1,4 +1,4 @@
-/** Measures the modules in the files that it is given, and prints a line for each. `guards.ts` starts it. */
+/** Child process of `guards.ts`: measures the given WebAssembly files, and prints one line for each. */
 import { readFileSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
 import { systemClock } from '../../base/index.ts'
@@ -13,14 +13,16 @@ import { callerOf, engine } from './calling.ts'
 const engineStackBytes = 984 * 1024
 const hostileArguments = { short: 'ä', long: 'ä€'.repeat(10_000) }
 
-/** The time for which this thread has run, where the system tells it; else that of all threads. */
+/** The CPU time of this thread if the system reports it, otherwise that of the process. */
 function busyMs(): number {
   const { threadCpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
   const { user, system } = threadCpuUsage?.() ?? process.cpuUsage()
   return (user + system) / 1000
 }
 
-/** Others may have had the processor, and other threads may have run, so the less of the two counts. */
+/**
+ * Takes the smaller of wall time and CPU time, since other processes inflate the first and other threads the second.
+ */
 function timed<Result>(work: () => Result): [ms: number, result: Result] {
   const [busy, wall] = [busyMs(), systemClock.monotonicMs()]
   const result = work()
@@ -48,7 +50,7 @@ const measures: Readonly<Record<string, (bytes: Uint8Array) => object | Promise<
     const [first, code] = timed(() => call('run', hostileArguments))
     return { code, 'first ms': first, 'second ms': timed(() => call('run', hostileArguments))[0] }
   },
-  /** Looks for the room at which the engine's own stack ends. */
+  /** Searches for the stack budget at which the engine's native stack overflows. */
   deep(bytes) {
     // So that a busy machine can't put off the optimizer. Node 20 lacks the flag, and inlines nothing.
     if (!process.version.startsWith('v20.')) setFlagsFromString('--wasm-sync-tier-up')

@@ -1,4 +1,6 @@
-/** The worst modules that are known: for the time of a call, for the engine's stack, and for its compilers. Each has the method `run`. */
+/**
+ * The worst known WebAssembly modules for call time, engine stack use and compile cost. Each exports the method `run`.
+ */
 import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { f64, i32, i64, op, voidBlock } from '../../execution/wasm/opcodes.ts'
 import { guestModule } from '../support/wasm.ts'
@@ -20,7 +22,7 @@ const spin =
           (local.set $x (i32.add (i32.mul (local.get $x) (i32.const 1664525)) (i32.const 1013904223)))
           ${body} (br $again)))`)
 
-/** Links all lines of the cache in so many MiB to one ring, in a random order. */
+/** Links all cache lines of `mebibytes` MiB into one ring, in random order. */
 const ring = (mebibytes: number): string => `(start $link) (func $link (local $at i32) (local $next i32)
   (loop $more
     (local.set $next (i32.and (i32.add (i32.mul (local.get $at) (i32.const 1664525)) (i32.const 790464))
@@ -121,7 +123,7 @@ const types = [
 const load = (at: number): Bytes => [int(8 * at), 0x29, 0, 0]
 const [multiply, storeLong] = [0x7e, [0x37, 0, 0]]
 const product = (at: number): Bytes => [get(0), op.i64Const, unsigned(0x4001 + 2 * at), multiply]
-/** Makes a function long, at no price. */
+/** Padding that makes a function long without costing fuel. */
 const idle = times(200, () => [op.block, voidBlock, op.end])
 /** The functions 1 and 2 of the modules below; they are too long to be inlined. */
 const helpers: readonly Body[] = [
@@ -161,7 +163,7 @@ const recursive =
       table: [3 % (3 + more.length)],
     })
 const holding = (between: Bytes): Bytes => [times(8, () => call(1)), between, times(2, () => call(2))]
-/** What is computed before the call can be kept for the time after it. */
+/** Repeats a computation around a call, so that the compiler may keep its results on the stack. */
 const twice = (step: (at: number) => Bytes): (() => Uint8Array) =>
   recursive({ locals: [i32, i64], code: [load(0), 0xa7, set(0), times(2, () => [times(300, step), call(0)])] })
 
@@ -329,7 +331,7 @@ const growing: Readonly<Record<string, (count: number) => Omit<Body, 'type'>>> =
   }),
 }
 
-/** The largest modules of each shape that `isAllowed`, which gets a module with one such function. */
+/** Builds the largest module of each shape. `isAllowed` is tried on modules with a single such function. */
 export function large(isAllowed: (bytes: Uint8Array) => boolean): Shapes {
   const largest = (shape: (count: number) => Omit<Body, 'type'>): Uint8Array => {
     let [fits, fails] = [0, Infinity]

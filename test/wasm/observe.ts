@@ -1,4 +1,4 @@
-/** Runs the module of a seed, and tells all that members must agree on. */
+/** Runs the random WebAssembly module of a seed, and reports every result that members must agree on. */
 import { createHash } from 'node:crypto'
 import { Instance, Stop } from '../../execution/wasm/instance.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
@@ -16,10 +16,10 @@ export interface Observation {
   readonly end: string
   readonly results: string
   readonly globals: string
-  /** A hash, from before the wipe. */
+  /** A hash of the memory, taken before it is reset. */
   readonly memory: string
   readonly spent: number
-  /** Whether the module as it was written has been seen to do the same. */
+  /** Whether the result was also checked against the uninstrumented module. */
   readonly isCompared: boolean
 }
 
@@ -34,7 +34,7 @@ const hashOf = (memory: Uint8Array): string => createHash('sha1').update(memory)
 const globalsOf = (exports: Exports): string =>
   shown(times(globalCount, (at) => (exports(`g${at}`) as { value: unknown }).value))
 
-/** Throws if a call leaves something behind, or does something else than the module as it was written. */
+/** Throws if a call leaks state, or behaves differently from the uninstrumented module. */
 export function observed(seed: number): Observation[] {
   const { bytes, calls, isTame } = generated(seed)
   const module = new Sections(bytes, limits)

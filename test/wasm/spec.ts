@@ -28,7 +28,7 @@ if (data === undefined) {
 const limits = { ...wasmLimits, fuel: 100_000_000, parameters: 100, locals: 2000, tangle: 2_000_000 }
 const page = 'docs/reference/webassembly.md'
 
-/** What the page calls each refusal of a valid module. */
+/** The manual's name for each reason to reject a valid module. */
 const refusalNames: readonly (readonly [RegExp, string])[] = [
   [/^passive/, 'passive segments'],
   [/^references/, 'references'],
@@ -52,7 +52,7 @@ class Script {
     this.file = file
   }
 
-  /** Gives what to count, or throws. */
+  /** Runs a command, and returns the category under which to count it. Throws on a failure. */
   take(command: List): string {
     const [kind, subject, ...rest] = command.items as [string, List, ...List[]]
     if (kind === 'module') return this.load(command)
@@ -101,7 +101,7 @@ class Script {
     }
   }
 
-  /** Gives the results, or the code that the call has ended with. What it has done stays, unless it was to trap and has not. */
+  /** Returns the results or the failure code. The call's effects persist, unless it should have trapped and did not. */
   private invoke({ items }: List, isToTrap: boolean): readonly Constant[] | string {
     const { module, instance } = this.current as NonNullable<Script['current']>
     const [, quoted, ...args] = items as [string, string, ...List[]]
@@ -186,7 +186,10 @@ function agrees(wanted: Constant, found: Constant): boolean {
   return wanted.type === found.type && (wanted.bits === undefined ? isNaNBits(found) : wanted.bits === found.bits)
 }
 
-/** The canonical NaN has come for another, or has given its sign where that of a negative NaN was to be copied. */
+/**
+ * Whether the difference comes from NaN canonicalization: a canonical NaN in place of another, or its sign copied in
+ * place of a negative NaN's.
+ */
 function isOtherNaN(wanted: Constant, found: Constant, call: List): boolean {
   if (isNaNBits(wanted) && found.bits === (isWide(found.type) ? 0x7ff8n << 48n : 0x7fc0_0000n)) return true
   const positive = BigInt.asUintN(isWide(found.type) ? 63 : 31, wanted.bits ?? 0n)

@@ -1,4 +1,7 @@
-/** Reads the scripts of the official suite. Wabt makes the binaries of modules; its package has no reader of whole scripts. */
+/**
+ * Parses the `.wast` scripts of the official WebAssembly test suite. Wabt assembles the modules, but its package cannot
+ * parse whole scripts.
+ */
 import { wat } from '../support/wasm.ts'
 import { f32, f64, i32, i64 } from '../../execution/wasm/opcodes.ts'
 
@@ -46,7 +49,7 @@ export function bytesOf(string: string): Buffer {
 /** Wabt's wrapper cuts characters to one byte. */
 const escaped = (character: string): string => Buffer.from(character).toString('hex').replaceAll(/../g, '\\$&')
 
-/** Undefined for a quoted text, which tests a reader of texts. Throws if wabt can't write the module. */
+/** Returns undefined for a quoted module, which tests text parsers. Throws if wabt cannot assemble the module. */
 export function moduleOf({ items, text }: List): Uint8Array | undefined {
   if (items.includes('quote')) return undefined
   if (!items.includes('binary')) return wat(text.replaceAll(/[^\0-~]/gu, escaped))

@@ -40,7 +40,7 @@ const tells = fc.array(
 )
 const compacted = new NitroError('Compacted', 'gone', { details: { compactRevision: 12 } })
 
-/** Takes every call down as it came. */
+/** A listener that records every call. */
 function listening<T extends object>(names: readonly (keyof T)[]): { readonly heard: unknown[][]; readonly to: T } {
   const heard: unknown[][] = []
   const to = Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => heard.push([name, ...args])]))

@@ -8,7 +8,7 @@ import { cluster } from '../../../src/testing/index.ts'
 type Step = (name: string) => void
 
 const users = ['ann', 'ben', 'çem']
-/** In 41 a read loses its connection, and then meets a change of roles. */
+/** With seed 41, a read loses its connection and then runs into a role change. */
 const seeds = [1, 2, 41]
 
 test.each(seeds)(

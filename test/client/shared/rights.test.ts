@@ -1,4 +1,7 @@
-/** What a node lets a shared connection do. The connection shows the certificate of a root, which none of its logins may profit from. */
+/**
+ * Authorization on a shared connection. The connection presents a root certificate, whose rights its logins must not
+ * inherit.
+ */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Identity } from '../../../src/client/index.ts'

@@ -1,4 +1,7 @@
-/** What every place of records must do. The cases need no test runner, as they also run beside real servers and PostgreSQL. */
+/**
+ * Compliance suite for record stores. The cases use no test runner, because they also run against real servers and
+ * PostgreSQL.
+ */
 import { indexCases } from './indexes.ts'
 import { modelCase } from './model.ts'
 import { rowCases } from './rows.ts'

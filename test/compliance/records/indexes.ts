@@ -1,4 +1,4 @@
-/** Indexes: their order, their pages, writers that meet, and indexes that come after the records. */
+/** Compliance cases for record indexes: ordering, paging, concurrent writers, and indexes added to existing records. */
 import { deepStrictEqual as same, rejects } from 'node:assert'
 import { isNitroError } from '../../../base/index.ts'
 import type { RecordStore, Records } from '../../../src/platform/service/index.ts'
@@ -35,7 +35,7 @@ function upTo(count: number): number[] {
   return Array.from({ length: count }, (_, at) => at)
 }
 
-/** The place of a scene, with something that happens before each change. */
+/** Wraps the fixture's record store so that `before` runs before each change. */
 function meddled({ place }: RecordScene, before: (change: Change) => unknown): RecordStore {
   return {
     table(namespace, name) {

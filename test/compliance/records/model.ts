@@ -1,4 +1,4 @@
-/** Random writes and queries, beside a list that is filtered and sorted in the plainest way. */
+/** Compliance case for record stores: compares random writes and queries with a naively filtered and sorted list. */
 import { deepStrictEqual as same } from 'node:assert'
 import type { RecordQuery } from '../../../src/platform/service/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
@@ -15,7 +15,7 @@ const idsOfRecords = ['a', 'ab', 'b', 'c'].flatMap((start) =>
   ['', '0', '1', '2', '3', '4', '5'].map((end) => start + end),
 )
 
-/** A record, with the places of its values in {@link rising}. */
+/** A record, with the positions of its values in {@link rising}. */
 interface Plain {
   readonly id: string
   readonly ranks: Readonly<Record<string, number>>

@@ -1,4 +1,4 @@
-/** Single records: values, ids, versions, times to live, and what is refused. */
+/** Compliance cases for single records: values, ids, versions, TTLs and invalid input. */
 import { deepStrictEqual as same, notStrictEqual, rejects, throws } from 'node:assert'
 import { z } from 'zod'
 import { all, ids } from './scene.ts'

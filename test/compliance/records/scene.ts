@@ -1,4 +1,6 @@
-/** Apps that share one place of records, under a time that the case moves. */
+/**
+ * Fixture of the record compliance suite: apps that share one record store, with a clock that the test case advances.
+ */
 import { silentLogger, systemRandom } from '../../../base/index.ts'
 import type { Clock, Logger } from '../../../base/index.ts'
 import type { App, RecordStore } from '../../../src/platform/service/index.ts'
@@ -12,16 +14,16 @@ export interface AppParts {
   readonly namespace: string
 }
 
-/** A place that is tried. */
+/** The storage backend under test. */
 export interface RecordPlace {
   readonly store: RecordStore
-  /** Makes an app that keeps its records there. Default: tables alone, with pages of three rows. */
+  /** Creates an app that stores its records in this backend. Default: only the tables, with pages of three rows. */
   readonly app?: (parts: AppParts) => RecordsApp
 }
 
 export interface RecordCase {
   readonly name: string
-  /** What it returns must be the same for all places. */
+  /** The result must be the same for all backends. */
   readonly run: (scene: RecordScene) => Promise<unknown>
 }
 
@@ -32,18 +34,18 @@ export class RecordScene {
   private readonly apps: RecordsApp[] = []
   private readonly warnings: string[] = []
 
-  /** Nothing is in the namespace yet. */
+  /** The namespace must be empty. */
   constructor(place: RecordPlace, namespace: string) {
     this.place = place
     this.namespace = namespace
   }
 
-  /** Another app, which knows nothing of those before. */
+  /** Creates an app that shares no in-memory state with earlier ones. */
   app(namespace: string = this.namespace): RecordsApp {
     return this.kept(this.place.app?.(this.parts(namespace)) ?? tablesOn(this.place.store, this.parts(namespace)))
   }
 
-  /** Another app, whose way to the place leads through something that the case controls. */
+  /** Creates an app that reaches the backend through a store that the test case controls. */
   through(store: RecordStore): RecordsApp {
     return this.kept(tablesOn(store, this.parts(this.namespace)))
   }
@@ -61,14 +63,14 @@ export class RecordScene {
     return app
   }
 
-  /** How much of a table lies in the place, whether or not anybody is shown it. */
+  /** Counts the stored rows and index entries of a table, including those that queries hide. */
   async stored(name: string): Promise<{ readonly rows: number; readonly entries: number }> {
     const table = this.place.store.table(this.namespace, name)
     const all = { start: '\0', end: '\xff', reverse: false, limit: 10_000 }
     return { rows: (await table.rows(all)).items.length, entries: (await table.entries(all)).items.length }
   }
 
-  /** Runs a case, and ends its apps. None of them may have had anything to warn of. */
+  /** Runs a case and closes its apps. Fails if any app logged a warning. */
   async run({ run }: RecordCase): Promise<unknown> {
     let answers: unknown
     try {

@@ -1,4 +1,7 @@
-/** Which votes are kept, and what they prove: who contradicts itself is found, and an honest member never does. */
+/**
+ * Equivocation evidence in Simplex: which votes are retained, that conflicting votes are detected, and that an honest
+ * member never casts them.
+ */
 import { createHash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { latin1, utf8 } from '../../../base/index.ts'
@@ -20,7 +23,7 @@ const base = {
   certificate: undefined,
 }
 
-/** A member that has these batches to order. It takes all signatures for right. */
+/** Creates a member with these batches to order. It treats all signatures as valid. */
 function memberOf(self: number, batches: readonly string[], notes: readonly Note[] = []) {
   const suspected: (readonly [Vote, Vote])[] = []
   const verified: Vote[] = []

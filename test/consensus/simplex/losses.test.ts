@@ -1,4 +1,4 @@
-/** Blocks that have a certificate, and that nobody has any more. */
+/** How Simplex handles certified blocks that no member has any more. */
 import { expect, test } from 'vitest'
 import { Ballots } from '../../../consensus/simplex/ballots.ts'
 import { Chain } from '../../../consensus/simplex/chain.ts'

@@ -1,4 +1,4 @@
-/** What one member does with messages that come in an awkward order. */
+/** How a single Simplex member handles messages that arrive in an awkward order. */
 import { describe, expect, test } from 'vitest'
 import { Simplex } from '../../../consensus/simplex/index.ts'
 import type { Block, Certificate, Message, Note, VoteKind } from '../../../consensus/simplex/index.ts'

@@ -4,13 +4,13 @@ import type { Block, Proposal } from '../../../consensus/simplex/types.ts'
 
 const four = [1, 2, 3, 4]
 
-/** What one member knows. The hash of a block is its view. */
+/** One member's view of the chain. The hash of a block is its view number. */
 function memberOf(members = four) {
   const blocks = new Map<string, Block>()
   const rounds = new Map<number, { certified?: { hash: string }; certificates: { nullify?: object } }>()
   const chain = { get: (hash: string) => blocks.get(hash) }
   const turns = new Turns(members, { known: (view) => rounds.get(view) as never }, chain)
-  /** A view goes well, and its block names an heir. Returns its leader. */
+  /** Completes a view whose block names a sticky leader (`heir`). Returns the leader of that view. */
   const pass = (view: number, heir = 1): number => {
     const signer = turns.leaderOf(view)
     blocks.set(`${view}`, { view, heir } as Block)

@@ -1,4 +1,6 @@
-/** Members that run Simplex in virtual time, with a network that delays, loses and doubles, crashes, and members that lie. */
+/**
+ * Simulates Simplex members in virtual time, with delayed, lost and duplicated messages, crashes and Byzantine members.
+ */
 import { createHash } from 'node:crypto'
 import { ByteReader, ByteWriter, latin1, utf8 } from '../../../base/index.ts'
 import { encodeBlock, decodeNote, encodeNote, readMessage, writeMessage } from '../../../consensus/simplex/codec.ts'
@@ -16,18 +18,18 @@ export const delayMs = 50
 
 const sha256 = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest()
 
-/** What a run is like. */
+/** The size and the faults of a run. */
 export interface Climate {
   readonly members?: number
   /** Until this time a third of all messages is lost and the others take long. */
   readonly calmFromMs?: number
   readonly crashes?: boolean
   readonly blackouts?: boolean
-  /** How the last f members lie. */
+  /** The Byzantine behaviour of the last f members. */
   readonly liar?: 'silent' | 'twins' | 'signer' | 'replayer' | 'clock'
   /** The members of the epochs after the first one. */
   readonly epochs?: readonly (readonly number[])[]
-  /** Batches that clients give in. */
+  /** The number of batches that clients submit. */
   readonly batches?: number
 }
 
@@ -41,7 +43,7 @@ const base: Base = {
   certificate: undefined,
 }
 
-/** Batches by their ids, known to all; each member has a batch from a time on. */
+/** One member's batches. All members know the ids, but each receives a batch at a different time. */
 class Batches implements Content {
   readonly known = new Set<string>()
   readonly done = new Set<string>()
@@ -83,19 +85,19 @@ class Batches implements Content {
 interface Member {
   readonly id: number
   readonly isLiar: boolean
-  /** Two members with one key are seen by different others. */
+  /** Twins (two members with one key) each reach a different part of the cluster. */
   readonly side: number
   simplex: Simplex
   content: Batches
   disk: Uint8Array[]
-  /** What is written as soon as something waits for it. */
+  /** Effects that are not persisted until something depends on them. */
   unsaved: Effects[]
   isUp: boolean
   life: number
   log: string[]
-  /** The blocks of the log, for others that were away. */
+  /** The finalized blocks, for members that need to catch up. */
   archive: FinalBlock[]
-  /** What ended the epochs, on disk. */
+  /** The last block of each finished epoch, as persisted. */
   ends: FinalBlock[]
 }
 
@@ -103,9 +105,9 @@ type Run = () => void
 
 export class World {
   readonly members: Member[] = []
-  /** What was found wrong. */
+  /** Describes the violation that was found, if any. */
   wrong = ''
-  /** Members of whom somebody has two votes that exclude each other. */
+  /** Members for which some member holds two conflicting votes. */
   readonly accused = new Set<number>()
   nowMs = 0
   private readonly climate: Climate
@@ -147,7 +149,7 @@ export class World {
     return this.members.filter(({ isLiar }) => !isLiar)
   }
 
-  /** The honest ones of those who are members in the end. */
+  /** The honest members of the last epoch. */
   private get lasting(): Member[] {
     return this.honest.filter(({ id }) => this.sets.at(-1)?.includes(id))
   }
@@ -195,7 +197,7 @@ export class World {
     this.tick(member, member.life)
   }
 
-  /** A member goes on in the epoch of a base. */
+  /** Starts a member's Simplex instance in the epoch of `from`. */
   private begin(member: Member, from: Base): void {
     const { id, isLiar } = member
     const rate = 0.99 + (id % 3) * 0.01
@@ -235,7 +237,7 @@ export class World {
     member.simplex.step(id, { type: 'chain', blocks: [block, ...tail], certificate }, this.nowMs)
   }
 
-  /** An epoch is over: the next one begins as soon as that is on disk. */
+  /** Starts the next epoch as soon as the last block of the current one is persisted. */
   private turn(member: Member, end: FinalBlock): void {
     const { life, simplex } = member
     this.plan(1 + this.below(3), () => {
@@ -265,7 +267,7 @@ export class World {
     this.plan(10, () => this.tick(member, life))
   }
 
-  /** Carries out what follows from a call. Writing takes a while, in which the member may crash. */
+  /** Carries out a member's pending effects. A write takes time, during which the member may crash. */
   private settle(member: Member): void {
     const { life, simplex } = member
     while (simplex.hasEffects) {
@@ -394,7 +396,7 @@ export class World {
     }
   }
 
-  /** Where each member stands, for people who look for a mistake. */
+  /** Describes each member's state, for debugging. */
   describe(): string {
     const all = this.members.map(({ content, id, isUp, log, simplex }) => {
       const { epoch, finalView, isBusy, view } = simplex

@@ -1,4 +1,4 @@
-/** The script of the test page: leaves the outcome where the test finds it. */
+/** The script of the CRDT browser test page. It writes the outcome into the body, where the test reads it. */
 import { runScenario } from './scenario.ts'
 
 interface Page {

@@ -1,14 +1,14 @@
-/** One session with every type of value, whose outcome is the same on every platform. */
+/** An editing session with every CRDT type, whose outcome must be the same on every platform. */
 import { Doc } from '../../../crdt/index.ts'
 
-/** What came of it, to be compared across platforms. */
+/** The result, which is compared across platforms. */
 export interface Outcome {
   readonly value: string
   readonly bytes: string
   readonly patches: number
 }
 
-/** Three replicas edit apart from each other, meet, store, load and look back. */
+/** Three replicas edit concurrently, merge, save, load and read past versions. */
 export function runScenario(): Outcome {
   const docs = [1, 2, 3].map((replica) => new Doc({ replica, wallMs: () => 1_700_000_000_000 + replica }))
   let patches = 0

@@ -1,4 +1,4 @@
-/** Every law there is. */
+/** The list of all CRDT laws (property tests). */
 import { decoderLaws } from './decoder-laws.ts'
 import { docLaws } from './doc-laws.ts'
 import { groundLaws } from './ground-laws.ts'
@@ -10,7 +10,7 @@ import { sequenceLaws } from './sequence-laws.ts'
 import { storeLaws } from './store-laws.ts'
 import { undoLaws } from './undo-laws.ts'
 
-/** In the order they are tried. */
+/** In the order in which they run. */
 export const laws: readonly Law[] = [
   ...storeLaws,
   ...operationLaws,

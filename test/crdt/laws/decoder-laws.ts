@@ -1,4 +1,7 @@
-/** D1: whatever bytes come, the decoder throws its own error or gives something with exactly these bytes. */
+/**
+ * CRDT law D1: for any input, the decoder either throws one of its own errors or returns a value that encodes to the
+ * same bytes.
+ */
 import fc from 'fast-check'
 import { isNitroError } from '../../../base/index.ts'
 import { Store, cellTypes } from '../../../crdt/index.ts'
@@ -8,7 +11,7 @@ import type { Law } from './law.ts'
 import { sameBytes } from './law.ts'
 import { pathsOf, subjects } from './subjects.ts'
 
-/** Damage to bytes: places and what happens there. */
+/** Random corruptions: a position, the kind of change and a byte. */
 export const damage: fc.Arbitrary<readonly (readonly [at: number, kind: number, byte: number])[]> = fc.array(
   fc.tuple(fc.nat(0xffff), fc.nat(4), fc.nat(255)),
   { minLength: 1, maxLength: 2 },
@@ -44,7 +47,7 @@ function decodesOrRefuses(bytes: Uint8Array): void {
   sameBytes(store.encode(), bytes, 'what was decoded has other bytes')
 }
 
-/** For stores of every type of the kernel, and for bytes out of nowhere. */
+/** D1 for corrupted stores of every kernel type, and for random bytes. */
 export const decoderLaws: readonly Law[] = [
   ...subjects.map((subject): Law => ({
     id: 'D1',

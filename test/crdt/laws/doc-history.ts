@@ -1,4 +1,7 @@
-/** Random histories of documents: replicas edit, commit bundles, and give each other what they lack, in order or out of it. */
+/**
+ * Generates random document histories for the CRDT laws: replicas edit, commit bundles and exchange missing updates, in
+ * or out of order.
+ */
 import fc from 'fast-check'
 import { Doc } from '../../../crdt/index.ts'
 import type { DocOptions, Version } from '../../../crdt/index.ts'
@@ -18,32 +21,32 @@ export const writers = 3
 
 const common: readonly DocMove['what'][] = ['edit', 'edit', 'edit', 'edit', 'edit', 'edit', 'pull', 'pull', 'gossip']
 
-/** Histories; `lengthMax` steps at most. One step in twenty fences. */
+/** Arbitrary histories of at most `lengthMax` steps. About one step in twenty is a fence. */
 export function docMoves(lengthMax = 20): fc.Arbitrary<DocMove[]> {
   const what = fc.constantFrom<DocMove['what'][]>(...common, ...common, 'fence')
   const move = fc.record({ replica: fc.nat(writers - 1), what, seed: fc.nat(0x7fff_ffff) })
   return fc.array(move, { minLength: 9, maxLength: lengthMax, size: 'max' })
 }
 
-/** A bundle as it travels. */
+/** A bundle as it was sent. */
 export interface Sent {
   readonly writer: number
   readonly bytes: Uint8Array
-  /** What the writer had before. */
+  /** The writer's version before the bundle. */
   readonly before: Version
-  /** What the writer had with it. */
+  /** The writer's version including the bundle. */
   readonly after: Version
-  /** What the writer saw then. */
+  /** The document's visible state at `after`. */
   readonly seen: unknown
 }
 
-/** What came of a history. */
+/** The result of playing a history. */
 export interface DocHistory {
   readonly docs: readonly Doc[]
   readonly bundles: readonly Sent[]
 }
 
-/** Sees the documents before the first step, and the one that acted after each. */
+/** Hooks that receive all documents before the first step, and the acting document after each step. */
 export interface DocWatch {
   readonly opened: (docs: readonly Doc[]) => void
   readonly stepped: (doc: Doc) => void
@@ -52,15 +55,16 @@ export interface DocWatch {
 const capacities = [undefined, 2, 3, 4, 5] as const
 
 /**
- * The options of a replica. Its number says how much its chunks and nodes hold: every fifth has the real sizes, the others so small
- * ones that short histories cross their borders. So each law also compares documents of different capacities.
+ * The options of a replica. Its id selects the capacity of chunks and tree nodes: every fifth replica has the
+ * production sizes, and the others have sizes that short histories overflow. Each law therefore also compares documents
+ * of different capacities.
  */
 export function optionsOf(replica: number): DocOptions {
   const capacity = capacities[replica % capacities.length]
   return capacity === undefined ? { replica } : { replica, capacity }
 }
 
-/** The options of a writer; its wall clock jumps about with the dice. */
+/** The options of a writer, whose wall clock jumps randomly. */
 export function writerOptions(writer: number, wallMs: () => number): DocOptions {
   return { ...optionsOf(writer + 1), wallMs }
 }
@@ -92,14 +96,14 @@ export function playDocs(kind: DocKind, moves: readonly DocMove[], watch?: DocWa
   return { docs, bundles }
 }
 
-/** A new document with everything in it. */
+/** Merges all documents into a new one. */
 export function mergeOf(docs: readonly Doc[], replica = 99): Doc {
   const all = new Doc(optionsOf(replica))
   for (const doc of docs) all.merge(doc)
   return all
 }
 
-/** Pairs of bundles of which neither writer had the other's. */
+/** Counts the pairs of concurrent bundles. */
 export function concurrentBundles(bundles: readonly Sent[]): number {
   let pairs = 0
   bundles.forEach((a, at) => {

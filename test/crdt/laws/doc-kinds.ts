@@ -1,25 +1,25 @@
-/** Kinds of value in documents, and a random edit of each through the handles that users have. */
+/** The value types that the document laws cover, each with a random edit through the public handles. */
 import type { Value } from '../../../base/index.ts'
 import type { Doc } from '../../../crdt/index.ts'
 import type { Dice } from './subjects.ts'
 
-/** A kind of value under law in a document. */
+/** A value type that the document laws are checked for. */
 export interface DocKind {
   readonly name: string
-  /** What the root `it` is. */
+  /** The type of the root value `it`. */
   readonly root: Parameters<Doc['fence']>[0]
   /** Makes one random edit. */
   readonly edit: (doc: Doc, dice: Dice) => void
-  /** Whether history does not reach back behind a fence. */
+  /** Whether the history before a fence is discarded. */
   readonly dropsWhatIsFenced?: boolean
-  /** What users see beside the plain value. */
+  /** Returns visible state other than the plain value. */
   readonly more?: (doc: Doc) => unknown
-  /** The names of all characters or elements, in order. */
+  /** Returns the ids of all characters or elements, in order. */
   readonly names?: (doc: Doc) => unknown
 }
 
 const word = (dice: Dice): string => ['x', 'y', 'z'][dice(3)] as string
-/** Nothing that a value shows before anything was done: see {@link plain}. */
+/** Never the initial value of a type: see {@link plain}. */
 const value = (dice: Dice): Value => [1, 'text', -7, true, [2, 'three']][dice(5)] as Value
 
 function editFlag(flag: { enable(): void; disable(): void }, dice: Dice): void {
@@ -100,8 +100,8 @@ function editNested(doc: Doc, dice: Dice): void {
 }
 
 /**
- * A value without what a register, counter or flag shows at first: whether it was ever touched is no change of its value, so no
- * patch tells it.
+ * Removes registers, counters and flags that have their initial value. Touching one without changing its value produces
+ * no patch.
  */
 export function plain(value: Value): Value | undefined {
   if (value === null || value === 0 || value === false) return undefined
@@ -113,12 +113,12 @@ export function plain(value: Value): Value | undefined {
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
-/** All that users see. */
+/** Returns all state that is visible to users. */
 export function seen(kind: DocKind, doc: Doc): unknown {
   return [doc.value(), kind.more?.(doc)]
 }
 
-/** Every kind of value that is no sequence. */
+/** Every value type except sequences. */
 export const cellKinds: readonly DocKind[] = [
   { name: 'register', root: 'register', edit: editRegister },
   { name: 'multi-value register', root: 'multiValue', edit: (doc, dice) => doc.multiValue('it').set(value(dice)) },

@@ -44,7 +44,7 @@ const takesBundlesInAnyOrder: Check = ({ docs, bundles }, seed, kind) => {
   const all = mergeOf(docs)
   const dice = diceOf(seed)
   const doc = new Doc(optionsOf(98))
-  // Some of it also comes as differences of many spans, before what they build on as often as not.
+  // Some events also arrive in diffs of many spans, about half of the time before their dependencies.
   const differences = bundles.slice(0, 2).map(({ after }) => all.since(after))
   const order = [...bundles.map(({ bytes }) => bytes), ...bundles.slice(0, 3).map(({ bytes }) => bytes), ...differences]
   for (let at = order.length - 1; at > 0; at--) {
@@ -69,10 +69,10 @@ const comesBackFromBytes: Check = ({ docs }, _seed, kind) => {
   }
 }
 
-/** What a writer saw when it committed is what its document was at that version, seen from the end. */
+/** Viewing the final document at a bundle's version gives the state that the bundle's writer saw. */
 const remembers: Check = ({ docs, bundles }, _seed, kind, moves) => {
   const all = mergeOf(docs)
-  // Of a sequence only the operations of the last epoch are kept, so what a fence took away can't be seen again.
+  // A sequence keeps only the operations of its last epoch, so content removed by a fence cannot be viewed.
   if (kind.dropsWhatIsFenced === true && moves.some(({ what }) => what === 'fence')) return
   for (const { after, seen: then } of bundles) {
     const past = all.at(after)
@@ -85,18 +85,18 @@ const remembers: Check = ({ docs, bundles }, _seed, kind, moves) => {
 }
 
 const forgets: Check = (history, seed, kind) => {
-  // All have the same now: from here on everything has this version in its past.
+  // All replicas are synchronized here, so every later event descends from this version.
   const all = mergeOf(history.docs)
   const dice = diceOf(seed)
   const stable = all.version()
-  // Twins in all, their clocks included.
+  // Identical copies, including their clocks.
   const docs = history.docs.map((doc) => doc.fork(doc.replica))
   const kept = history.docs.map((doc) => doc.fork(doc.replica))
   for (const doc of [...docs, ...kept]) doc.merge(all)
   for (let step = 0; step < 10; step++) {
     const at = dice(writers)
     const [doc, twin] = [docs[at], kept[at]] as [Doc, Doc]
-    // Sooner or later, with newer events and updates from others in between.
+    // Compact at a random moment, with newer events and remote updates in between.
     if (dice(3) === 0) doc.compact(stable)
     if (dice(2) === 0) {
       const from = dice(writers)
@@ -118,7 +118,7 @@ const forgets: Check = (history, seed, kind) => {
   }
 }
 
-/** Whatever version is taken, whatever is still under way: what would go wrong is refused. */
+/** For any compaction version and any updates in flight, an operation that would give a wrong result is rejected. */
 const forgetsOrRefuses: Check = ({ bundles }, seed, kind) => {
   const dice = diceOf(seed)
   const doc = new Doc(optionsOf(91))
@@ -148,7 +148,7 @@ function isRefused(run: () => void): boolean {
   return false
 }
 
-/** A plain value that only ever gets the patches is the value of the document. */
+/** Applying only the patches to a plain value reproduces the document's value. */
 function patchesTell(kind: DocKind): Law {
   return {
     id: 'C5',
@@ -202,7 +202,7 @@ const refusesDamage: (by: readonly (readonly [number, number, number])[]) => Che
   }
 }
 
-/** Bytes may also name a compression that is not given, or a history that is not here. */
+/** Corrupted bytes may also refer to an unavailable compression or to missing history. */
 export function isDocRefusal(error: unknown): boolean {
   return (
     isNitroError(error, 'HistoryCompacted') ||
@@ -238,5 +238,5 @@ export function docLawsOf(kind: DocKind): Law[] {
   ]
 }
 
-/** For every kind that is no sequence. */
+/** The laws for every value type except sequences. */
 export const docLaws: readonly Law[] = cellKinds.flatMap(docLawsOf)

@@ -1,6 +1,6 @@
 /**
- * Updates that are written by the rules of the format, and that no honest writer makes: events that build on anything, operations at
- * impossible places, numbers as large as they can be written.
+ * Generates well-formed CRDT updates that no honest writer would make: events with arbitrary parents, operations at
+ * impossible positions, and the largest numbers that the format allows.
  */
 import type { Value } from '../../../base/index.ts'
 import { ByteWriter } from '../../../base/index.ts'
@@ -23,21 +23,21 @@ import type { Dice } from './subjects.ts'
 
 const tags = { movableList: 11, text: 12, list: 13 }
 
-/** Small numbers mostly, and at times one that is as large as such a number can be. */
+/** Returns mostly small numbers, and occasionally one up to `most`. */
 function size(dice: Dice, most: number): number {
   const what = dice(40)
   if (what === 0) return 1 + dice(most)
   return what < 3 ? 1 + dice(3000) : 1 + dice(5)
 }
 
-/** An event that exists, or nearly. */
+/** Returns the id of an existing event, or one just beyond. */
 function someDot(dice: Dice, version: Version): Dot {
   const all = [...version]
   const [rid, count] = all[dice(Math.max(1, all.length))] ?? [1 + dice(4), 1]
   return { rid, seq: dice(100) === 0 ? count + dice(3) : dice(count) }
 }
 
-/** Spans of one to three writers, known or new, that build on what they like. */
+/** Spans of one to three writers, known or new, with arbitrary parents. */
 function spansOf(dice: Dice, version: Version): WireSpan[] {
   const next = new Map(version)
   const spans: WireSpan[] = []
@@ -53,9 +53,9 @@ function spansOf(dice: Dice, version: Version): WireSpan[] {
       if (dot.rid !== rid) parents.set(dot.rid, dot)
     }
     if (seq > 0 && (dice(8) > 0 || fresh.has(rid))) parents.set(rid, { rid, seq: seq - 1 })
-    // A span that only goes on with the one before would have to be part of it.
+    // A span that only continues the previous one would have to be merged into it.
     if (fresh.has(rid) && parents.size === 1) continue
-    // What is known of a writer must be in the update from its first event there on.
+    // From a writer's first event in the update, the update must cover all known events of that writer.
     const length = Math.max(size(dice, 2 ** 21), had - seq)
     spans.push({ rid, seq, length, parents: [...parents.values()].sort((a, b) => a.rid - b.rid) })
     fresh.add(rid)
@@ -64,7 +64,9 @@ function spansOf(dice: Dice, version: Version): WireSpan[] {
   return writable(orderSpans(spans))
 }
 
-/** Without parents that can't be written down: those beyond what the update has told of their writer by then. */
+/**
+ * Removes the parents that cannot be encoded: events beyond those that the update has listed for their writer so far.
+ */
 function writable(spans: readonly WireSpan[]): WireSpan[] {
   const next = new Map<number, number>()
   for (const { rid, seq } of spans) if (!next.has(rid)) next.set(rid, seq)
@@ -97,7 +99,7 @@ function anyValue(dice: Dice): Value {
   return ([0, -5, 'x', null, [1, 2], 2n ** 70n, '1:0', true] as const)[dice(8)] as Value
 }
 
-/** What the operations of a type want, more often than not. */
+/** Returns a value that is usually valid for the operation. */
 function valueFor(dice: Dice, tag: number, kind: number, version: Version): Value {
   if (dice(12) === 0) return anyValue(dice)
   if (tag === 10 && kind < 2)
@@ -144,7 +146,7 @@ function anchorOf(dice: Dice, version: Version): Anchor {
   return at === 'start' || at === 'end' ? { at } : { at, ...someDot(dice, version) }
 }
 
-/** Single operations in ascending order, after their number. */
+/** Writes a count, followed by single operations in ascending order. */
 function writeSide(writer: ByteWriter, dice: Dice, events: number, write: () => void): void {
   const count = events < 3 || dice(2) === 0 ? 0 : 1 + dice(2)
   writer.uint(count)
@@ -154,7 +156,7 @@ function writeSide(writer: ByteWriter, dice: Dice, events: number, write: () => 
   }
 }
 
-/** Operations of a sequence, among so many events. */
+/** Forges the operations of a sequence, for an update with `events` events. */
 function section(dice: Dice, tag: number, events: number, version: Version): { bytes: Uint8Array; takesBack: boolean } {
   const runs = new RunColumns()
   let event = dice(3) === 0 ? dice(events) : 0
@@ -196,7 +198,7 @@ function section(dice: Dice, tag: number, events: number, version: Version): { b
   return { bytes: writer.take(), takesBack: runs.takesBack }
 }
 
-/** An update for who has a version. */
+/** Forges an update for a receiver that is at `version`. */
 export function forge(dice: Dice, version: Version): Uint8Array {
   const spans = spansOf(dice, version)
   const events = spans.reduce((sum, { length }) => sum + length, 0)
@@ -213,7 +215,7 @@ export function forge(dice: Dice, version: Version): Uint8Array {
   })
   for (const { place } of rows) used.add(place)
   for (const place of [...used]) if ((all[place] as WirePlace).parent >= 0) used.add((all[place] as WirePlace).parent)
-  // Only places that something is about are written.
+  // Only the places that an operation refers to are written.
   const kept = all.map((_place, at) => at).filter((at) => used.has(at))
   const numbers = all.map((_place, at) => kept.indexOf(at))
   const places = kept.map((at) => {

@@ -1,6 +1,7 @@
 /**
- * Laws of forgetting everything: a log whose floor rises again and again, each ground made from the one before, beside a document that
- * keeps the whole history. Writers open the log, edit, send and hear of each other; some of them forget, too, and some open it anew.
+ * CRDT laws for dropping history. The compaction frontier of a log's document advances repeatedly, and each snapshot is
+ * built from the previous one. The result is compared with a document that keeps its whole history. Writers open the
+ * document, edit and exchange updates; some also compact their copy, and some reopen it.
  */
 import fc from 'fast-check'
 import { isNitroError } from '../../../base/index.ts'
@@ -17,30 +18,30 @@ import { same, sameBytes } from './law.ts'
 import { sequenceKinds, undoneKinds } from './sequence-kinds.ts'
 import type { Dice } from './subjects.ts'
 
-/** A writer, and what it has not sent. */
+/** A writer's document and its unsent updates. */
 interface Opening {
   doc: Doc
   open: Uint8Array[]
-  /** What it had before the first of these. */
+  /** The version before the first unsent update. */
   before: Version
 }
 
 const writers = 3
 
-/** The log and all who write. */
+/** The log's document and all its writers. */
 class Workshop {
   readonly kind: DocKind
-  /** Has forgotten what lies below its floor. */
+  /** Has dropped the history below its compaction frontier. */
   log = new Doc(optionsOf(50))
-  /** Has forgotten nothing. */
+  /** Keeps the whole history. */
   readonly whole = new Doc(optionsOf(55))
   readonly openings: Opening[]
-  /** All that was ever taken in. */
+  /** Every update that the log accepted. */
   readonly taken: Uint8Array[] = []
-  /** What the log had after each of these. */
+  /** The log's version after each accepted update. */
   readonly versions: Version[] = []
   raised = 0
-  /** How often a writer sent something without having all that the log had. */
+  /** How often a writer sent an update while it was behind the log. */
   concurrent = 0
   private fenced = false
   private ids = 0
@@ -80,7 +81,7 @@ class Workshop {
     }
   }
 
-  /** All that is under way arrives everywhere. */
+  /** Delivers all pending updates everywhere. */
   finish(): void {
     for (const opening of this.openings) this.send(opening)
     for (const { doc } of this.openings) {
@@ -89,7 +90,7 @@ class Workshop {
     }
   }
 
-  /** What two documents must have in common. */
+  /** Checks that the compacted document agrees with the one that has the whole history. */
   compare(what: string): void {
     const { kind, log, whole } = this
     same(seen(kind, log), seen(kind, whole), `the value ${what}`)
@@ -108,7 +109,10 @@ class Workshop {
     return { doc, open: [], before: doc.version() }
   }
 
-  /** What takes back a forgotten edit is refused. Then the writer opens the document anew, as a user would. */
+  /**
+   * Sends the pending updates. An undo of a compacted edit is rejected; the writer then reopens the document, as a user
+   * would.
+   */
   private send(opening: Opening): void {
     const { before } = opening
     const sent = opening.open.splice(0)
@@ -127,7 +131,7 @@ class Workshop {
     this.versions.push(this.log.version())
   }
 
-  /** Something that is known comes again, however old it is. */
+  /** Redelivers a known update of any age. */
   private repeat(dice: Dice): void {
     const bytes = this.taken[dice(Math.max(1, this.taken.length))]
     if (bytes === undefined) return
@@ -136,7 +140,7 @@ class Workshop {
     sameBytes(this.log.encode(), before, 'the bytes after a repetition')
   }
 
-  /** The past is as it was, down to the floor. */
+  /** Checks that past versions are unchanged, down to the compaction frontier. */
   private lookBack(dice: Dice): void {
     const version = this.versions[dice(Math.max(1, this.versions.length))]
     if (version === undefined || (this.fenced && this.kind.dropsWhatIsFenced === true)) return
@@ -156,7 +160,8 @@ class Workshop {
     const before = this.log.events
     this.log.settle(stable)
     if (this.log.events < before) this.raised++
-    // Whoever forgets more than the log could not take in what the log still takes. Who has opened a compacted log may have no history.
+    // A writer that compacts further than the log would reject updates that the log accepts. A writer that opened a
+    // compacted log may have no history.
     const hasHistory = !isAbove(opening.doc.compactedAt, this.log.settledAt)
     if (dice(2) === 0 && hasHistory) opening.doc.settle(this.log.settledAt)
     this.compare('after the floor has risen')
@@ -165,10 +170,10 @@ class Workshop {
     same(seen(this.kind, copy), seen(this.kind, this.whole), 'the value of a copy')
     if (dice(2) === 0) this.log = copy
     if (this.log.settledAt.size === 0) return
-    // The way to a floor can't be seen from the result.
+    // The result must not depend on the steps in which the frontier advanced.
     const atOnce = Doc.decode(this.whole.encode(), optionsOf(70))
     atOnce.settle(this.log.settledAt)
-    // The log may have been compacted where the floor could not follow.
+    // The log may have been compacted at a version that the frontier could not advance to.
     if (isAbove(this.log.compactedAt, atOnce.compactedAt)) atOnce.compact(this.log.compactedAt)
     sameBytes(atOnce.encode(), this.log.encode(), 'the bytes with a floor that was raised at once')
   }
@@ -236,7 +241,7 @@ const crowdedList: DocKind = {
   },
 }
 
-/** For every kind. */
+/** The snapshot laws for every value type. */
 export const groundLaws: readonly Law[] = [
   ...[...cellKinds, ...sequenceKinds, crowdedList].map((kind) =>
     forgetsEverything(kind, `document with a ${kind.name}`),

@@ -1,6 +1,6 @@
 /**
- * Random histories of a few replicas: each acts on its own, and now and then takes in another's state. What came of one is kept:
- * the states, the deltas, and who had seen whom.
+ * Generates random histories for the laws of state-based CRDTs. Each replica acts on its own and occasionally joins
+ * another's state. A history records the states, the deltas and the causal order.
  */
 import fc from 'fast-check'
 import { Store, cellTypes } from '../../../crdt/index.ts'
@@ -43,7 +43,7 @@ export interface Peer {
   readonly seen: Set<number>
 }
 
-/** What came of a history. */
+/** The result of playing a history. */
 export interface History {
   readonly peers: readonly Peer[]
   readonly events: readonly Made[]
@@ -113,7 +113,10 @@ export function play(subject: Subject, path: readonly Step[], moves: readonly Mo
   return { peers, events, deltas }
 }
 
-/** Times of registers jump about: causality must beat them. Moves of a tree have the times a hybrid clock would give. */
+/**
+ * Register timestamps are random, because causality must override them. Tree moves get the timestamps of a hybrid
+ * clock.
+ */
 function timeOf(
   { name }: Subject,
   events: readonly Made[],
@@ -135,13 +138,13 @@ export function epochOf(store: Store, root: Step): number {
   return store.forest.at([root]).epoch
 }
 
-/** The events of the highest epoch among those seen: what the value is made of. */
+/** Returns the events that determine the value: the seen events of the highest epoch. */
 export function counting(history: History, { store, seen }: Peer, root: Step): Made[] {
   const epoch = epochOf(store, root)
   return history.events.filter((event) => seen.has(event.index) && event.epoch === epoch)
 }
 
-/** Pairs of events of which neither had seen the other. */
+/** Counts the pairs of concurrent events. */
 export function concurrentPairs(events: readonly Event[]): number {
   let pairs = 0
   for (const a of events) for (const b of events) if (a.index < b.index && !b.past.has(a.index)) pairs++

@@ -1,7 +1,10 @@
-/** What a law is, and how it is tried: many random runs, and a count of how often it was put to a real test. */
+/**
+ * Defines and runs a CRDT law: a property checked over many random runs, with a count of how much concurrency they
+ * exercised.
+ */
 import fc from 'fast-check'
 
-/** Something that must hold for one type. */
+/** A property that must hold for one type. */
 export interface Law {
   /** Short name, as in the table of laws: L1, S1, ... */
   readonly id: string
@@ -9,25 +12,25 @@ export interface Law {
   /** The type it is about. */
   readonly type: string
   /**
-   * Truly concurrent pairs that a run must reach on average, or the law has been tried on nothing. 0 for laws that are not
-   * about concurrency.
+   * The minimum average number of concurrent pairs per run; with fewer, the law fails as untested. 0 for laws that are
+   * not about concurrency.
    */
   readonly concurrentPerRun: number
-  /** Throws where the law is broken; tells the count how many concurrent pairs there were. */
+  /** Builds the property, which throws on a violation and reports its number of concurrent pairs to `count`. */
   readonly property: (count: (concurrentPairs: number) => void) => fc.IProperty<unknown>
 }
 
-/** What came of trying a law. */
+/** The result of checking a law. */
 export interface Outcome {
   readonly law: Law
   readonly runs: number
   readonly concurrentPairs: number
   readonly floor: number
-  /** Undefined when the law held and was really tried. */
+  /** Undefined if the law held and the runs had enough concurrency. */
   readonly failure: string | undefined
 }
 
-/** Tries a law with a seed; a failure tells the seed and the smallest history that breaks it. */
+/** Checks a law. A failure reports the seed and the smallest counterexample. */
 export function tryLaw(law: Law, runs: number, seed: number): Outcome {
   let concurrentPairs = 0
   const property = law.property((pairs) => {
@@ -55,7 +58,7 @@ export function same(a: unknown, b: unknown, what: string): void {
   if (x !== y) throw new Error(`${what}: ${x} is not ${y}`)
 }
 
-/** A text that equal values share. */
+/** Serializes a value so that equal values give equal strings. */
 export function show(value: unknown): string {
   return JSON.stringify(value, (_key, item: unknown) => (typeof item === 'bigint' ? `${item}n` : item)) ?? 'undefined'
 }

@@ -1,4 +1,7 @@
-/** Laws of the check without a document: what it takes, every document with the same events takes. */
+/**
+ * CRDT laws for `Ledger`, which validates updates without loading the document: any update that it accepts is accepted
+ * by every document with the same events.
+ */
 import fc from 'fast-check'
 import { isNitroError } from '../../../base/index.ts'
 import { Doc, Ledger } from '../../../crdt/index.ts'
@@ -14,10 +17,10 @@ import { sequenceKinds, undoneKinds } from './sequence-kinds.ts'
 
 const kinds = [...cellKinds, ...sequenceKinds, ...undoneKinds]
 
-/** Updates further ahead of the clock are refused by whoever keeps them; the clocks of documents stop there. */
+/** The log rejects updates with later timestamps, and the clocks of documents stop here. */
 const latestMsMax = 2 ** 40
 
-/** Keeps updates as a log does, gives them to documents in different ways, and compares these. */
+/** Stores updates as the log does, applies them to documents in different ways, and compares the documents. */
 class Keeper {
   readonly ledger: Ledger
   readonly doc: Doc
@@ -31,7 +34,7 @@ class Keeper {
     this.doc = Doc.decode(document, optionsOf(90))
   }
 
-  /** Gives an update to the ledger, and if that takes it to the document, which then must take it, too. Returns the ledger's error. */
+  /** Offers an update to the ledger. If the ledger accepts it, the document must too. Returns the ledger's error. */
   offer(bytes: Uint8Array): string | undefined {
     const { ledger, doc } = this
     let judged
@@ -59,14 +62,14 @@ class Keeper {
     return undefined
   }
 
-  /** What lacks events for the ledger, waits for them in a document. */
+  /** Checks that a document keeps an update pending if the ledger found that its dependencies are missing. */
   private waits(bytes: Uint8Array): void {
     const copy = this.doc.fork(91)
     copy.apply(bytes)
     same(copy.pending, 1, 'the number of updates that wait')
   }
 
-  /** All documents with these events are alike, can be written, and go on. */
+  /** Checks that all documents with these events are equal, can be encoded, and accept further edits. */
   finish(): void {
     const { doc, kept, ledger } = this
     const all = Doc.decode(this.first, optionsOf(92))
@@ -86,7 +89,7 @@ class Keeper {
   }
 }
 
-/** The check of updates without a document. */
+/** The laws of `Ledger`. */
 export const ledgerLaws: readonly Law[] = [
   {
     id: 'K1',

@@ -1,8 +1,8 @@
 /**
- * `npm run laws -- [--runs <n>] [--seed <n>] [--only <text>] [--bail]`: tries every law with so many random runs and closes
- * `N passed, N failed`. A law also fails when its histories were hardly ever concurrent.
+ * `npm run laws -- [--runs <n>] [--seed <n>] [--only <text>] [--bail]`: checks every CRDT law (property test) with n
+ * random runs, and ends with `N passed, N failed`. A law also fails if its histories had too little concurrency.
  *
- * `npm run laws -- --openings <n> [--seed <n>]`: opens one document so many times, and fails if it grows beyond its limits.
+ * `npm run laws -- --openings <n> [--seed <n>]`: opens one document n times, and fails if it outgrows its limits.
  */
 import { systemClock, systemRandom } from '../../../base/index.ts'
 import { laws } from './all.ts'

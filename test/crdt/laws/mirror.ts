@@ -1,6 +1,6 @@
 /**
- * A user interface in small: a plain copy of a document that hears of changes by patches only. It knows what patches mean from
- * their descriptions.
+ * A minimal stand-in for a user interface: a plain copy of a CRDT document that is updated only by patches. It
+ * implements the patches from their documentation.
  */
 import type { Value } from '../../../base/index.ts'
 import { compareBytes, encodeValue } from '../../../base/index.ts'
@@ -10,7 +10,7 @@ import { same, show } from './law.ts'
 type Step = Patch['path'][number]
 type SequenceEdits = Extract<Patch, { readonly type: 'sequence' }>['edits']
 
-/** What is known of one place. */
+/** The mirrored state at one path of the document. */
 interface Known {
   readonly step: Step
   readonly children: Map<string, Known>
@@ -20,24 +20,24 @@ interface Known {
   readonly elements: Map<string, Value>
   readonly nodes: Map<string, { readonly parent: string; readonly position: string; readonly value: Value }>
   sequence: unknown[] | undefined
-  /** The marks of each unit of a text, as a text that equal ones share. */
+  /** The marks of each unit of a text, serialized for comparison. */
   marks: string[]
 }
 
 const tags = { map: 1, addWinsSet: 8, removeWinsSet: 9, tree: 10, movableList: 11, text: 12, list: 13 } as const
 
-/** See the header. */
+/** A plain copy of a document, updated only by patches. */
 export class Mirror {
   readonly #root = known({ tag: 0, name: '' })
 
-  /** Follows a document, which must be empty yet. */
+  /** Follows a document, which must still be empty. */
   constructor(doc: Doc) {
     doc.on(({ patches }) => {
       for (const patch of patches) this.take(patch)
     })
   }
 
-  /** Takes in one patch. */
+  /** Applies one patch. */
   take(patch: Patch): void {
     let place = this.#root
     for (const step of patch.path) place = child(place, step)
@@ -143,7 +143,10 @@ function shown(place: Known): Value {
   return Object.fromEntries([...values].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Each edit is one of the content after the edits before it. A text is a list of code units here. */
+/**
+ * Applies the edits in order; each position refers to the result of the previous edit. Text is a list of code units
+ * here.
+ */
 function edited(content: readonly unknown[], edits: SequenceEdits): unknown[] {
   const units = [...content]
   for (const { position, removed, inserted } of edits) {
@@ -153,14 +156,14 @@ function edited(content: readonly unknown[], edits: SequenceEdits): unknown[] {
   return units
 }
 
-/** The marks of each of so many units, as a text that equal ones share. */
+/** Returns the marks of each of `length` units, serialized for comparison. */
 export function marksOf(spans: readonly MarkedSpan[], length: number): string[] {
   const marks = Array.from({ length }, () => '')
   for (const span of spans) marks.fill(show([[...span.marks], [...span.many]]), span.start, span.end)
   return marks
 }
 
-/** Text that comes in between two units with the same marks has these as well, any other has none. */
+/** Text inserted between two units with the same marks inherits them. Other inserted text has none. */
 function marksAfter(marks: readonly string[], edits: SequenceEdits): string[] {
   const units = [...marks]
   for (const { position, removed, inserted } of edits) {

@@ -1,13 +1,16 @@
 /**
- * A document that is opened again and again, as the pages of a site open it: each opening has an id of its own, types a little, sets a key
- * and counts. Old history is cut off below a floor, so the document stays small however often it is opened.
+ * Checks that a document stays small however often it is opened, as by the page loads of a website. Each writer has its
+ * own replica id, types a little, sets a key and increments a counter. History below the compaction frontier is
+ * dropped.
  */
 import { Doc } from '../../../crdt/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import { diceOf } from './history.ts'
 import type { Dice } from './subjects.ts'
 
-/** When the history has this size, the floor rises to the version at which it had half of it. */
+/**
+ * When the history reaches this size, the compaction frontier advances to the version at which it was half as large.
+ */
 const historyBytesMax = 256 * 1024
 const baseBytesMax = 320 * 1024
 const settledBytesMax = 20 * 1024
@@ -15,18 +18,18 @@ const typed = 'twenty characters!! '
 /** The text is held at this length. */
 const lengthMax = 4000
 
-/** What came of it. */
+/** The measured sizes and the exceeded limits. */
 export interface OpeningsOutcome {
-  /** The largest document on the way, in bytes. */
+  /** The peak size of the document, in bytes. */
   readonly most: number
-  /** How often the floor has risen. */
+  /** How often the compaction frontier advanced. */
   readonly raised: number
-  /** The document when all is forgotten that there is, in bytes. */
+  /** The size of the fully compacted document, in bytes. */
   readonly settled: number
   readonly failures: readonly string[]
 }
 
-/** Opens a document so many times. */
+/** Opens and edits a document `openings` times. */
 export function openAgainAndAgain(openings: number, seed: number): OpeningsOutcome {
   const dice = diceOf(seed)
   let now = 1.8e12
@@ -45,7 +48,7 @@ export function openAgainAndAgain(openings: number, seed: number): OpeningsOutco
     if (half === undefined && length - ground > historyBytesMax / 2) half = doc.version()
     if (half === undefined || length - ground <= historyBytesMax) continue
     doc.settle(half)
-    // As after a fold, others open what is left.
+    // As after a fold, later writers open the compacted document.
     doc = Doc.decode(doc.encode(), { replica: 0, wallMs: () => now })
     half = undefined
     raised++
@@ -59,7 +62,7 @@ export function openAgainAndAgain(openings: number, seed: number): OpeningsOutco
   return { most, raised, settled, failures }
 }
 
-/** Another writer goes on with the same document. To open a copy for each would take minutes, and gives the same events. */
+/** Continues the same document as another writer. Opening a copy per writer gives the same events but takes minutes. */
 function goOnAs(doc: Doc, replica: number): void {
   const core = doc['core']
   Object.assign(core, { replica })

@@ -1,6 +1,6 @@
 /**
- * Laws of the operation-based face: cells that get every operation in causal order agree with the joined states (A1), and
- * forgetting what everybody has changes no value, then or ever after (G1).
+ * Laws of the operation-based CRDT interface. Cells that receive every operation in causal order agree with the joined
+ * states (A1). Compacting the operations that all replicas have never changes a value, then or later (G1).
  */
 import fc from 'fast-check'
 import { ByteReader, ByteWriter } from '../../../base/index.ts'
@@ -13,11 +13,11 @@ import { same } from './law.ts'
 import { subjects } from './subjects.ts'
 import type { Subject } from './subjects.ts'
 
-/** A replica that is told operations. */
+/** A replica that receives operations. */
 interface Listener {
   cell: Cell
   readonly seen: Set<number>
-  /** What each replica is known to have: it will make no operation without this in its past. */
+  /** The events that each replica is known to have. All its future operations descend from them. */
   readonly known: Set<number>[]
 }
 
@@ -56,7 +56,7 @@ function agrees(subject: Subject): Law {
   }
 }
 
-/** Plays a history again by operations; with `forgets`, each replica forgets what is stable for it after every step. */
+/** Replays a history as operations. With `forgets`, each replica compacts its stable operations after every step. */
 function listen(
   subject: Subject,
   moves: readonly Move[],
@@ -69,7 +69,7 @@ function listen(
     seen: new Set(),
     known: Array.from({ length: replicas }, () => new Set()),
   }))
-  // The history itself is made by states, so that both plays act on the same.
+  // The state-based run generates the history, so that both runs have the same events.
   const { events } = play(subject, path, moves)
   const ofStep = new Map(events.map((event) => [`${event.rid}:${event.seq}`, event]))
   const next = listeners.map(() => 0)
@@ -87,7 +87,7 @@ function listen(
     const listener = listeners[replica] as Listener
     if (what === 'act') {
       const event = ofStep.get(`${replica}:${next[replica]}`)
-      // The same history: whoever could not act there does not act here.
+      // Skip the steps in which the replica could not act in the state-based run.
       if (event === undefined || !sameSeen(event.past, listener.seen)) continue
       next[replica] = event.seq + 1
       take(listener, [event.index])
@@ -108,7 +108,7 @@ function listen(
   return { values, events: [...events] }
 }
 
-/** What is left after forgetting is all there is: nothing that the bytes do not hold may count. */
+/** Copies a cell through its encoding, so that only encoded state can affect the result after compaction. */
 function copyOfCell(cell: Cell, type: CellType): Cell {
   const writer = new ByteWriter()
   cell.write(writer)

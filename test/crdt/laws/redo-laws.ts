@@ -1,4 +1,4 @@
-/** Laws of making changes again: the result is that of a merge, made of new events. */
+/** CRDT laws for rebasing: the result equals that of a merge, but consists of new events. */
 import fc from 'fast-check'
 import type { Value } from '../../../base/index.ts'
 import { Doc, Redoer, redo } from '../../../crdt/index.ts'
@@ -12,7 +12,10 @@ import { same, show } from './law.ts'
 import { sequenceKinds, undoneKinds } from './sequence-kinds.ts'
 import type { Dice } from './subjects.ts'
 
-/** A document that all have, one with a writer's open changes, and one with what others have done since. */
+/**
+ * Three documents: the common base, one with a writer's pending changes, and one with the changes of others since the
+ * base.
+ */
 interface Scene {
   readonly common: Doc
   readonly own: Doc
@@ -55,14 +58,14 @@ const law = (says: string, kind: DocKind, check: (kind: DocKind, seed: number) =
   property: () => fc.property(fc.nat(0x7fff_ffff), (seed) => check(kind, seed)),
 })
 
-/** Without the names of nodes, and without what a value shows at first. */
+/** Returns the visible state, without node ids and initial values. */
 export function shown(kind: DocKind, doc: Doc): unknown {
   if (kind.root !== 'tree') return [plain(doc.value()), kind.root === 'text' ? marksOf(doc) : undefined]
   const bare = ({ value, children }: TreeNode): unknown => [value, children.map(bare)]
   return doc.tree('it').nodes().map(bare)
 }
 
-/** For each character its marks, without the names of comments. */
+/** Returns the marks of each character, without comment ids. */
 function marksOf(doc: Doc): unknown {
   return doc
     .text('it')
@@ -76,7 +79,7 @@ function marksOf(doc: Doc): unknown {
     })
 }
 
-/** Part of the open changes may have arrived before. */
+/** Delivers a prefix of the pending changes to the log before the rebase. */
 export function arrive({ common, own, log, dice, ends }: Scene): void {
   log.merge(own.at(new Map([...common.version(), [own.replica, ends[dice(ends.length)] ?? 0]])))
 }
@@ -84,7 +87,7 @@ export function arrive({ common, own, log, dice, ends }: Scene): void {
 const aloneIsExact = (kind: DocKind, seed: number): void => {
   const scene = sceneOf(kind, seed, false)
   const { common, own, log, dice } = scene
-  // What comes back as a copy has lost its marks.
+  // Text that is restored as a copy loses its marks.
   if (dice(3) === 0 && !(undoneKinds.includes(kind) && kind.name === 'marked text')) arrive(scene)
   redo(own, common.version(), log)
   same(shown(kind, log), shown(kind, own), 'changes made again where nothing else has changed')
@@ -94,13 +97,13 @@ function isMap(value: Value | undefined): boolean {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** Sequences without their order. */
+/** Returns the visible state with sequences sorted, so that their order is ignored. */
 export function loose(kind: DocKind, doc: Doc): unknown {
   const sorted = (value: Value | undefined): unknown => {
     if (typeof value === 'string') return value.split('').sort()
     if (Array.isArray(value)) return value.map((one: Value) => show(one)).sort()
     if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
-    // Of a key that others have set as well, their value stays.
+    // If another writer set the same key, that writer's value wins.
     const entries = Object.entries(value).filter(
       ([key]) =>
         kind.name !== 'nested map' || !'xyz'.includes(key) || isMap((value as Readonly<Record<string, Value>>)[key]),
@@ -113,7 +116,7 @@ export function loose(kind: DocKind, doc: Doc): unknown {
   return doc.tree('it').nodes().map(bare).sort()
 }
 
-/** Kinds whose merge depends on who did what when. Where that is forgotten, what is made again counts as later. */
+/** Types whose merge depends on the causal history. If it was compacted, rebased changes count as later. */
 const needsPast = /counter|disable-wins|remove-wins|nested map|tree|movable/
 
 const likeAMerge = (kind: DocKind, seed: number): void => {
@@ -121,14 +124,14 @@ const likeAMerge = (kind: DocKind, seed: number): void => {
   const { common, own, log, dice } = scene
   const merge = log.fork(9)
   merge.merge(own)
-  // Who brings back what is deleted by then can't know whether others have deleted it as well.
+  // A writer that restores deleted content cannot know whether others have deleted it too.
   if (dice(3) === 0 && !undoneKinds.includes(kind)) arrive(scene)
-  // This is why changes are made again: the log may have forgotten all that they build on.
+  // This is the reason for rebasing: the log may have compacted all events that the changes depend on.
   if (!needsPast.test(kind.name) && dice(2) === 0) log.settle(log.version())
   const before = show(loose(kind, log))
   const old = log.fork(8)
   redo(own, common.version(), log)
-  // Where others have set a register as well, their value stays.
+  // If another writer set the same register, that writer's value wins.
   if (kind.root === 'register' || kind.root === 'multiValue') {
     if (show(loose(kind, log)) !== before)
       same(loose(kind, log), loose(kind, merge), 'a register set again, and merged')
@@ -165,7 +168,7 @@ function editUnique(list: DocList | DocMovableList, dice: Dice, next: () => numb
   return { put, taken }
 }
 
-/** One of several changes was refused: the others are made again without it. */
+/** One of several changes was rejected, and the others are rebased without it. */
 function withoutOne(root: 'list' | 'movableList', seed: number): void {
   const dice = diceOf(seed)
   let count = 0
@@ -197,7 +200,7 @@ function withoutOne(root: 'list' | 'movableList', seed: number): void {
   same(lasting(into[root]('it').values()), lasting(wanted), `after all but bundle ${refused} since ${show([...start])}`)
 }
 
-/** Rights of a bounded counter belong to a writer, so its changes can't all be made again. */
+/** The rights of a bounded counter belong to a writer, so not all of its changes can be rebased. */
 const kinds = [...cellKinds.filter(({ root }) => root !== 'boundedCounter'), ...sequenceKinds, ...undoneKinds]
 
 export const redoLaws: readonly Law[] = kinds.flatMap((kind) => [
@@ -205,7 +208,7 @@ export const redoLaws: readonly Law[] = kinds.flatMap((kind) => [
   law('beside those of others they give what a merge gives', kind, likeAMerge),
 ])
 
-/** Some of a writer's changes, one after the other. */
+/** Laws for rebasing a subset of a writer's changes, one at a time. */
 export const partLaws: readonly Law[] = (['list', 'movableList'] as const).map((root) => ({
   id: 'R2',
   says: 'one can be left out, and no own element of the others is lost or doubled',

@@ -1,4 +1,4 @@
-/** Kinds of sequence in documents, and a random edit of each. */
+/** The sequence types that the document laws cover, each with a random edit. */
 import type { Value } from '../../../base/index.ts'
 import type { Doc, DocList, DocText, UndoStack } from '../../../crdt/index.ts'
 import type { DocKind } from './doc-kinds.ts'
@@ -61,7 +61,7 @@ function editMovable(doc: Doc, dice: Dice): void {
   else list.move(dice(length), dice(length))
 }
 
-/** A list of texts' neighbours: sequences in a map that is emptied now and then. */
+/** Edits sequences nested in a map that is occasionally cleared. */
 function editNestedSequences(doc: Doc, dice: Dice): void {
   const map = doc.map('it')
   const what = dice(7)
@@ -75,14 +75,14 @@ function namesIn(sequence: DocText | DocList): unknown {
   return Array.from({ length: sequence.length }, (_none, at) => sequence.anchorAt(at, 'before'))
 }
 
-/** Stretches with their marks, as plain data. */
+/** Returns the spans of a text with their marks, as plain data. */
 function shownMarks(text: DocText): unknown {
   return text.richText().map((span) => [span.text, [...span.marks], [...span.many]])
 }
 
 const stacks = new WeakMap<Doc, UndoStack>()
 
-/** The same edits, some of them taken back or done again. */
+/** Adds random undo and redo to the edits of a type. */
 function undoing(kind: DocKind): DocKind {
   return {
     ...kind,
@@ -123,5 +123,5 @@ export const sequenceKinds: readonly DocKind[] = [
   { name: 'map of sequences', root: 'map', dropsWhatIsFenced: true, edit: editNestedSequences },
 ]
 
-/** The same with users who undo and redo. */
+/** The sequence types, with undo and redo. */
 export const undoneKinds: readonly DocKind[] = sequenceKinds.map(undoing)

@@ -1,4 +1,6 @@
-/** Laws of sequences beyond those of every document: order, intent, and what the definition of the order says (T1, T2). */
+/**
+ * CRDT laws specific to sequences: the order matches its formal definition (T1), and edits preserve their intent (T2).
+ */
 import fc from 'fast-check'
 import { nitrostateWith } from '../../../bench/crdt/libraries/nitrostate.ts'
 import { updatesOf } from '../../../bench/crdt/replay.ts'
@@ -49,7 +51,7 @@ function concurrentTransactions({ txns }: Trace): number {
   return pairs
 }
 
-/** How somebody writes a run: all at once, character by character, or each before the one before. */
+/** How a run is typed: all at once, by appending characters, or by prepending them. */
 type Manner = 'at once' | 'forwards' | 'backwards'
 
 function write(doc: Doc, position: number, run: string, manner: Manner): void {
@@ -81,7 +83,7 @@ const keepsIntent: Law = {
         origin.text('it').insert(0, start)
         const [one, two, three] = [1, 2, 3].map((replica) => origin.fork(replica)) as [Doc, Doc, Doc]
         write(one, Math.min(oneAt, start.length), a, mannerA)
-        // at the same place as often as not
+        // About half of the time at the same position.
         write(two, Math.min(twoAt % 2 === 0 ? oneAt : twoAt, start.length), b, mannerB)
         const first = Math.min(from, start.length)
         const deleted = Math.min(length, start.length - first)

@@ -1,6 +1,7 @@
 /**
- * What each type's value must be, from the operations and who had seen whom alone (Gotsman et al. 2014 write types like this;
- * Antidote tests its types so). Written down from the tables of concurrent semantics, never from the code.
+ * Specifies each CRDT type's value as a function of its operations and their causal order (the style of Gotsman et al.
+ * 2014, which Antidote's tests also use). The specifications come from the tables of concurrent semantics, never from
+ * the code.
  */
 import { compareBytes, encodeValue } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
@@ -76,7 +77,7 @@ export const enableWins: Spec = (events) => unseenBy(ofKind(events, 0), events).
 /** True when there is an enable, but no disable, among the operations that no other has seen. */
 export const disableWins: Spec = (events) => {
   const last = unseenBy(events, events)
-  // A reset takes away what it saw and says nothing itself.
+  // A reset removes the operations that it saw, and neither enables nor disables.
   const said = unseenBy(ofKind(events, 0, 1), events)
   return last.length > 0 && said.length > 0 && said.every(({ kind }) => kind === 0)
 }
@@ -88,7 +89,7 @@ export const addWins: Spec = (events) =>
     return unseenBy(ofKind(about, 0), about).length > 0
   })
 
-/** The elements whose operations that none has seen are additions, all of them. */
+/** The elements whose latest operations (those that no other has seen) are all additions. */
 export const removeWins: Spec = (events) =>
   elementsOf(events).filter((element) => {
     const about = onElement(events, element)
@@ -118,7 +119,7 @@ export const map: Spec = (events) => {
   )
 }
 
-/** All moves one after the other in the order of (time, dot), each left out that would put a node below itself. */
+/** Applies all moves in (time, dot) order, skipping any that would create a cycle. */
 export const tree: Spec = (events) => {
   const places = new Map<string, readonly [parent: string, position: string]>()
   for (const event of ofKind(events, 0, 1, 2).sort(byTime)) {

@@ -1,4 +1,7 @@
-/** Laws of the state-based face: join, deltas, encodings, and values by the history (L1 to L6, S1, S2). */
+/**
+ * Laws of the state-based CRDT interface: join, deltas, encodings, and values that match the specification (L1 to L6,
+ * S1, S2).
+ */
 import fc from 'fast-check'
 import { Store, cellTypes } from '../../../crdt/index.ts'
 import type { Step } from '../../../crdt/index.ts'
@@ -85,7 +88,7 @@ const comesBackFromBytes: Check = ({ peers, deltas }, path) => {
   }
 }
 
-/** Every replica, not only the last join: what it shows is what its own part of the history says. */
+/** Every replica, not only the final join, has the value specified by the events that it has seen. */
 const hasTheValueOfItsHistory: Check = (history, path, _seed, subject) => {
   for (const peer of history.peers) {
     const events = counting(history, peer, path[0] as Step)
@@ -98,7 +101,7 @@ const hasTheValueOfItsHistory: Check = (history, path, _seed, subject) => {
   }
 }
 
-/** After all was taken away by somebody who has seen everything, what is left is no more than its context says. */
+/** After a replica that has seen everything removes all content, only the causal context remains. */
 const endsEmpty: Check = ({ peers }, path, _seed, subject) => {
   const emptying = subject.emptying
   if (emptying === undefined) return

@@ -1,4 +1,6 @@
-/** The types under law: how to act on each at random, and what its value must be by the history alone. */
+/**
+ * The CRDT types that the laws cover, each with a generator of random operations and the specification of its value.
+ */
 import type { Action, Cell, Step } from '../../../crdt/index.ts'
 import { cellTypes } from '../../../crdt/index.ts'
 import type { Value } from '../../../base/index.ts'
@@ -20,7 +22,7 @@ import type { Spec } from './specs.ts'
 export interface Subject {
   readonly name: string
   readonly tag: number
-  /** An action that makes sense on this cell, from random numbers; undefined where none does. */
+  /** Picks a random action that is valid for the cell; undefined if there is none. */
   readonly act: (cell: Cell, replica: number, dice: Dice) => Action | undefined
   readonly spec: Spec
   /** Actions that take away everything that is visible, one after the other; undefined for types that can't be emptied. */
@@ -63,7 +65,7 @@ function actOnBounded(cell: Cell, replica: number, dice: Dice): Action | undefin
   return { kind: boundedOps.transfer, value: [amount, (replica + 1 + dice(2)) % 3] }
 }
 
-/** The nodes are few, so that moves meet and cycles are tried. */
+/** Uses few nodes, so that moves conflict and attempt cycles. */
 function actOnTree(cell: Cell, _replica: number, dice: Dice): Action | undefined {
   const tree = cell as Tree
   const nodes = [...tree.log.places.keys()].sort()

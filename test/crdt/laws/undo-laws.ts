@@ -1,4 +1,7 @@
-/** Laws of undo: after it everything is as it was before, after redo as it was after, alone and with others' edits in between. */
+/**
+ * CRDT laws for undo: undo restores the state before an edit and redo the state after it, with and without concurrent
+ * edits.
+ */
 import fc from 'fast-check'
 import { Doc } from '../../../crdt/index.ts'
 import type { UndoStack } from '../../../crdt/index.ts'
@@ -10,7 +13,7 @@ import type { Law } from './law.ts'
 import { same, show } from './law.ts'
 import { sequenceKinds } from './sequence-kinds.ts'
 
-/** What users see, and by which names they know it. */
+/** Returns the visible state, including element ids. */
 function state(kind: DocKind, doc: Doc): unknown {
   return [plain(doc.value()), kind.more?.(doc), kind.names?.(doc)]
 }
@@ -53,7 +56,7 @@ function alone(kind: DocKind): Law {
   }
 }
 
-/** Each replica has a stack. They edit, undo, redo and hear of each other. */
+/** Each replica has an undo stack. The replicas edit, undo, redo and exchange updates. */
 function together(kind: DocKind): Law {
   return {
     id: 'U2',
@@ -95,7 +98,7 @@ function together(kind: DocKind): Law {
   }
 }
 
-/** One replica hears of another one, who never hears of it, while it edits. */
+/** While it edits, one replica receives the updates of another, but sends none back. */
 function besideOthers(kind: DocKind): Law {
   return {
     id: 'U3',
@@ -130,7 +133,7 @@ function besideOthers(kind: DocKind): Law {
 }
 
 const undone = cellKinds.filter(({ root }) => root !== 'boundedCounter')
-/** What one replica wrote after another it can't take apart again. */
+/** A single replica cannot restore the concurrent values of a multi-value register. */
 const restorable = undone.filter(({ root }) => root !== 'multiValue')
 
 /** For every kind whose edits can be undone. */

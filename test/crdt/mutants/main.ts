@@ -1,7 +1,7 @@
 /**
- * `npm run laws:mutants -- [--runs <n>] [--seed <n>] [--only <text>]`: makes each mistake of `mutants.ts` in a copy of the sources
- * and tries the laws there. A mistake that no law notices is a failure, and so is one that can't be made, because the source it
- * patches has changed. Closes `N passed, N failed`.
+ * `npm run laws:mutants -- [--runs <n>] [--seed <n>] [--only <text>]`: injects each bug of `mutants.ts` into a copy of
+ * the CRDT sources and runs the laws there. A mutant fails if no law detects it, or if its patch no longer applies.
+ * Ends with `N passed, N failed`.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ const { values } = scriptArgs('test/crdt/mutants/main.ts', {
     only: { type: 'string', default: '' },
   },
 })
-/** A mistake may make something run forever; that is not noticed by a law and counts as a failure. */
+/** A mutant may cause an endless loop. No law has detected it then, so it counts as a failure. */
 const patienceMs = 300_000
 const copy = mkdtempSync(join(tmpdir(), 'nitrostate-mutants-'))
 const chosen = mutants.filter(({ name }) => name.includes(values.only))
@@ -32,7 +32,7 @@ interface Verdict {
   readonly output: string
 }
 
-/** What the laws say of the sources as they are. */
+/** Caches the results of the laws on the unpatched sources. */
 const soundness = new Map<string, Verdict>()
 
 try {
@@ -56,7 +56,7 @@ function tryMutant({ file, find, replace, among }: Mutant): { readonly noticed: 
   const source = readFileSync(path, 'utf8')
   const places = source.split(find).length - 1
   if (places !== 1) return { noticed: false, how: `the patch of ${file} fits ${places} times instead of once` }
-  // Without the mistake the same laws must hold, or noticing proves nothing.
+  // The same laws must hold without the mutant, or detecting it proves nothing.
   const sound = soundness.get(among) ?? tryLaws(among)
   soundness.set(among, sound)
   if (sound.failure !== undefined) return { noticed: false, how: `without the mistake: ${sound.failure}` }

@@ -1,19 +1,19 @@
 /**
- * Mistakes one could make in the library, as patches of its sources. Each must be noticed by a law; `among` names the laws worth
- * trying, by a part of their line.
+ * Plausible bugs in the CRDT library, as source patches. A law must detect each. `among` selects the laws to run, by a
+ * substring of their description.
  */
 
-/** One mistake. */
+/** One injected bug. */
 export interface Mutant {
   readonly name: string
   readonly file: string
-  /** Stands in the file exactly once. */
+  /** Must occur exactly once in the file. */
   readonly find: string
   readonly replace: string
   readonly among: string
 }
 
-/** Of every part: kernel, each family of types, order of text, documents, encoding, forgetting. */
+/** Mutants for every part: the kernel, each family of types, text order, documents, encoding and compaction. */
 export const mutants: readonly Mutant[] = [
   // kernel
   {
@@ -352,7 +352,7 @@ export const mutants: readonly Mutant[] = [
     replace: 'writer.uint((list[i + 1] as number) - (list[i] as number))',
     among: 'L6e',
   },
-  // the check without a document, and making changes again
+  // ledger and rebasing
   {
     name: 'a ledger does not miss the event right after the last known one',
     file: 'crdt/doc/ledger.ts',
@@ -403,7 +403,7 @@ export const mutants: readonly Mutant[] = [
     among: 'R1   changes of a list',
   },
 
-  // the ground
+  // snapshots
   {
     name: 'a ground loses the last character',
     file: 'crdt/text/sequence.ts',

@@ -1,11 +1,11 @@
 /**
- * Random histories in the DAG form, with the text the oracle says they end in: a few branches that are forked, edited and
- * merged, by agents that work on any branch and are therefore concurrent with themselves.
+ * Generates random editing traces in the DAG format, with the final text computed by the oracle. A few branches are
+ * forked, edited and merged. Agents work on any branch, so an agent can be concurrent with itself.
  */
 import type { Random } from '../../../base/index.ts'
 import { Oracle } from './oracle.ts'
 
-/** A history as it stands in a file of the DAG form. */
+/** The content of a trace file in the DAG format. */
 export interface DagFile {
   readonly txns: readonly DagTxn[]
   readonly endContent: string
@@ -19,7 +19,7 @@ interface DagTxn {
   readonly ops: readonly (readonly [number, number, string])[]
 }
 
-/** What to make. */
+/** The shape of the generated trace. */
 export interface DagOptions {
   readonly txns: number
   readonly agents: readonly string[]
@@ -41,7 +41,7 @@ export function generateDag(random: Random, options: DagOptions): DagFile {
     if (dice < 2) {
       heads[branch] = oracle.headsOf([...(heads[branch] ?? []), ...(heads[below(heads.length)] ?? [])])
     } else if (dice === 2 && oracle.length > 0) {
-      // somewhere back in history, in the middle of a run as often as not
+      // An earlier point in the history, often in the middle of a run.
       heads[branch] = [below(oracle.length)]
     } else {
       const agent = options.agents[below(options.agents.length)] as string

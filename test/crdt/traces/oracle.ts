@@ -1,11 +1,11 @@
 /**
- * What a history of concurrent edits must give, computed the slow and obvious way: FugueMax as a tree, from its definition
- * (Weidner and Kleppmann, "The Art of the Fugue", section 4). Shares nothing with the library: each event walks the whole tree
- * and filters it by the event's own past.
+ * Reference implementation for concurrent editing traces: FugueMax as a tree, straight from its definition (Weidner and
+ * Kleppmann, "The Art of the Fugue", section 4). It shares no code with the library. Each event walks the whole tree
+ * and filters it by the event's ancestors.
  *
- * A node is the right child of the character on its left if that had no right children yet where it was made, else the left
- * child of the character on its right. Left siblings stand by (agent, sequence); right siblings stand in reverse order of the
- * character they had on their right, then by (agent, sequence).
+ * A node is the right child of the character on its left if its author saw no right children there. Otherwise it is the
+ * left child of the character on its right. Left siblings are ordered by (agent, sequence). Right siblings are in
+ * reverse order of the character that they had on their right, then by (agent, sequence).
  */
 
 /** One inserted or deleted character. */
@@ -14,7 +14,7 @@ export interface OracleEvent {
   readonly sequence: number
   readonly parents: readonly number[]
   readonly position: number
-  /** The character that comes, or undefined where one goes. */
+  /** The inserted character, or undefined for a deletion. */
   readonly inserted: string | undefined
 }
 
@@ -31,7 +31,7 @@ interface Node {
 export class Oracle {
   readonly #events: OracleEvent[] = []
   readonly #pasts: Set<number>[] = []
-  /** Version of a deletion: the version of the insertion it undid. */
+  /** Maps the version of a deletion to the version of the insertion that it deleted. */
   readonly #targets = new Map<number, number>()
   readonly #nodes = new Map<number, Node>()
   readonly #root: Node = {
@@ -84,7 +84,7 @@ export class Oracle {
       .join('')
   }
 
-  /** The heads that are in nobody's past among these. */
+  /** Returns the versions that are not ancestors of another one in the list. */
   headsOf(versions: readonly number[]): number[] {
     const distinct = [...new Set(versions)]
     return distinct.filter((one) => !distinct.some((other) => this.#pasts[other]?.has(one)))

@@ -1,4 +1,4 @@
-/** A machine whose members know users, and commands and queries for somebody. */
+/** A test state machine with users and roles, which runs commands and queries as a given caller. */
 import { ByteWriter, emptyBytes, utf8 } from '../../../base/index.ts'
 import {
   anonymous,
@@ -16,7 +16,7 @@ export const signingKey = new Uint8Array(32).fill(7)
 
 type Parts = readonly (string | Uint8Array)[]
 
-/** A principal, or the name of a user as of now; `owner` is the owner. */
+/** A principal, or a user name at the current auth revision. `owner` is the owner of the process. */
 export type Name = Principal | string
 
 export class AuthBox extends Box {
@@ -34,12 +34,12 @@ export class AuthBox extends Box {
     return { user: name, authRevision: this.machine.auth.revision }
   }
 
-  /** Runs a command for somebody and gives the code of its result. */
+  /** Runs a command as `caller` and returns the result code. */
   for(caller: Name, program: string, method: string, args: Uint8Array, header?: SessionHeader): string {
     return codeOf(this.run(command(this.known(caller), program, method, args, header)))
   }
 
-  /** Asks for somebody and gives the code of the answer. */
+  /** Runs a query as `caller` and returns the result code. */
   ask(caller: Name, program: string, method: string, args: Uint8Array): string {
     return codeOf(this.machine.query(program, method, args, 0, this.known(caller)))
   }
@@ -49,7 +49,7 @@ export class AuthBox extends Box {
     return caller === 'owner' ? caller : this.user(caller)
   }
 
-  /** Manages as the owner of the process. */
+  /** Runs a command of the `auth` program as the owner of the process. */
   manage(method: string, ...parts: Parts): string {
     return this.for('owner', 'auth', method, encodeAuthArgs(parts))
   }
@@ -70,7 +70,7 @@ export class AuthBox extends Box {
     }
   }
 
-  /** Puts permissions in force, with a root. */
+  /** Enables authentication, adding the root user if needed. */
   enable(): void {
     if (!this.machine.auth.users.has('root')) this.addUser('root')
     const code = this.manage('enable', signingKey)

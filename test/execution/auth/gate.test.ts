@@ -36,7 +36,7 @@ import { AuthBox, command, noArgs } from './box.ts'
 
 type Need = readonly [access: 'read' | 'write', key: string, rangeEnd?: string]
 
-/** One way to the state, and everything that its caller must be allowed. */
+/** An operation on the state, and all permissions that it requires. */
 interface Path {
   readonly name: string
   readonly program: string
@@ -187,7 +187,7 @@ const queries: readonly Path[] = [
 const refusals = ['UserEmpty', 'AuthOldRevision', 'PermissionDenied']
 const known = (code: string): string => (refusals.includes(code) ? code : 'let through')
 
-/** A machine with a user `u` who is allowed what is needed, without one of it. */
+/** A machine whose user `u` has all required permissions except the one at index `without`. */
 function boxFor({ needs }: Path, without = -1): AuthBox {
   const box = new AuthBox({ programs: [bank] })
   for (const key of ['k', 'leased', 'd', 'm'])

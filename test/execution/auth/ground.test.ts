@@ -1,4 +1,7 @@
-/** What flag 2 brings: keys of the product with permissions of their own, and first passwords by the owner. */
+/**
+ * The features behind flag (feature gate) 2: product keys with separate permissions, and initial passwords set by the
+ * owner.
+ */
 import { describe, expect, test } from 'vitest'
 import { emptyBytes, text, utf8 } from '../../../base/index.ts'
 import {

@@ -13,8 +13,8 @@ const interval: fc.Arbitrary<KeyInterval> = fc
 const isIn = (at: string, { start, end }: KeyInterval): boolean => start <= at && (end === undefined || at < end)
 
 /**
- * The obvious way: between two neighbouring bounds nothing changes, so a range is covered if its first key is, and every bound in
- * it that begins a stretch.
+ * Reference model. Coverage is constant between two neighbouring bounds, so a range is covered if its first key and
+ * every bound inside it are.
  */
 function coversByBounds(intervals: readonly KeyInterval[], start: string, stop: string | undefined): boolean {
   const bounds = intervals.flatMap((one) => [one.start, one.end]).filter((bound) => bound !== undefined)

@@ -18,7 +18,7 @@ import { Box, codeOf } from '../harness.ts'
 import { command, noArgs } from './box.ts'
 
 const letters = ['a', 'b', 'c', 'd', 'e'] as const
-/** Keys of the product, where only permissions count that begin there. */
+/** Product keys. Only permissions whose range starts among them apply. */
 const product = ['\0nA', '\0nB', '\0nC'] as const
 const users = ['root', 'u', 'v'] as const
 const roles = ['r', 's', 'root'] as const
@@ -36,7 +36,7 @@ type Action =
   | { readonly do: 'flush' | 'restart' }
 
 const letter = fc.oneof({ weight: 3, arbitrary: fc.constantFrom(...letters) }, fc.constantFrom(...product))
-/** What is asked for lies on one side: no command reaches from the product's keys into others. */
+/** A requested range never spans both product keys and ordinary keys. */
 const range: fc.Arbitrary<Range> = fc.oneof(
   { weight: 3, arbitrary: fc.tuple(fc.constantFrom(...letters), fc.constantFrom('', '\0', ...letters)) },
   fc.tuple(fc.constantFrom(...product), fc.constantFrom('', ...product)),
@@ -74,26 +74,26 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   fc.record({ do: fc.constantFrom('flush' as const, 'restart' as const) }),
 )
 
-/** Points that tell every range over the letters apart: each letter, just behind it, and far behind all. */
+/** Keys that distinguish all ranges over the letters: each letter, keys just after it, and one after all of them. */
 const points = [...[...product, ...letters].flatMap((one) => [one, `${one}\0`, `${one}x`]), 'z']
 const isIn = (at: string, [key, end]: Range): boolean =>
   end === '' ? at === key : at >= key && (end === '\0' || at < end)
 const isProduct = (key: string): boolean => key.startsWith('\0n')
-/** As it is asked: an end at or before the key leaves only the key. */
+/** Returns the sample keys in a requested range. An end at or before the key selects only the key. */
 const pointsOf = (asked: Range): readonly string[] => {
   const [key, end] = asked
   if (end !== '' && end !== '\0' && end <= key) return [key]
   return points.filter((at) => isIn(at, asked))
 }
 
-/** What the auth program is, said as plainly as possible. */
+/** A minimal model of the `auth` program. */
 class Model {
   enabled = false
   revision = 1
   readonly users = new Map<string, Set<string>>()
   readonly roles = new Map<string, Map<string, readonly [Range, Access]>>()
 
-  /** Applies management and gives its code. */
+  /** Applies a management command and returns its result code. */
   manage(method: string, [name = '', other = '']: readonly string[]): string {
     const code = this.refused(method, name, other)
     if (code !== undefined) return code
@@ -164,7 +164,7 @@ class Model {
     return 'ok'
   }
 
-  /** Whether somebody may read or write all keys of a range: each point by itself, by any of the roles. */
+  /** Decides whether the caller may read or write a range: each sample key must be allowed by at least one role. */
   decide(caller: Caller, wish: 'read' | 'write', range: Range): string {
     if (!this.enabled || caller === 'owner') return 'ok'
     if (caller.user === '') return 'UserEmpty'
@@ -256,7 +256,7 @@ test('permissions are what a look at every key says, and the same on a member th
         return codeOf(result)
       }
       both(activateCommand({ programs: [], flags: [authFlag, groundFlag] }))
-      // Without a root nothing would ever be in force.
+      // Authentication cannot be enabled without a root user.
       const setUp: Action[] = early
         ? [
             { do: 'manage', method: 'userAdd', names: ['root'] },
@@ -264,7 +264,7 @@ test('permissions are what a look at every key says, and the same on a member th
             { do: 'manage', method: 'roleAdd', names: ['r'] },
             { do: 'manage', method: 'userAdd', names: ['u'] },
             { do: 'manage', method: 'userGrantRole', names: ['u', 'r'] },
-            // Who may do everything with all keys may do nothing with those of the product.
+            // A permission for all keys does not cover the product keys.
             { do: 'manage', method: 'roleAdd', names: ['s'] },
             { do: 'grant', role: 's', access: 'readwrite', range: ['\0', '\0'] },
             { do: 'manage', method: 'userAdd', names: ['v'] },
@@ -320,7 +320,7 @@ test('users, roles and permissions are there again after a restart and in a snap
     expect(() => new Box({}, lost)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
     const value = Uint8Array.from(disk.get(key) as Uint8Array)
     value[3] = (value[3] as number) ^ 1
-    // Intact, and not what was written last.
+    // The record is intact but stale.
     const stale = new Map(disk).set(key, older.get(key) as Uint8Array)
     expect(() => new Box({}, stale)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
     expect(() => new Box({}, new Map(disk).set(key, value))).toThrow(expect.objectContaining({ code: 'StateDamaged' }))

@@ -1,4 +1,7 @@
-/** Whom the cluster trusts, as the log decides it. */
+/**
+ * The trust program in the state machine: the certificate authority, invites, service roles, certificates and
+ * permissions.
+ */
 import { describe, expect, test } from 'vitest'
 import { decodeValue, emptyBytes, utf8 } from '../../../base/index.ts'
 import { decodeResult, encodePutArgs, encodeTrustArgs } from '../../../execution/index.ts'
@@ -19,7 +22,7 @@ class TrustBox extends AuthBox {
     if (!this.machine.activation.flagOn(3)) this.run(activateCommand({ programs: [], flags: [1, 2, 3] }))
   }
 
-  /** Runs a trust method for somebody; gives its result, or the code and reason of its error. */
+  /** Runs a trust method as `caller`. Returns its result, or the code and reason of its error. */
   trust(method: string, args: object, caller = 'owner'): unknown {
     const by = caller === 'owner' ? caller : this.user(caller)
     const answer = decodeResult(this.run(command(by, 'nitro trust', method, encodeTrustArgs(args as InviteArgs))))
@@ -212,7 +215,7 @@ describe('rights', () => {
     const refused = [['shop/a', 'root'], ['shop/a', 'staff'], ['shop/admin'], ['shop/backup']] as const
     for (const [name, role] of refused) expect(invite(name, 'nitro/runner', role)).toBe('PermissionDenied')
     expect(invite('shop/developer', 'root')).toBe('InvalidArgument')
-    // What root has given to the service itself is no obstacle, nor is the role that a deleted one has left.
+    // Neither the rights that root gave the service itself, nor the role left by a deleted service, block the invite.
     invite('shop/admin', 'root')
     invite('shop/gone')
     box.manage('userDelete', 'shop/gone')

@@ -1,4 +1,4 @@
-/** Administrative acts of etcd's clients, as the node logs them. */
+/** The audit events that a node logs for administrative calls of etcd clients. */
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'

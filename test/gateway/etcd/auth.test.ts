@@ -1,4 +1,4 @@
-/** The Auth service, and what every other service refuses while permissions are in force. */
+/** The etcd gateway's Auth service, and the calls that its other services reject when authentication is enabled. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Decoded, Encodable, MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { without } from '../../support/protocol.ts'
@@ -36,7 +36,7 @@ describe.skipIf(hasNoUsers)('before permissions are in force', () => {
     await call(`${auth}/UserAdd`, 'AuthUserAddRequest', { name: 'root', password: 'secret' })
     expect(await enable()).toMatchObject({ code: 9, text: 'etcdserver: root user does not have root role' })
     expect((await call(`${auth}/AuthStatus`, 'AuthStatusRequest', {})).response?.enabled).toBe(false)
-    // A token means nothing yet, whatever it is.
+    // Tokens are ignored while authentication is disabled.
     expect((await call('etcdserverpb.KV/Range', 'RangeRequest', { key: bytes('k') }, { token: 'nonsense' })).code).toBe(
       0,
     )

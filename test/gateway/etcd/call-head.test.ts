@@ -1,4 +1,4 @@
-/** What headers say of a call, in gRPC and in the JSON form. */
+/** How the etcd gateway parses the request headers of gRPC and JSON calls. */
 import { describe, expect, test } from 'vitest'
 import { HeaderField, HeaderList } from '../../../net/http2/header-list.ts'
 import { headOf, jsonHeadOf } from '../../../src/platform/gateway/etcd/rpc/call-head.ts'

@@ -1,4 +1,7 @@
-/** A client of gRPC over one connection of HTTP/2, with nothing hidden: frames, metadata and trailers are the test's. */
+/**
+ * A low-level gRPC client for tests of the etcd gateway. It uses one HTTP/2 connection, and exposes frames, metadata
+ * and trailers.
+ */
 import { connect } from 'node:http2'
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2'
 import type { ConnectionOptions } from 'node:tls'
@@ -34,10 +37,10 @@ function responseOf(request: MessageName): MessageName {
   return name as MessageName
 }
 
-/** A call whose messages go and come one by one. */
+/** A streaming call. */
 export class OpenCall<In extends MessageName> {
   readonly stream: ClientHttp2Stream
-  /** The call's end. */
+  /** Resolves when the call ends. */
   readonly outcome: Promise<Outcome>
   private readonly request: In
   private readonly waiting: Decoded<ResponseOf<In>>[] = []
@@ -90,7 +93,7 @@ export class OpenCall<In extends MessageName> {
     }
   }
 
-  /** Responses that have come and were not taken. */
+  /** The number of received responses that have not been read. */
   get pending(): number {
     return this.waiting.length
   }
@@ -100,14 +103,14 @@ export class OpenCall<In extends MessageName> {
   }
 }
 
-/** What a call with one response ended with. */
+/** The result of a unary call. */
 export type Reply<In extends MessageName> = Outcome & { readonly response: Decoded<ResponseOf<In>> | undefined }
 
 /** One connection. */
 export class Caller {
   readonly session: ClientHttp2Session
 
-  /** `windowBytes` is what it takes of an answer before the server has to wait. With `tls` it encrypts. */
+  /** `windowBytes` is the flow-control window of each response. With `tls`, the connection is encrypted. */
   constructor(address: string, windowBytes = 65_535, tls?: ConnectionOptions) {
     const scheme = tls === undefined ? 'http' : 'https'
     this.session = connect(`${scheme}://${address}`, { settings: { initialWindowSize: windowBytes }, ...tls })

@@ -1,4 +1,4 @@
-/** Clients of etcd that show certificates of an authority which the operator trusts. */
+/** etcd clients that present certificates from an authority that the operator trusts. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { replaceFile, silentLogger, systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
 import { etcdGateway } from '../../../src/platform/gateway/etcd/index.ts'

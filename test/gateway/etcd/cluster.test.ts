@@ -1,4 +1,4 @@
-/** The Cluster, Maintenance and health services, as clients of etcd know them. */
+/** The etcd gateway's Cluster, Maintenance and health services. */
 import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { MemoryFiles, nodeCrypto, verifySnapshotFile } from '../../../src/storage/index.ts'

@@ -1,4 +1,4 @@
-/** A defect of ours ends the call that met it, and nothing else; the log tells what it was. */
+/** A bug in a handler of the etcd gateway fails only that call, and is logged. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -16,7 +16,7 @@ import { PacedTime } from './paced-time.ts'
 
 const broken = service('etcdserverpb.KV', [
   unary('Range', ['RangeRequest', 'RangeResponse'], ['/v3/kv/range'], () => Promise.reject(new TypeError('oops'))),
-  // What can't be encoded.
+  // A response that cannot be encoded.
   unary('Put', ['PutRequest', 'PutResponse'], ['/v3/kv/put'], () =>
     Promise.resolve({
       prev_kv: {

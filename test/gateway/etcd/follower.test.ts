@@ -1,4 +1,4 @@
-/** A member that follows: what it has told its callers it does not take back, however far behind the leader it is. */
+/** The etcd gateway on a follower: its responses never go back in time, however far it lags behind the leader. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Backend } from '../../../src/platform/gateway/etcd/node/backend.ts'
 import type { CallContext } from '../../../src/platform/gateway/etcd/rpc/call.ts'

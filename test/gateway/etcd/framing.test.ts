@@ -1,4 +1,4 @@
-/** The small parts under the services: frames, JSON texts, fragments, ranges of keys. */
+/** Building blocks of the etcd gateway: frames, JSON texts, fragments and key ranges. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compareBytes } from '../../../base/index.ts'

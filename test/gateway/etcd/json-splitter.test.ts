@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { JsonSplitter } from '../../../src/platform/gateway/etcd/json/json-splitter.ts'
 
-/** The objects and the rest of a text that comes in pieces of so many bytes. */
+/** Feeds a text in chunks of `pieceBytes`, and returns the complete objects and the remainder. */
 function split(text: string, pieceBytes: number, bytesMax = 1_000): { texts: string[]; rest: string } {
   const splitter = new JsonSplitter(bytesMax)
   const texts: string[] = []

@@ -1,4 +1,4 @@
-/** The JSON form of the API. */
+/** The JSON form of the etcd gateway's API. */
 import { request as httpRequest } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openWorld } from './world.ts'

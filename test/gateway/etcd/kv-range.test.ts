@@ -1,4 +1,7 @@
-/** Ranges that the store answers in pages, or does not order or filter because they are too great: the answer is the same. */
+/**
+ * The etcd gateway returns the same Range response when a range is so large that the store pages it, or cannot sort or
+ * filter it.
+ */
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { compareBytes } from '../../../base/index.ts'
@@ -11,13 +14,13 @@ type Record = Decoded<'KeyValue'>
 const path = 'etcdserverpb.KV/Range'
 const all = { key: bytes('k/'), range_end: prefixEndOf('k/') }
 let world: World
-/** What there is, in the order of keys; and what there was before half of it was deleted. */
+/** The records in key order: now, and before half of them were deleted. */
 let now: readonly Record[]
 let before: readonly Record[]
 let past: number
 
 beforeAll(async () => {
-  // So little that nearly every range is too much.
+  // Limits so low that nearly every range exceeds them.
   world = await openWorld({ limits: { rangeRecords: 3, rangeScanKeys: 5 } })
   const { caller } = world
   const put = (key: number, value: number) =>
@@ -49,7 +52,7 @@ const by: readonly ((a: Record, b: Record) => number)[] = [
   (a, b) => compareBytes(a.value, b.value),
 ]
 
-/** What a request is to be answered with, the plain way. */
+/** Computes the expected response naively. */
 function expected(request: Encodable<'RangeRequest'>): { readonly keys: readonly string[]; readonly more: boolean } {
   const { sort_target = 0, sort_order = 0, limit = 0 } = request
   const from = request.revision === undefined ? now : before

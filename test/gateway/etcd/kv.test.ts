@@ -1,4 +1,4 @@
-/** The KV service, as clients of etcd know it. */
+/** The etcd gateway's KV service. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { Caller } from './caller.ts'
@@ -159,7 +159,7 @@ describe('Range', () => {
     ['a negative limit as none', { limit: -1 }, ['r/a', 'r/b', 'r/c', 'r/d']],
   ])('reads %s', async (_what, request, keys) => {
     const reply = await range({ ...all('r/'), ...request })
-    // `from a key on` also reads what other tests wrote behind it.
+    // An open-ended range also includes later keys that other tests wrote.
     expect(keysOf(reply).slice(0, Math.max(keys.length, 1))).toEqual(keys)
   })
 

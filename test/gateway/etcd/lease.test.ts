@@ -1,4 +1,4 @@
-/** The Lease service, as clients of etcd know it. */
+/** The etcd gateway's Lease service. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Decoded } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { bytes, openWorld } from './world.ts'

@@ -1,4 +1,4 @@
-/** The Lock and Election services, as clients of etcd know them. */
+/** The etcd gateway's Lock and Election services. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Decoded } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import { bytes, openWorld } from './world.ts'
@@ -14,14 +14,14 @@ const grant = async (TTL = 60): Promise<number> =>
   (await world.caller.ok('etcdserverpb.Lease/LeaseGrant', 'LeaseGrantRequest', { TTL })).ID
 const revoke = (ID: number) => world.caller.ok('etcdserverpb.Lease/LeaseRevoke', 'LeaseRevokeRequest', { ID })
 const textOf = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString()
-/** Waits until so many stand in the queue of a name. */
+/** Waits until the queue of `name` has `count` entries. */
 async function standing(name: string, count: number): Promise<void> {
   for (;;) {
     const request = { key: bytes(`${name}/`), range_end: bytes(`${name}0`) }
     if ((await world.caller.ok('etcdserverpb.KV/Range', 'RangeRequest', request)).count === count) return
   }
 }
-/** Whether a promise is settled, after everything that is decided has happened. */
+/** Whether a promise is still pending after all committed work has taken effect. */
 async function isPending(promise: Promise<unknown>): Promise<boolean> {
   let pending = true
   void promise.then(() => (pending = false)).catch(() => (pending = false))
@@ -129,7 +129,7 @@ describe('Election', () => {
     const next = (await second).response?.leader as Decoded<'LeaderKey'>
     expect(textOf((await leaderOf('e')).response?.kv?.value)).toBe('b')
     expect(await proclaim(first, 'late')).toMatchObject({ code: 2, text: 'election: not leader' })
-    // Who resigns what is no longer its own ends nobody's leadership.
+    // A former leader that resigns again does not affect the current leader.
     expect((await resign(first)).code).toBe(0)
     expect(textOf((await leaderOf('e')).response?.kv?.value)).toBe('b')
     await resign(next)

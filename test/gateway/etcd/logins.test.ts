@@ -1,4 +1,4 @@
-/** Logins whose callers are gone before their turn comes. */
+/** Queued logins at the etcd gateway whose callers disconnect before they are processed. */
 import { request as httpRequest } from 'node:http'
 import { expect, test, vi } from 'vitest'
 import type { Secrets } from '../../../base/index.ts'
@@ -7,7 +7,7 @@ import { without } from '../../support/protocol.ts'
 import { openWorld } from './world.ts'
 import type { World } from './world.ts'
 
-/** Begins a login, and gives what hangs up. */
+/** Starts a login, and returns a function that disconnects. */
 type Begin = (world: World, name: string) => () => void
 
 const byJson: Begin = ({ address }, name) => {
@@ -53,7 +53,7 @@ test.skipIf(without('users')).each([
   const allWait = new Promise<void>((resolve) => {
     called.mockImplementation((name, password, options) => {
       signals.push(options?.signal as AbortSignal)
-      // Wrong passwords delay only whoever sends them.
+      // Wrong passwords delay only the address that sends them.
       expect(options?.address).toBe('127.0.0.1')
       if (signals.length === 3) resolve()
       return authenticate(name, password, options)

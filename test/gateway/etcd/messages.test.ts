@@ -1,4 +1,7 @@
-/** The codecs agree with their tables, with each other and with the JSON form, whatever the message. */
+/**
+ * For arbitrary messages, the etcd gateway's protobuf codecs agree with their field tables, with each other and with
+ * the JSON form.
+ */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { fromJsonText, toJson } from '../../../src/platform/gateway/etcd/schema/json.ts'

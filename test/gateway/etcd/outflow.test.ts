@@ -1,10 +1,13 @@
-/** Who is told when: in order, no more than is read, and no longer at once than others can wait. */
+/**
+ * The send queue of etcd watches: it keeps order, respects backpressure, and limits its work per turn of the event
+ * loop.
+ */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { SharedTurns } from '../../../base/index.ts'
 import { Outflow } from '../../../src/platform/gateway/etcd/services/outflow.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
-/** Time that passes by hand, and turns that end by hand. */
+/** Virtual time in which the test also ends each turn of the event loop. */
 class Turning extends VirtualTime {
   private ends: (() => void)[] = []
 
@@ -23,7 +26,7 @@ class Turning extends VirtualTime {
   }
 }
 
-/** A call that is full when a test says so. */
+/** A fake call whose backpressure the test controls. */
 class Reader {
   isFull = false
   private readonly waiting: (() => void)[] = []

@@ -1,11 +1,11 @@
 /**
- * Time that stands still unless a test lets it pass; turns of the event loop are real. So a node serves sockets, and no lease
- * ends by itself.
+ * A virtual clock with a real event loop, so that a node can serve sockets while leases expire only when the test
+ * advances time.
  */
 import { systemScheduler } from '../../../base/index.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
-/** A promise that is open for so long, by the clock of this machine, will never be settled. */
+/** A promise that is pending for this much real time is considered hung. */
 const hangsMs = 20_000
 
 /** A clock and its timers. */

@@ -1,4 +1,4 @@
-/** gRPC itself: what is no call, what is malformed, deadlines, cancellations, and a node that is not there. */
+/** The etcd gateway's gRPC layer: non-gRPC and malformed requests, deadlines, cancellation, and an unavailable node. */
 import { once } from 'node:events'
 import type { ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2'
 import { connect } from 'node:net'
@@ -18,7 +18,7 @@ afterAll(() => world.close())
 const rangePath = '/etcdserverpb.KV/Range'
 const request = codecOf('RangeRequest').encode({ key: bytes('k') })
 
-/** Everything that a call was answered with, headers and trailers as one. */
+/** Returns the response's headers and trailers, merged. */
 async function answer(stream: ClientHttp2Stream): Promise<IncomingHttpHeaders> {
   let all: IncomingHttpHeaders = {}
   stream.on('response', (headers) => (all = { ...all, ...headers }))
@@ -128,7 +128,7 @@ describe('a deadline', () => {
     while ((await queued()) < 2) await world.time.pass(1)
     await world.time.pass(600)
     expect(await call).toMatchObject({ code: 4, text: 'context deadline exceeded' })
-    // Who gave up stands in nobody's way.
+    // A caller that gave up leaves the queue.
     while ((await queued()) > 1) await world.time.pass(1)
     expect(await queued()).toBe(1)
   })
@@ -167,7 +167,7 @@ test('a connection that breaks the rules of HTTP/2 and stays ends when it has no
   socket.resume()
   socket.write(Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\x01\x04\0\0\0\0\0\xff', 'latin1'))
   for (let i = 0; i < 3; i++) {
-    // Whoever answers stays, for as long as it likes.
+    // A client that responds stays connected indefinitely.
     expect(await send(frameOf(request))).toMatchObject({ 'grpc-status': '0' })
     await world.time.pass(30_000)
   }
@@ -186,7 +186,7 @@ test('a connection whose caller says goodbye and stays is ended for it, and nobo
   socket.write(Buffer.from(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${settings}${goaway}`, 'latin1'))
   await ended
   await world.time.pass(30_000)
-  // That nobody is there any more shows when the answer to a first write has come.
+  // A closed connection shows only after the peer has responded to a first write.
   for (let i = 0; i < 3; i++) {
     socket.write('x')
     expect(await send(frameOf(request))).toMatchObject({ 'grpc-status': '0' })

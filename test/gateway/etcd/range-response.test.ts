@@ -1,4 +1,6 @@
-/** Records that the store has written become a message without objects in between; it is the same message. */
+/**
+ * Transcoding the store's records directly into an etcd RangeResponse gives the same bytes as encoding it from objects.
+ */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../../../base/index.ts'
@@ -18,7 +20,7 @@ const bytes = (...lengths: number[]): fc.Arbitrary<Uint8Array> =>
   fc.tuple(fc.constantFrom(...lengths), fc.nat(255)).map(([length, byte]) => new Uint8Array(length).fill(byte))
 const record: fc.Arbitrary<KvEntry> = fc.record({
   key: bytes(1, 8, 127, 128, 300),
-  // The longest are too long for the memory that most answers share.
+  // The longest values exceed the buffer that most responses share.
   value: bytes(0, 1, 126, 127, 128, 256, 16_383, 16_384, 40_000),
   createRevision: number,
   modRevision: number,
@@ -50,7 +52,7 @@ test('an answer is written alike from records and from objects', () => {
       const page = RangePage.ofRange(payloadOf(revision, count, more, records))
       const reply = (message: Uint8Array): void => {
         shown.push(message.slice())
-        // Somebody else's answer while this one is read must not be written over it.
+        // Another response, encoded while this one is being read, must not overwrite it.
         replyWithPage(page, {}, { reply: () => {} })
         expect(Buffer.compare(message, wanted)).toBe(0)
       }

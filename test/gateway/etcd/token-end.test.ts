@@ -1,4 +1,4 @@
-/** What a caller may still do when the time of its token is over. */
+/** The calls that an etcd client may still make after its token has expired. */
 import { expect, test } from 'vitest'
 import { without } from '../../support/protocol.ts'
 import { bytes, openWorld } from './world.ts'

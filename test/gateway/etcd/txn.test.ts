@@ -1,4 +1,4 @@
-/** Transactions, as clients of etcd know them. */
+/** The etcd gateway's transactions. */
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { related } from '../../../execution/format/txn.ts'

@@ -1,4 +1,4 @@
-/** What a stream of watchers says when they do not keep step: the engine is the test's. */
+/** The responses of an etcd watch stream whose watchers progress at different rates, over a fake engine. */
 import { expect, test } from 'vitest'
 import { systemScheduler } from '../../../base/index.ts'
 import { anonymous } from '../../../execution/index.ts'
@@ -13,10 +13,10 @@ import { bytes } from './world.ts'
 
 type Answer = Encodable<'WatchResponse'>
 
-/** A stream whose watches hear what the test tells them, by the order of their requests. */
+/** Opens a stream whose watches the test feeds. They are indexed in request order. */
 async function stream() {
   const listeners: WatchListener[] = []
-  /** How often each was asked how far it is. */
+  /** The number of progress requests for each watch. */
   const asked: number[] = []
   const at = { revision: 0 }
   const watch: Engine['watch'] = (_request, listener) => {
@@ -91,7 +91,7 @@ test('how far all are is never told behind what one of them has been sent', asyn
   event(0, 11)
   listeners[1]?.progress(11)
   expect(answers.map(about)).toEqual([[0, 11]])
-  // They are asked once more, and now they say the same.
+  // The watches are asked again, and now report the same revision.
   expect(asked).toEqual([2, 2])
   for (const listener of listeners) listener.progress(11)
   expect(answers.map(about)).toEqual([

@@ -1,4 +1,4 @@
-/** The Watch service, as clients of etcd know it. */
+/** The etcd gateway's Watch service. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Decoded, Encodable } from '../../../src/platform/gateway/etcd/schema/index.ts'
 import type { OpenCall } from './caller.ts'

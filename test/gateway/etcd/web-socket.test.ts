@@ -1,4 +1,4 @@
-/** The JSON form over WebSockets, as etcd's own proxy has it. */
+/** The etcd gateway's JSON API over WebSockets, as etcd's own proxy offers it. */
 import { once } from 'node:events'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { WebSocket } from 'ws'

@@ -1,4 +1,4 @@
-/** A node in memory with its gateway on an ephemeral port, for gRPC and for JSON. */
+/** Test fixture: an in-memory node with its etcd gateway on an ephemeral port, for gRPC and JSON. */
 import { silentLogger } from '../../../base/index.ts'
 import type { NodePosition, NodeStatus } from '../../../src/api/index.ts'
 import { etcdGateway } from '../../../src/platform/gateway/etcd/index.ts'
@@ -12,21 +12,21 @@ import { consensus } from '../../support/protocol.ts'
 import { Caller } from './caller.ts'
 import { PacedTime } from './paced-time.ts'
 
-/** Silence after which watchers that asked for it are told how far they are. */
+/** The idle time after which watchers get a progress notification, if they requested one. */
 export const watchProgressMs = 5_000
 
-/** Everything of one test file; made by {@link openWorld}. */
+/** The fixture of one test file, created by {@link openWorld}. */
 export interface World {
   readonly time: PacedTime
   readonly node: Node
   /** `host:port` of the gateway. */
   readonly address: string
   readonly caller: Caller
-  /** While true the node says that it knows no leader. */
+  /** While true, the node reports that it has no leader. */
   leaderless: boolean
   /** While true there is no node behind the gateway. */
   absent: boolean
-  /** What the node says of itself instead of the truth. */
+  /** Overrides of the status that the node reports. */
   facts: Partial<NodeStatus>
   /** Posts JSON. */
   post(path: string, body: unknown): Promise<{ readonly status: number; readonly json: unknown }>

@@ -1,4 +1,4 @@
-/** Calls of gRPC on streams of HTTP/2, frame by frame. */
+/** gRPC calls over HTTP/2 streams, tested frame by frame. */
 import { expect, test } from 'vitest'
 import { frameTypes } from '../../../net/http2/frames.ts'
 import { frameOf } from '../../../net/grpc/framing.ts'
@@ -7,7 +7,7 @@ import { RpcError } from '../../../net/grpc/index.ts'
 import { Peer, asked, data, frame, request, u32 } from '../../net/http2/peer.ts'
 import type { PeerOptions } from '../../net/http2/peer.ts'
 
-/** A call whose caller is the peer, and what is heard of it. */
+/** Starts a call from the test peer, and records the server's events. */
 function called(options: PeerOptions = {}) {
   const peer = new Peer(options)
   peer.send(request(1, asked, 0))

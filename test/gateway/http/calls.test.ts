@@ -1,4 +1,4 @@
-/** Calls of apps through a gateway, in a cluster without permissions. */
+/** Service calls through the HTTP gateway, with authentication disabled. */
 import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -138,7 +138,7 @@ test('an app that leaves the registry after the cluster was silent is still call
     get: { value: (key: string) => (isSilent ? Promise.reject(new Error('silent')) : client.store.get(key)) },
     follow: { value: client.store.follow.bind(client.store) },
   })
-  // The test gives the beats of two seconds itself.
+  // The test fires the two-second timers itself.
   const after = (ms: number, run: () => void) => {
     if (ms !== 2_000) return systemScheduler.after(ms, run)
     beats.add(run)

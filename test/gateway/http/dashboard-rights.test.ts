@@ -1,4 +1,4 @@
-/** The dashboard's port of a cluster that encrypts, where permissions are in force. */
+/** The dashboard's port in an encrypted cluster with authentication enabled. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemScheduler, text, utf8 } from '../../../base/index.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'

@@ -1,4 +1,4 @@
-/** A gateway in a cluster that encrypts, where permissions are in force. */
+/** The HTTP gateway in an encrypted cluster with authentication enabled. */
 import { get } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Gateway } from '../../../src/platform/gateway/http/index.ts'

@@ -13,7 +13,7 @@ import { GatewayWorld, ask, inDefault, later } from './world.ts'
 const world = new GatewayWorld()
 let gateway: Gateway
 
-/** Tells what it got. */
+/** Echoes the request. */
 function echo(request: IncomingMessage, response: ServerResponse): void {
   const { method, url, headers } = request
   void request.toArray().then((chunks) => {

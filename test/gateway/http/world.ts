@@ -1,4 +1,4 @@
-/** A gateway on a real node, with real apps, and websites for which the test plays the runner. */
+/** Test fixture: an HTTP gateway on a real node, with real apps, and websites for which the test acts as the runner. */
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import type { IncomingHttpHeaders, RequestListener, Server } from 'node:http'
@@ -44,7 +44,7 @@ export class GatewayWorld {
   private isEncrypted = false
   private readonly endings: (() => unknown)[] = []
   private readonly clients = new Map<Gateway, Client>()
-  /** What each runner knows, whatever the cluster says. */
+  /** The runners' local instance reports, which may differ from the cluster's state. */
   readonly reports = new Map<string, Report>()
 
   async open(isEncrypted = false, options: NodeOptions = {}): Promise<this> {
@@ -75,13 +75,13 @@ export class GatewayWorld {
     return gateway
   }
 
-  /** Resolves when a gateway has heard of all that was written: its watches are served before a later read of its client. */
+  /** Resolves when the gateway has seen all writes so far. Its watches are served before a later read of its client. */
   async settled(gateway: Gateway): Promise<void> {
     await this.clients.get(gateway)?.store.get(runsInKey)
     await new Promise<void>((resolve) => systemScheduler.endOfTurn(resolve))
   }
 
-  /** The URL of a proxy for links that says this of its callers. */
+  /** Starts a proxy for client links that reports `forwardedFor` as the caller's address. Returns its URL. */
   async proxy({ address }: { address: string }, forwardedFor: string): Promise<string> {
     const proxy = createSocketServer((socket) =>
       socket.once('data', (head) => {
@@ -129,7 +129,7 @@ export class GatewayWorld {
     await this.node.store.put(key, bytesOf(report))
   }
 
-  /** The relay of a host, which is known to the cluster. */
+  /** Starts the relay of a host's runner, and registers it with the cluster. */
   async runner(host: string): Promise<App> {
     const reports = (place: ServicePlace) =>
       [1, 2].flatMap((instance) => {

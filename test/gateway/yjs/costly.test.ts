@@ -1,4 +1,4 @@
-/** Messages that are small and well formed, and take much stack or time; and wrong arguments. */
+/** The Yjs gateway against small, well-formed messages that cost much stack or time, and against invalid arguments. */
 import { expect, onTestFinished, test, vi } from 'vitest'
 import * as Y from 'yjs'
 import { systemScheduler } from '../../../base/index.ts'
@@ -45,7 +45,7 @@ test('others are served between the messages of one editor', async () => {
   onTestFinished(() => world.close().finally(() => tried.mockRestore()))
   await world.open()
   const socket = await world.socket(`ws://${(await world.gateway()).address}/a`)
-  // It deletes what is not there, so it is tried each time, and no node is asked.
+  // This update deletes content that does not exist, so it is tried each time and never sent to a node.
   const unfitting = Uint8Array.of(0, 1, 9, 1, 0, 1)
   for (let i = 0; i < 500; i++)
     for (const type of ['answer', 'update'] as const) socket.send(encodeMessage(type, unfitting))

@@ -1,4 +1,4 @@
-/** Awareness states, between gateways. */
+/** Yjs awareness states are relayed between gateways. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { YjsWorld } from './world.ts'
 import type { Page } from './world.ts'

@@ -1,4 +1,4 @@
-/** Random edits, and the same with damage, as an editor's messages are judged. */
+/** The Yjs gateway's validation of updates, with random edits and corrupted copies of them. */
 import { expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { systemScheduler } from '../../../base/index.ts'

@@ -1,4 +1,4 @@
-/** Editors on gateways, without permissions. */
+/** Editors connected to Yjs gateways, with authentication disabled. */
 import { once } from 'node:events'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import * as Y from 'yjs'

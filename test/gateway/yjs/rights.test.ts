@@ -1,4 +1,4 @@
-/** Editors in a cluster that encrypts, where permissions are in force. */
+/** Yjs editors in an encrypted cluster with authentication enabled. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/index.ts'
 import type { Access } from '../../../src/api/index.ts'

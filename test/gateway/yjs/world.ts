@@ -1,4 +1,7 @@
-/** Gateways on a real node, whose timers the test fires, and editors with the real y-websocket. */
+/**
+ * Test fixture: Yjs gateways on a real node, with timers that the test fires, and editors that use the real
+ * y-websocket.
+ */
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { WebsocketProvider, messageAuth } from 'y-websocket'
@@ -71,7 +74,7 @@ export class YjsWorld {
     return gateway
   }
 
-  /** Resolves when the page has the document, or was sent away. */
+  /** Resolves when the page has synchronized the document, or was rejected. */
   async page(gateway: YjsGateway, name: string, token?: string): Promise<Page> {
     const page = new Page(gateway, name, token)
     this.endings.unshift(() => [page.provider, page.doc].forEach((one) => one.destroy()))
@@ -79,7 +82,7 @@ export class YjsWorld {
     return page
   }
 
-  /** Resolves when the gateway has asked what it has. */
+  /** Opens a raw socket, and resolves when the gateway has sent its first sync request. */
   async socket(url: string, options: WebSocket.ClientOptions = {}): Promise<WebSocket> {
     const socket = new WebSocket(url, options).on('error', () => undefined)
     this.endings.unshift(() => socket.terminate())

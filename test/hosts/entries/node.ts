@@ -1,4 +1,4 @@
-/** Prints what a node has, in the directory that is named or else in memory. A new one gets a key and a counter. */
+/** Opens a node in the given directory, or in memory, and prints its state. A new node gets a key and a counter. */
 import { openNode } from 'nitrostate'
 import { modules } from './given.ts'
 

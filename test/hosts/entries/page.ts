@@ -1,4 +1,4 @@
-/** The proof in a web page. */
+/** Runs the cross-runtime determinism check in a web page. */
 import { prove } from '../proof.ts'
 import { modules } from './given.ts'
 

@@ -1,4 +1,4 @@
-/** The proof for hosts that run files. */
+/** Runs the cross-runtime determinism check as a script. */
 import { prove } from '../proof.ts'
 import { modules } from './given.ts'
 

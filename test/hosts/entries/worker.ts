@@ -1,4 +1,4 @@
-/** The proof in a worker, which runs it for each request. */
+/** Runs the cross-runtime determinism check in a workerd worker, once per request. */
 import { prove } from '../proof.ts'
 import { modules } from './given.ts'
 

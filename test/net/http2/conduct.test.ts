@@ -1,4 +1,4 @@
-/** What a client may do, and where it ends: soon, with the right word, and without memory. */
+/** The HTTP/2 server's limits on abusive clients: they trigger early, with the right error code and bounded memory. */
 import { describe, expect, test } from 'vitest'
 import { flags, frameTypes } from '../../../net/http2/frames.ts'
 import { headerBlock } from '../../../net/http2/header-block.ts'
@@ -152,7 +152,7 @@ test('who takes no answers keeps those streams full, no others, and gets no new 
   for (const { stream } of peer.streams) stream.whenRoom()
   peer.send(request(7), request(9))
   expect(peer.streams).toHaveLength(3)
-  // What was given up holds up nobody any more.
+  // A reset stream no longer blocks the others.
   peer.send(frame(frameTypes.reset, 0, 3, u32(8)))
   expect(peer.streams).toHaveLength(5)
   peer.send(frame(frameTypes.windowUpdate, 0, 5, u32(1000)))

@@ -1,4 +1,4 @@
-/** Requests and answers over one connection, and what becomes of a client that does not keep to the rules (RFC 9113). */
+/** Requests and responses on one HTTP/2 connection, and the handling of protocol violations (RFC 9113). */
 import { describe, expect, test } from 'vitest'
 import { errorCodes, flags, frameTypes, preface, settings } from '../../../net/http2/frames.ts'
 import { headerBlock } from '../../../net/http2/header-block.ts'

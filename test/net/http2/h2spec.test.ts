@@ -1,4 +1,4 @@
-/** The conformance suite h2spec, where `PATH` has it. */
+/** Runs the HTTP/2 conformance suite h2spec, if it is on `PATH`. */
 import { execFile, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'

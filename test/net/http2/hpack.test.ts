@@ -1,4 +1,4 @@
-/** Header blocks: those of other encoders where they are present, and our own. */
+/** HPACK header blocks: our own, and those of other encoders if the test data is present. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'

@@ -1,4 +1,4 @@
-/** A client's end of a connection in memory: frames in, frames out, and nothing hidden. */
+/** A frame-level HTTP/2 test client on an in-memory connection. */
 import { flags, frameHeadBytes, frameTypes, preface } from '../../../net/http2/frames.ts'
 import { Http2Connection } from '../../../net/http2/connection.ts'
 import { headerBlock } from '../../../net/http2/header-block.ts'
@@ -19,7 +19,7 @@ export interface Frame {
   readonly content: Buffer
 }
 
-/** Headers of a request that is in order. */
+/** The headers of a valid request. */
 export const asked: Headers = [
   [':method', 'POST'],
   [':scheme', 'http'],
@@ -53,7 +53,7 @@ export function data(id: number, content: string | Uint8Array, flag = 0): Buffer
   return frame(frameTypes.data, flag, id, Buffer.from(content as string))
 }
 
-/** What is heard of a stream. */
+/** Records the events of a stream. */
 export class Heard implements StreamListener {
   readonly stream: Http2Stream
   readonly all: string[] = []
@@ -79,13 +79,13 @@ export class Heard implements StreamListener {
   }
 }
 
-/** What a {@link Peer} may be made with. */
+/** Options of a {@link Peer}. */
 export interface PeerOptions {
   readonly limits?: Partial<Http2Limits>
   readonly pieceBytes?: number
   /** Called with each stream as it begins. */
   readonly answer?: (stream: Http2Stream) => void
-  /** Leaves the beginning to the test. */
+  /** Leaves the connection preface to the test. */
   readonly isSilent?: boolean
 }
 
@@ -94,7 +94,7 @@ export class Peer {
   readonly time = new VirtualTime()
   readonly connection: Http2Connection
   readonly streams: Heard[] = []
-  /** How often there was something to take. */
+  /** How often the connection signalled pending output. */
   wakes = 0
   private readonly decoder = new HeaderDecoder()
   private rest = Buffer.alloc(0)
@@ -122,7 +122,7 @@ export class Peer {
     this.connection.receive(Buffer.concat(parts))
   }
 
-  /** Reads what was sent; with `isOpen` false the transport takes no more afterwards. */
+  /** Reads the server's frames. With `isOpen` false, the transport applies backpressure afterwards. */
   take(isOpen = true): Frame[] {
     this.rest = Buffer.concat([this.rest, ...this.connection.take()])
     this.connection.taken(true, isOpen)
@@ -138,7 +138,7 @@ export class Peer {
     return frames
   }
 
-  /** The same as text, a word for each frame. */
+  /** Like `take`, but describes each frame as a string. */
   told(isOpen = true): string[] {
     return this.take(isOpen).map((one) => this.tell(one))
   }

@@ -1,4 +1,7 @@
-/** Random frames, and random cuts of right ones: no exception leaves the module, and Node's client understands every answer. */
+/**
+ * Fuzzes the HTTP/2 server with random frames and randomly split valid ones. No exception escapes, and Node's client
+ * understands every response.
+ */
 import { connect } from 'node:http2'
 import type { ClientHttp2Session } from 'node:http2'
 import { Duplex } from 'node:stream'
@@ -71,7 +74,7 @@ test('whatever comes is answered with frames, and after a goodbye with nothing',
   )
 })
 
-/** One end of a way that cuts what goes over it into pieces. */
+/** One end of a duplex stream that splits writes into chunks. */
 class Cutting extends Duplex {
   other: Cutting | undefined
   private readonly cuts: readonly number[]
@@ -87,7 +90,7 @@ class Cutting extends Duplex {
   override _write(chunk: Buffer, _encoding: string, written: () => void): void {
     for (let at = 0; at < chunk.length;) {
       const size = this.cuts[this.next++ % this.cuts.length] as number
-      // What was written may be used again once it was taken.
+      // Copy, because the writer may reuse its buffer.
       this.other?.push(Buffer.from(chunk.subarray(at, at + size)))
       at += size
     }
@@ -100,7 +103,7 @@ class Cutting extends Duplex {
   }
 }
 
-/** Sends back what it gets, when it was all there. */
+/** Echoes the request body once it is complete. */
 function echo(stream: Http2Stream): StreamListener {
   const parts: Buffer[] = []
   return {

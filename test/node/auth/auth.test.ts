@@ -1,4 +1,7 @@
-/** Users on whole nodes: tokens, acting for somebody, watches, the cluster's own operations, and what comes through the port. */
+/**
+ * Authentication on full nodes: tokens, impersonation, watches, the cluster's own operations, and requests through the
+ * client port.
+ */
 import { describe, expect, test } from 'vitest'
 import { text } from '../../../base/index.ts'
 import { anonymous } from '../../../execution/index.ts'

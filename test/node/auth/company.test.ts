@@ -1,4 +1,4 @@
-/** Logins of a company's own service. */
+/** Logins with the tokens of an OIDC provider. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'
@@ -188,7 +188,7 @@ test('a service that was never reached, and a package that is missing or too old
   await early.check(token)
   await issuer.stop()
   await expect(new CompanyTokens(service, now).check(token)).rejects.toMatchObject({ code: 'Unavailable' })
-  // Keys that are known count on, although they would be fetched again by now.
+  // Cached keys stay valid, although they are due to be fetched again.
   laterMs = 3_600_000
   expect(await early.check(await issuer.token('ada', { endsIn: 7_200 }))).toMatchObject({ user: 'ada' })
   for (const wrong of ['http://login.example', 'login.example', 'file:///keys']) {

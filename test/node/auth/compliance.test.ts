@@ -1,4 +1,7 @@
-/** What holds for stores, leases, locks and watches holds for users who may do all of it, too. */
+/**
+ * Runs the compliance suites for stores, leases, locks and watches as a fully authorized user, with authentication
+ * enabled.
+ */
 import { afterAll, beforeAll, describe } from 'vitest'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'

@@ -1,4 +1,4 @@
-/** When logins of devices count, over weeks of log time. */
+/** The validity of device logins over weeks of log time. */
 import { expect, test } from 'vitest'
 import { latin1, utf8 } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'

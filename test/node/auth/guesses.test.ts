@@ -1,4 +1,4 @@
-/** What wrong passwords cost whoever tries them, and nobody else. */
+/** Login throttling: wrong passwords delay their sender and nobody else. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Secrets } from '../../../base/index.ts'
 import { Guesses, guesserName } from '../../../src/node/auth/guesses.ts'

@@ -1,4 +1,4 @@
-/** Logins as JSON Web Tokens: what others see in them, and when members take and give them. */
+/** Login tokens as JSON Web Tokens: their claims, and when members issue and accept them. */
 import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose'
 import { describe, expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
@@ -11,7 +11,7 @@ import { UsersWorld, codeOf } from './users.ts'
 
 const users = new UsersWorld()
 
-/** A cluster with permissions, and an authority, which its first invite founds. */
+/** A cluster with authentication enabled and a certificate authority, which the first invite creates. */
 const founded = async (...names: string[]): Promise<[Node, ...Node[]]> => {
   const nodes = (await users.cluster(...names)) as [Node, ...Node[]]
   await nodes[0].trust.invite({ user: 'ada' })

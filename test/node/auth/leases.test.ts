@@ -1,4 +1,4 @@
-/** Who may make, keep and end leases while permissions are in force. */
+/** Which users may grant, renew and revoke leases when authentication is enabled. */
 import { expect, test } from 'vitest'
 import { anonymous } from '../../../execution/index.ts'
 import type { Leases } from '../../../src/api/index.ts'
@@ -28,7 +28,7 @@ test.each(['node.as', 'a client'])('by %s: a user, who may write each attached k
   const others = await a.leases.grant({ ttl: 60_000 })
   await a.store.put('app/x', '1', { lease: own.id })
   await a.store.put('secret', '1', { lease: others.id })
-  // Renewals of one turn are one command: one that is refused takes no other along.
+  // The renewals of one event loop turn form one command, but a denied one does not fail the others.
   const renewals = [own, others, own].map(({ id }) => codeOf(ada.keepAlive(id)))
   expect(await Promise.all(renewals)).toEqual(['ok', 'PermissionDenied', 'ok'])
   expect(await codeOf(ada.list())).toBe('PermissionDenied')

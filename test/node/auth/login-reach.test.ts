@@ -1,4 +1,4 @@
-/** A member that lags behind, and a client whose certificate says who it is. */
+/** Certificate logins at a member that lags behind. */
 import { expect, test } from 'vitest'
 import { ConnectionLogin } from '../../../src/node/auth/login.ts'
 import type { LocalAuth } from '../../../src/node/auth/node-auth.ts'

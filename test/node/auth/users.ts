@@ -1,4 +1,4 @@
-/** Clusters in which permissions are in force. */
+/** Test fixture: clusters with authentication enabled. */
 import { afterEach, beforeEach } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
@@ -14,7 +14,7 @@ export const codeOf = (work: Promise<unknown>): Promise<string> =>
 /** A world for each test of a file; its nodes are closed after the test. */
 export class UsersWorld {
   world: World = new World()
-  /** All that are to be closed. */
+  /** The nodes to close after the test. */
   nodes: Node[] = []
 
   constructor() {

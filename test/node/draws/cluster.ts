@@ -1,4 +1,4 @@
-/** Nodes that draw on the real curve, under virtual time. */
+/** Test fixture: nodes that compute draws (the random beacon) with real curve arithmetic, under virtual time. */
 import { hex, isNitroError } from '../../../base/index.ts'
 import type { Logger, Sharing } from '../../../base/index.ts'
 import { inThreadSharing } from '../../../src/draws/in-thread.ts'
@@ -11,7 +11,7 @@ export const missing = 'the package @noble/curves is not installed'
 export class DrawingCluster {
   readonly world = new World()
   readonly nodes = new Map<string, Node>()
-  /** What a member does otherwise than an honest one; it counts from the moment at which it is set. */
+  /** Injected faults by member. Each takes effect as soon as it is set. */
   readonly habits = new Map<string, (honest: Sharing) => Partial<Sharing>>()
   /** `member message whom` of each warning. */
   readonly warnings: string[] = []
@@ -40,7 +40,7 @@ export class DrawingCluster {
     await node.ready()
   }
 
-  /** Lets a new machine in through `by`, and waits until it votes. */
+  /** Joins a new node through member `by`, and waits until it is a voter. */
   async join(name: string, by: string): Promise<void> {
     this.world.disks.delete(name)
     await this.start(name, { join: [`${by}:1`] })

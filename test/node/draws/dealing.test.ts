@@ -63,7 +63,7 @@ describe('the key', () => {
     const key = await cluster.node('a').draws.key()
     await cluster.heldBy('a', 'b', 'c')
     const old = (await Promise.all(['a', 'b', 'c'].map((name) => cluster.secretsOf(name)))).flat()
-    // Nobody waits for a dealing: the leader does.
+    // No caller waits for the resharing; the leader does.
     for (const [name, by] of [
       ['a', 'b'],
       ['b', 'c'],
@@ -142,7 +142,7 @@ describe('the key', () => {
     await cluster.form('a', 'b', 'c')
     const asked = cluster.node('a').draws.key()
     await cluster.world.until(() => cluster.warnings.some((line) => line.startsWith('c: the key of draws is not kept')))
-    // The others wait in their judgement, so that c comes back within the round.
+    // Hold the others in the verification of dealings, so that c returns within the round.
     let judge!: () => void
     const held = new Promise<void>((resolve) => (judge = resolve))
     for (const name of ['a', 'b'])

@@ -107,7 +107,7 @@ test('a name beyond the limit is refused in words about draws', async () => {
 })
 
 describe('the file shares', () => {
-  /** Gives a member a disk that refuses whatever `isRefused` says of that file. */
+  /** Gives a member a disk that fails the operations on the share file for which `isRefused` is true. */
   function troubled(name: string, isRefused: (operation: string) => boolean): void {
     const refusal = new NitroError('DiskFailed', 'no', { details: { errno: 'EIO' } })
     const delay = (operation: string, _: number, path: string): Promise<void> =>

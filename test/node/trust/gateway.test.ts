@@ -1,4 +1,6 @@
-/** The one service that acts for others: whom it may name, and who believes it. */
+/**
+ * The gateway is the only service that may impersonate users: which users it may name, and which components trust it.
+ */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'

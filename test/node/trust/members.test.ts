@@ -1,4 +1,4 @@
-/** Clients with an identity go on at members that they were never told of. */
+/** Clients with an identity fail over to members that were not among their initial endpoints. */
 import { afterEach, expect, test } from 'vitest'
 import { NitroError, systemScheduler } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
@@ -68,6 +68,6 @@ test('addresses of members are taken only where a known one is among them, and t
   expect(withMembers(['a:1'], ['a:1'], members('a:1', 'b:1', 'reserved:1'), 'a:1')).toEqual(['a:1', 'b:1'])
   expect(withMembers(['a:1'], ['a:1', 'b:1', 'c:1'], members('c:1', 'd:1'), '')).toEqual(['a:1', 'c:1', 'd:1'])
   expect(withMembers(['tunnel:1'], ['tunnel:1'], members('a:1'), 'tunnel:1')).toEqual(['tunnel:1'])
-  // All known members were removed between two questions, and the client has followed the leader.
+  // All known members were removed between two polls, and the client has followed the leader.
   expect(withMembers(['a:1'], ['a:1'], members('b:1', 'c:1'), 'b:1')).toEqual(['a:1', 'b:1', 'c:1'])
 })

@@ -1,4 +1,4 @@
-/** What the metrics tell of encryption and logins. */
+/** The metrics about encryption and logins. */
 import { afterEach, expect, test } from 'vitest'
 import type { MetricName, Metrics } from '../../../base/index.ts'
 import { connect } from '../../../src/client/index.ts'

@@ -1,4 +1,6 @@
-/** Identity files that one process keeps for another, and what it tells that one by variables. */
+/**
+ * Identity files that one process maintains for another, and the environment variables that it passes to that process.
+ */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A node that listens encrypted: who gets in, as what, and for how long. */
+/** A node with TLS enabled: which peers it admits, with which identity, and for how long. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, request } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -118,7 +118,7 @@ describe('an encrypted cluster', () => {
     const node = await world.node()
     const { invite, number } = await node.trust.invite({ user: 'ada' })
     const guess = { ...decodeInvite(invite), secret: new Uint8Array(16) }
-    // The invite itself is an act.
+    // The invite itself causes an audit event.
     await node.streams.read('nitro/audit', { from: 1, waitMs: 10_000 })
     const { commitIndex } = await node.admin.status()
     const refusal = await enter(guess, nodeCertificates).catch((error: unknown) => error)

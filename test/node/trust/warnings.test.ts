@@ -1,4 +1,4 @@
-/** What nodes warn of, and what they keep quiet about. */
+/** When nodes log warnings about trust and encryption, and when they do not. */
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { afterEach, expect, test } from 'vitest'

@@ -8,7 +8,7 @@ import type { Node, NodeOptions } from '../../../src/node/index.ts'
 
 const address = '127.0.0.1:0'
 
-/** Everything that was opened, to be closed after the test. */
+/** Opens nodes and clients, and closes them after the test. */
 export class TrustWorld {
   private readonly opened: { close(): Promise<void> }[] = []
 
@@ -45,7 +45,7 @@ export class TrustWorld {
   }
 }
 
-/** Asks until something holds. Between two attempts the node answers a linearizable read. */
+/** Polls until the condition holds, with a linearizable read between attempts. */
 export async function until(node: Node, holds: () => Promise<boolean> | boolean): Promise<void> {
   while (!(await holds())) await node.store.get('any')
 }

@@ -1,6 +1,6 @@
 /**
- * Members with the parts that fold, over documents that are plain bytes: a folded document is its updates, one after the other. Log,
- * links and time are the test's.
+ * Test fixture for folding (document compaction): members with the real folding logic and a fake log, links and clock.
+ * Documents are plain bytes, and a fold concatenates their updates.
  */
 import { ByteReader, concatBytes, emptyBytes, text, utf8 } from '../../../base/index.ts'
 import type { Logger, Metrics } from '../../../base/index.ts'
@@ -89,13 +89,13 @@ class FakeDocuments implements MachineDocuments {
   }
 }
 
-/** Folds by joining; tests break it. */
+/** Folds by concatenation, with hooks to inject faults. */
 export class JoinFolding implements Folding {
   folds = 0
   compared = 0
-  /** Makes another document of a folded one. */
+  /** Corrupts the folded document. */
   spoil: (document: Uint8Array) => Uint8Array = (document) => document
-  /** What a fold waits for. */
+  /** Awaited before each fold. */
   before: () => Promise<void> = () => Promise.resolve()
   historyBytes = 0
 
@@ -113,7 +113,7 @@ export class JoinFolding implements Folding {
   }
 
   close(): void {
-    // Nothing is under way.
+    // No work is in flight.
   }
 }
 
@@ -163,7 +163,7 @@ export class FoldWorld {
   readonly time = new VirtualTime()
   leader = 1
   readonly members: readonly FoldMember[]
-  /** What the leader's own entries were. */
+  /** The entries that the leader has proposed. */
   readonly proposed: string[] = []
   private index = 0
 

@@ -64,7 +64,7 @@ function matcher({ key, prefix, start, end }: WatchOptions): (key: string) => bo
   return (one) => one >= (start as string) && (end === undefined || one < (end as string))
 }
 
-/** A key changes once in a revision; what is deleted is there. */
+/** Keeps the valid changes: a key changes at most once per revision, and only an existing key is deleted. */
 function allowed(changes: readonly Change[], present: Set<string>): Change[] {
   const changed = new Set<string>()
   return changes.filter(({ type, key }) => {
@@ -150,7 +150,7 @@ async function run(steps: readonly Step[], creditBytes: number, pass: WatchHubOp
         break
       }
       case 'fallBack': {
-        // A repaired state may be older than what watchers were told already.
+        // A repaired state may be older than the events that watchers have already received.
         const node = nodes[one.node]
         if (node?.source !== undefined) node.source = master.at(Math.round(one.share * node.source.revision))
         node?.hub.wake()
@@ -158,7 +158,7 @@ async function run(steps: readonly Step[], creditBytes: number, pass: WatchHubOp
       }
     }
   }
-  // In the end everything is whole again, and each watch comes to the end of the log.
+  // Finally heal all faults, so that each watch reaches the end of the log.
   await world.pass(200)
   world.connect(nodes[1])
   for (const node of nodes) node.catchUp(master, master.revision)

@@ -1,4 +1,7 @@
-/** Who may watch: asked when a watch begins, and of all of them when permissions change, before anything newer is handed out. */
+/**
+ * Watch authorization: it is checked when a watch starts, and for all watches when permissions change, before any newer
+ * event is delivered.
+ */
 import { expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import { WatchHub } from '../../../src/replica/watch/hub.ts'
@@ -29,7 +32,7 @@ function setUp() {
   }
   let nowMs = 0
   const hub = new WatchHub({
-    // Each look at the clock takes a millisecond, so that work is cut into slices.
+    // Each clock read takes a millisecond, so that work is split into slices.
     clock: { monotonicMs: () => nowMs++, wallMs: () => 0 },
     scheduler: time,
     source: () => source,

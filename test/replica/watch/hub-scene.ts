@@ -1,4 +1,4 @@
-/** A hub over a source of events that tests feed, and one who listens. */
+/** Test fixture: a watch hub over an event source that the test feeds, and a recording outlet. */
 import type { NitroError } from '../../../base/index.ts'
 import { decodeEvents } from '../../../execution/index.ts'
 import { WatchHub } from '../../../src/replica/index.ts'
@@ -7,7 +7,7 @@ import type { BarrierWaiter } from '../../../src/replica/commands/reads.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 import { FakeSource } from '../../support/event-source.ts'
 
-/** Takes down what it hears. */
+/** Records everything that it receives. */
 export class Listening implements WatchOutlet {
   hasRoom = true
   flushes = 0

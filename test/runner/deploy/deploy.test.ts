@@ -1,4 +1,4 @@
-/** Deploying, on a real node in memory. The test writes what planner and runners would. */
+/** Deploying services, on a real in-memory node. The test writes the keys that the planner and the runners would. */
 import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { utf8 } from '../../../base/index.ts'
@@ -24,7 +24,7 @@ beforeAll(async () => {
 })
 afterAll(() => node.close())
 
-/** Each wait is over at once, and the clock shows that it has passed. */
+/** Every wait returns immediately, and advances the clock by its duration. */
 function portsWith(lateMs: () => number, store: Store = node.store): UploadPorts {
   let nowMs = 0
   const status = async (): Promise<NodeStatus> => ({ ...(await node.admin.status()), lateMs: lateMs() })

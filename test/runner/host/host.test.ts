@@ -1,4 +1,7 @@
-/** Hosts on a virtual cluster. The test itself writes what the planner would. */
+/**
+ * How a runner supervises the processes of its host, on a virtual cluster. The test writes the keys that the planner
+ * would.
+ */
 import { describe, expect, test } from 'vitest'
 import { NitroError, silentLogger, silentMetrics } from '../../../base/index.ts'
 import * as run from '../../../src/platform/runner/index.ts'

@@ -1,4 +1,4 @@
-/** A machine whose processes do what the test says. It outlives its runners. */
+/** A fake operating system for runner tests, whose processes the test controls. It survives restarts of the runner. */
 import { placedKey } from '../../../src/platform/runner/index.ts'
 import type { InstanceRecord, Machine, Mark, Start } from '../../../src/platform/runner/index.ts'
 

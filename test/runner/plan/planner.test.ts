@@ -1,4 +1,4 @@
-/** Planners on a virtual cluster. The test itself writes what hosts would. */
+/** The runners' planner on a virtual cluster. The test writes the keys that hosts would. */
 import { expect, test, vi } from 'vitest'
 import { silentLogger, silentMetrics } from '../../../base/index.ts'
 import type { MetricName } from '../../../base/index.ts'

@@ -1,4 +1,7 @@
-/** Whatever people want and hosts do, in whatever order: what each plan keeps, and where all of them end. */
+/**
+ * Property tests of the runners' planner, with random deployments and host events: the invariants of each plan, and the
+ * state that they converge to.
+ */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Host, Wanted } from '../../../src/platform/runner/codec.ts'
@@ -56,7 +59,7 @@ function play(all: readonly Event[], check?: (world: World, step: Step) => void)
   return world
 }
 
-/** The instances of a service that a step leaves. */
+/** Returns the instances of a service that a step does not remove. */
 function kept(world: World, { name, remove }: Step): Instance[] {
   const isRemoved = (one: Instance): boolean =>
     remove.some(({ instance, host }) => instance === one.instance && host === one.host)
@@ -143,7 +146,7 @@ test('once all hosts are back, what is wanted runs, or the good release does, or
       const world = play(all)
       for (const [name, facts] of Object.entries(hosts)) world.enter(name, facts)
       world.settle()
-      // A release that works may have been given up while its host said nothing.
+      // A working release may have been marked as failed while its host was silent.
       for (const name of services) if ((world.wanted(name)?.release ?? Infinity) <= 2) world.want({}, name)
       world.settle()
       for (let minutes = 0; minutes < 3; minutes++) world.wait(60_000)

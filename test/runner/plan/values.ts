@@ -1,4 +1,4 @@
-/** Values of the keys, with all that a test does not name filled in. */
+/** Builders for the values of the runners' keys, with defaults for the fields that a test omits. */
 import type { Host, Report, Wanted } from '../../../src/platform/runner/index.ts'
 
 export const host = (changes: Partial<Host> = {}): Host => ({

@@ -1,4 +1,7 @@
-/** Keys in memory, a planner that writes them, and hosts that report on them when they are told to. */
+/**
+ * Test fixture for the runners' planner: in-memory keys, a planner that writes them, and fake hosts that report on
+ * request.
+ */
 import { utf8 } from '../../../base/index.ts'
 import type { Entry } from '../../../src/api/index.ts'
 import * as run from '../../../src/platform/runner/codec.ts'
@@ -16,9 +19,9 @@ const placeOf = (name: string) => ({ namespace: 'default', name })
 
 export class World {
   nowMs = 0
-  /** What becomes of a release once it is started. Default: it gets ready. */
+  /** By release, the report of its instances once they have started. Default: ready. */
   readonly fates = new Map<number, Partial<Report>>()
-  /** Is told of each plan before it is written. */
+  /** Called with each plan before it is written. */
   onPlan: ((planned: Plan) => void) | undefined
   private readonly entries = new Map<string, Entry>()
   private picture = new Picture('a', 0)
@@ -86,7 +89,7 @@ export class World {
     return all.toSorted().join(' ')
   }
 
-  /** Another planner begins, and knows nothing but the keys. */
+  /** Starts a new planner, which knows only the keys. */
   elect(): void {
     this.picture = new Picture('a', this.nowMs)
     for (const [key, entry] of this.entries) this.picture.set(key, entry, this.nowMs)
@@ -107,7 +110,7 @@ export class World {
     throw new Error('the planner does not come to rest')
   }
 
-  /** Each instance on a host that is there takes its next step. Returns whether any did. */
+  /** Advances each instance on a live host by one step. Returns whether any changed. */
   report(): boolean {
     const { revision } = this
     for (const key of this.entries.keys()) {
@@ -123,7 +126,7 @@ export class World {
     return this.revision > revision
   }
 
-  /** Planner and hosts take turns until neither has anything to do. Returns the placements of `shop` as they followed each other. */
+  /** Alternates between planner and hosts until both are idle. Returns the successive placements of `shop`. */
   settle(): string[] {
     const seen: string[] = []
     for (let turn = 0; turn < 200; turn++) {

@@ -1,4 +1,7 @@
-/** The preparer on a real disk, with an encrypted node. What needs npm is in `npm run e2e -- run`. */
+/**
+ * How a runner prepares a release, on a real disk with an encrypted node. The cases that need npm are in `npm run e2e
+ * -- run`.
+ */
 import { existsSync, readFileSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,4 +1,7 @@
-/** What people type after `run`. Packages from a registry are in `npm run e2e -- run`, because npm starts slowly. */
+/**
+ * The code sources that `nitrostate run` accepts. Registry packages are tested in `npm run e2e -- run`, because npm
+ * starts slowly.
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

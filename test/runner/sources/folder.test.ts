@@ -1,4 +1,4 @@
-/** Packing and unpacking, with git and tar as oracles. */
+/** Packing and unpacking the source folder of a service, with git and tar as oracles. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {

@@ -1,4 +1,4 @@
-/** Logs in real files of a few lines each. */
+/** The runner's instance logs, in real files of a few lines each. */
 import {
   appendFileSync,
   existsSync,
@@ -51,7 +51,7 @@ function stage(changes: Partial<LogLimits> = {}, punch: Punch = () => Promise.re
     time,
     ask,
     write,
-    /** As a runner that starts, copies all, and is killed. */
+    /** Acts as a runner that starts, copies all output, and is killed. */
     copy(place = first): void {
       const copy = new LogCopy(place, options)
       while (copy.step());

@@ -1,4 +1,4 @@
-/** Real processes, ports and directories. */
+/** The runner's interface to the operating system, with real processes, ports and directories. */
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -55,7 +55,7 @@ test('a process leads a group, and /proc and ps both find it by its pid and its 
   for (const table of [processTable(), psTable()]) {
     expect(table.row(pid)).toMatchObject({ pid, parent: process.pid, group: pid, isZombie: false, start: /\d/ })
     expect(table.row(process.pid)?.memoryMb()).toBeGreaterThan(10)
-    // The variables of a process can't be read while it changes its program.
+    // The environment of a process cannot be read during an exec.
     await expect.poll(() => table.tagged().filter((one) => one.tag === tag)).toEqual([{ pid, tag }])
     expect(table.hasChild(pid)).toBe(false)
   }
@@ -100,7 +100,7 @@ test('what a runner has left is ended, by force if need be, and nothing of anoth
   const foreign = await start(['sleep', '600'], 'another/default/shop/3/ab')
   onTestFinished(() => machine.processes.kill(foreign.mark.pid))
   await expect.poll(() => readFileSync(join(directory, 'instances/default.shop.1.out'), 'utf8')).toBe('deaf\n')
-  // The third record is of a process whose id has been given out again.
+  // The third record is of a process whose pid has been reused.
   for (const [at, mark] of [polite.mark, deaf.mark, { ...foreign.mark, start: '1' }].entries()) {
     machine.records.write({
       place: { ...place, instance: at + 1 },

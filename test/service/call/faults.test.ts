@@ -71,7 +71,7 @@ test('whatever happens to instances, calls end in time, run no more often than a
     await world.until(Promise.all([happen(), caller(true), caller(false), caller(false)]))
     for (const peer of peers) events.recover(peer, ran)
     world.source.set('greeter', ...addresses)
-    // Longer than any instance is left alone.
+    // Longer than a failed instance is ever avoided.
     await world.time.pass(70_000)
     for (let i = 0; i < 20; i++)
       await world.until(world.calling.call('greeter', 'hello', -1, { balance: 'roundRobin' }))

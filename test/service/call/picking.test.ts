@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { CallOptions } from '../../../src/platform/service/api.ts'
 import { CallWorld, instance } from './world.ts'
 
-/** How many of so many calls, one after the other, each address answers. */
+/** Makes sequential calls, and counts how many each address answers. */
 async function counts(world: CallWorld, calls: number, options: CallOptions = {}): Promise<Record<string, number>> {
   const counts: Record<string, number> = {}
   for (let i = 0; i < calls; i++) {

@@ -5,7 +5,7 @@ import type { CallOptions } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 import type { Peer } from './world.ts'
 
-/** One instance that fails as told, and one that is well. The first call goes to the first one. */
+/** One instance that fails with `code`, and a healthy one. The first call goes to the failing one. */
 function twoInstances(code: ErrorCode, executed?: Executed): { world: CallWorld; bad: Peer; well: Peer } {
   const world = new CallWorld()
   const [bad, well] = world.serve('greeter', 'a:1', 'b:1')

@@ -17,7 +17,7 @@ async function all(answers: AsyncIterable<unknown>): Promise<unknown[]> {
   return list
 }
 
-/** Inputs that are given by hand, and know whether their reader has left. */
+/** An input stream that the test feeds, and that records whether its reader has stopped. */
 class Given implements AsyncIterableIterator<unknown> {
   asked = 0
   left = false

@@ -1,4 +1,4 @@
-/** Instances without a network, which answer as a test tells them, and the calls of one app to them. */
+/** Test fixture for the calling side of services: one app, and scripted instances that it reaches without a network. */
 import { NitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, ErrorOptions, MetricName, Metrics } from '../../../base/index.ts'
 import type { Calling, CallingOptions } from '../../../src/platform/service/call/calling.ts'
@@ -80,13 +80,13 @@ export class Peer {
     this.address = address
   }
 
-  /** As `kill -9`: calls under way are lost, and nobody listens. */
+  /** Like `kill -9`: calls in flight are lost, and new connections are refused. */
   kill(): void {
     this.isUp = false
     for (const line of this.lines.splice(0)) line.close()
   }
 
-  /** Refuses new calls, and says so on all lines. */
+  /** Rejects new calls, and announces the drain on all connections. */
   drain(): void {
     this.isDraining = true
     this.answer = (call) => call.fail('Unavailable')
@@ -218,7 +218,7 @@ export function instance(service: string, address: string, metadata: Record<stri
   return { id: `${service}@${address}`, service, address, user: undefined, version: '1.0.0', metadata }
 }
 
-/** Counts what is measured. */
+/** Sums the reported metrics by name. */
 export class CountedMetrics implements Metrics {
   readonly sums = new Map<MetricName, number>()
 
@@ -259,7 +259,7 @@ export class CallWorld {
     })
   }
 
-  /** The processes of a service, which are listed. */
+  /** Creates the instances of a service, and lists them in the discovery source. */
   serve(service: string, ...addresses: string[]): Peer[] {
     const peers = addresses.map((address) => this.peer(address))
     this.source.set(service, ...addresses)

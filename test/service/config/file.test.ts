@@ -6,7 +6,7 @@ import { file } from '../../../src/platform/service/config/file.ts'
 import { systemHost } from '../../../src/platform/service/host.ts'
 import { Scene } from './scene.ts'
 
-/** A text as Windows writes it: with a mark, and in two bytes a character. */
+/** Encodes a text as Windows does: UTF-16 with a byte order mark. */
 const utf16 = (text: string, isBigEndian = false): Uint8Array => {
   const bytes = Buffer.from(`\ufeff${text}`, 'utf16le')
   return isBigEndian ? bytes.swap16() : bytes

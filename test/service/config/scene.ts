@@ -1,4 +1,4 @@
-/** Configurations of one app whose process, time and files a test owns. */
+/** Test fixture for an app's configuration, with a fake process, clock and file system. */
 import { silentLogger, utf8 } from '../../../base/index.ts'
 import type { LogFields } from '../../../base/index.ts'
 import type { Store } from '../../../src/api/index.ts'

@@ -1,4 +1,7 @@
-/** Types that follow from definitions. The compiler checks them; the functions that take an app never run. */
+/**
+ * The TypeScript types inferred from service definitions. The compiler checks them; the functions that take an app
+ * never run.
+ */
 import { type as ark } from 'arktype'
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, test } from 'vitest'

@@ -180,7 +180,7 @@ describe('the registry in the cluster', () => {
     await registry.source(client).register!([greeter])
     await registry.until(() => idsOf(following).length === 1)
     const beganMs = world.time.monotonicMs()
-    // Whoever closes a client keeps its sessions from being renewed, and takes nothing away.
+    // Closing a client stops the renewal of its sessions, but does not revoke them.
     await client.close()
     await registry.until(() => idsOf(following).length === 0)
     expect(world.time.monotonicMs() - beganMs).toBeGreaterThan(5_000)

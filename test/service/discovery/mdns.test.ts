@@ -86,7 +86,7 @@ describe('services in one subnet', () => {
     const following = subnet.source('b').follow('greeter', () => undefined)
     await subnet.time.pass(600_000)
     expect(addresses(following)).toEqual(['10.0.0.1:7000'])
-    // As if its process were killed: nothing is said.
+    // As if the process were killed: it sends no goodbye.
     subnet.send = () => undefined
     await subnet.time.pass(90_000)
     expect(addresses(following)).toEqual([])

@@ -1,4 +1,7 @@
-/** Real sockets, which reach only this machine: packets go to the broadcast address of the loopback network. */
+/**
+ * The sockets of mDNS discovery. Packets go to the broadcast address of the loopback network, so they stay on this
+ * machine.
+ */
 import { createSocket } from 'node:dgram'
 import type { Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -32,7 +35,7 @@ interface Heard {
   readonly isOwn: boolean
 }
 
-/** Packets that one socket took, in order. */
+/** Records the packets that one socket receives, in order. */
 class Ear {
   private readonly packets: Heard[] = []
   private wake: () => void = () => undefined

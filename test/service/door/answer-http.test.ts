@@ -1,4 +1,4 @@
-/** A gateway of one's own: calls go from somebody's server to services that an app knows. */
+/** A custom gateway: a user's own HTTP server forwards calls to the services that an app knows. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'

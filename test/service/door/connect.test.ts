@@ -1,4 +1,6 @@
-/** The door with the clients of Connect, which are made of descriptors: nothing is generated. */
+/**
+ * An app's HTTP listener, called by Connect clients. The clients are built from descriptors, without generated code.
+ */
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf'
 import type { DescService } from '@bufbuild/protobuf'
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'

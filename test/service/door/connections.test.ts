@@ -1,4 +1,4 @@
-/** How the door treats connections: what is slow, endless, cut or in a queue. */
+/** How an app's HTTP listener handles slow, endless, aborted and queued requests. */
 import { request } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:net'
@@ -21,7 +21,7 @@ function open(served: Served): { socket: Socket; text: () => string; closed: Pro
 const head = (path: string, more = ''): string => `POST ${path} HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`
 const json = (body: string): string => `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n`
 
-/** Waits until the call is given up. */
+/** Waits until the call is aborted. */
 const untilGone = (_input: unknown, { signal }: FakeCall): Promise<unknown> =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve('aborted')))
 

@@ -1,4 +1,4 @@
-/** An error with the facts of a handler's own `ServiceError`. */
+/** An error with the fields of a `ServiceError` that a handler throws. */
 import { NitroError } from '../../../base/index.ts'
 import type { ErrorDetails } from '../../../base/index.ts'
 

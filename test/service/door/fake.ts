@@ -1,4 +1,4 @@
-/** A door on a free port of this machine, with handlers in place of an app's. */
+/** Test fixture: an app's HTTP listener on a free local port, with fake handlers. */
 import type { IncomingMessage } from 'node:http'
 import { asNitroError, systemClock, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
@@ -70,7 +70,7 @@ export interface ServedOptions extends Partial<Omit<HttpDoorOptions, 'limits'>> 
   readonly limits?: Partial<ServiceLimits>
   readonly scheduler?: Scheduler
   readonly headersTimeoutMs?: number
-  /** Told of each request over HTTP/1. */
+  /** Called for each HTTP/1 request. */
   readonly seen?: (request: IncomingMessage) => void
 }
 

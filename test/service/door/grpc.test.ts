@@ -1,4 +1,4 @@
-/** The door with the client of grpc-js. */
+/** An app's HTTP listener, called by the grpc-js client. */
 import { type Client, credentials, loadPackageDefinition, Metadata, status } from '@grpc/grpc-js'
 import { fromJSON } from '@grpc/proto-loader'
 import protobufjs from 'protobufjs'

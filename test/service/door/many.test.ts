@@ -1,4 +1,4 @@
-/** Many answers and many inputs without a library: JSON lines and server-sent events. */
+/** Streaming requests and responses over plain HTTP: JSON lines and server-sent events. */
 import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NitroError, systemScheduler } from '../../../base/index.ts'
@@ -10,7 +10,7 @@ async function* upTo({ to }: { to: number }): AsyncGenerator<{ n: number }> {
   for (let n = 1; n <= to; n++) yield { n }
 }
 
-/** Runs the timers of 15 seconds when it is told to, and all others in time. */
+/** A scheduler whose 15-second timers fire at `push`. All other timers run normally. */
 function pushed(): Scheduler & { push(): void } {
   let runs: (() => void)[] = []
   return {

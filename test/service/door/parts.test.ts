@@ -1,4 +1,4 @@
-/** The parts of the door that need no connection, with random input. */
+/** Property tests for the parts of an app's HTTP listener that need no connection. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { noteSecurity } from '../../../net/link/encryption.ts'
@@ -9,7 +9,7 @@ import { shownOf } from '../../../src/platform/service/door/head.ts'
 import { Inbox } from '../../../src/platform/service/door/inbox.ts'
 import { partsOf } from '../../../src/platform/service/door/multipart.ts'
 
-/** Gives a cutter the bytes in pieces, and returns the texts that come out. */
+/** Feeds the bytes to a message splitter in chunks, and returns the messages as text. */
 function cut(cutter: Cutter, bytes: Buffer, places: readonly number[]): string[] {
   const texts: string[] = []
   const take = (message: Uint8Array): void => void texts.push(Buffer.from(message).toString())

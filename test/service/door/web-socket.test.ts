@@ -28,7 +28,7 @@ beforeAll(async () => {
 })
 afterAll(() => served[Symbol.asyncDispose]())
 
-/** Sends texts, and resolves with all that comes back, or the status that refuses. */
+/** Sends text messages. Resolves with all responses, or with the HTTP status if the upgrade is rejected. */
 async function talk(
   path: string,
   texts: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * Instances of a service that are killed, paused and cut off while they run calls with idempotency keys. What the handler's transaction
- * writes must be there once for each key, whoever asks how often. A seed gives one run.
+ * Service instances are killed, paused and partitioned while they handle calls with idempotency keys. The handler's
+ * transaction must commit exactly once per key, however often callers retry. The seed determines the run.
  */
 import { expect, test } from 'vitest'
 import { isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
@@ -13,7 +13,7 @@ import { put } from '../../../src/store/index.ts'
 
 const names = ['a', 'b', 'c'] as const
 const faultsMs = 60_000
-/** All callers ask for the same few keys for so long. */
+/** How long all callers use the same few keys. */
 const keyMs = 1_000
 const callersOfInstance = 4
 
@@ -33,7 +33,7 @@ class Instances {
     this.processes = names.map((name) => this.world.mortalClient(name, [], { followLeader: true }))
   }
 
-  /** Begins a life of an instance, which is asked for keys again and again until it dies. */
+  /** Starts an incarnation of an instance, which is called repeatedly until it dies. */
   private async live(process: ClientProcess): Promise<void> {
     const { clock, scheduler } = process.life
     const pause = (ms: number): Promise<void> => new Promise((resolve) => void scheduler.after(ms, resolve))
@@ -51,7 +51,7 @@ class Instances {
     }
   }
 
-  /** Asks for one key after the other. Whoever gets an error asks again. */
+  /** Calls with one key after another, and retries after an error. */
   private async ask(once: Once, process: ClientProcess, pause: (ms: number) => Promise<void>): Promise<void> {
     let key: string | undefined
     for (;;) {
@@ -70,7 +70,7 @@ class Instances {
     }
   }
 
-  /** Writes a key that is different for each run. Faults strike before the transaction, while it is under way, and after it. */
+  /** Writes a key that is unique to this run. Faults are injected before, during and after the transaction. */
   private async handle(
     key: string,
     txn: KeyedTxn,
@@ -84,7 +84,7 @@ class Instances {
     const committed = txn(() => utf8(result))
       .then(put(`effects/${result}`, ''))
       .commit({ timeoutMs: 1_000 })
-    // It may fail before anybody looks.
+    // The commit may fail before it is awaited.
     committed.catch(() => undefined)
     await pause(this.random.between(0, 5))
     this.strike(process)
@@ -99,7 +99,7 @@ class Instances {
     return utf8('the answer of the transaction counts')
   }
 
-  /** Now and then something happens to a process. */
+  /** Occasionally injects a fault into the process. */
   private strike(process: ClientProcess): void {
     const { random, world } = this
     if (this.isOver || !random.chance(0.1)) return

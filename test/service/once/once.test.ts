@@ -62,14 +62,14 @@ async function run(
   }
 }
 
-/** Something that happens when it is told to. */
+/** A promise that the test resolves with `open`. */
 function gate(): { readonly passed: Promise<void>; open(): void } {
   let open = (): void => undefined
   const passed = new Promise<void>((resolve) => (open = resolve))
   return { passed, open }
 }
 
-/** Ends what the instance holds that has claimed the present key, as if it had died. */
+/** Revokes the lease of the instance that claimed the current key, as if it had died. */
 async function killClaimant(): Promise<void> {
   for await (const { lease } of node.store.entries({ prefix: '\0nshop/once/' })) {
     if ((await node.leases.timeToLive(lease)).grantedMs < 60_000) await node.leases.revoke(lease)

@@ -1,4 +1,4 @@
-/** Records as apps have them: alone, under permissions, and with a database that fails. */
+/** The records API of apps: without a cluster, with authentication enabled, and with a failing database. */
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'

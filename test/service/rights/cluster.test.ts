@@ -1,4 +1,7 @@
-/** The rights of services on a real node that encrypts, with nothing but what invites and commands have granted. */
+/**
+ * Authorization of service calls on a real encrypted node, with only the permissions that invites and commands have
+ * granted.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { isNitroError, silentLogger, systemClock, systemScheduler, text, utf8 } from '../../../base/index.ts'
 import type { Client, Identity } from '../../../src/client/index.ts'

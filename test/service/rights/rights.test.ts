@@ -1,4 +1,6 @@
-/** Who may call: what is asked of the cluster, when, and what callers hear. */
+/**
+ * Authorization of service calls: which lookups an app makes in the cluster and when, and the errors that callers get.
+ */
 import { beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, isNitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, LogFields } from '../../../base/index.ts'
@@ -62,7 +64,7 @@ async function ask(shown: Shown, endpoint = 'refund'): Promise<string | undefine
   }
 }
 
-/** Lets background questions end. */
+/** Lets background lookups finish. */
 const settled = async (): Promise<void> => {
   for (let turn = 0; turn < 20; turn++) await Promise.resolve()
 }

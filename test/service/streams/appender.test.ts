@@ -1,4 +1,4 @@
-/** Which appends go into which command, against a cluster that a test answers by hand. */
+/** How stream appends are batched into commands, against a cluster whose responses the test scripts. */
 import { expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
 import { Appender } from '../../../src/platform/service/streams/appender.ts'

@@ -1,4 +1,4 @@
-/** Groups while nothing dies: where they begin, how they share, retry and end. */
+/** Stream consumer groups without crashes: start positions, partition sharing, retries and shutdown. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Context, From } from '../../../src/platform/service/index.ts'

@@ -1,4 +1,4 @@
-/** What `context.txn()` writes is written once, and what a death costs. */
+/** A stream consumer's writes through `context.txn()` commit exactly once. Also tests the cost of a crash. */
 import { expect, test } from 'vitest'
 import type { Context, Event } from '../../../src/platform/service/index.ts'
 import { key, put } from '../../../src/store/index.ts'

@@ -1,4 +1,4 @@
-/** Streams on real nodes: under permissions, and without a cluster. */
+/** Streams on real nodes: with authentication enabled, and without a cluster. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { Node } from '../../../src/node/index.ts'
@@ -20,7 +20,7 @@ async function serviceApp(service: string, namespace?: string): Promise<App> {
   return createApp({ cluster, namespace, logger: silentLogger })
 }
 
-/** Appends, buries, and handles with a transaction. Gives what was stored, and the dead letters. */
+/** Appends events, dead-letters, and consumes with a transaction. Returns the stored data and the dead letters. */
 async function everything(app: App): Promise<unknown> {
   const orders = app.stream<string>('orders', { partitions: 2 })
   await new Promise<void>((resolve, reject) => {

@@ -1,4 +1,7 @@
-/** Apps with streams beside a virtual cluster. Each has a process of its own, which a test can kill, pause and cut off. */
+/**
+ * Test fixture: apps with streams on a virtual cluster. Each runs in a simulated process that the test can kill, pause
+ * or partition.
+ */
 import { silentLogger } from '../../../base/index.ts'
 import type { LogFields, Logger, MetricName } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -8,7 +11,7 @@ import type { ClientProcess } from '../../../src/testing/client-process.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import type { Cluster } from '../../../src/testing/index.ts'
 
-/** One life of an app. */
+/** One incarnation of an app's process. */
 export interface Guest {
   readonly app: App
   readonly client: Client

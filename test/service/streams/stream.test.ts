@@ -1,4 +1,4 @@
-/** Appending and reading, through apps on a virtual cluster. */
+/** Appending to and reading from event streams, through apps on a virtual cluster. */
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { createApp } from '../../../src/platform/service/index.ts'

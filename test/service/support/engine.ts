@@ -3,7 +3,7 @@ import { CommandSession, QueryRetrier } from '../../../src/wire/index.ts'
 import { seededRandom, VirtualTime } from '../../net/schedulers.ts'
 import { MachineHost } from '../../support/machine-host.ts'
 
-/** The engine of a machine in this process, without a node. */
+/** An `Engine` over an in-process state machine, without a node. */
 export function engineOfMachine(): Engine {
   const time = new VirtualTime()
   const common = { channel: new MachineHost(), clock: time, scheduler: time, random: seededRandom(1) }

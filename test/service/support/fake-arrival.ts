@@ -1,9 +1,9 @@
-/** An arrival without a door: a test writes what the caller sends, and reads what it gets. */
+/** A fake inbound service call, without a listener. The test supplies the request and reads the response. */
 import type { NitroError } from '../../../base/index.ts'
 import { codecTable } from '../../../src/platform/service/codecs/table.ts'
 import type { Arrival, CallHead, Headers, Shown } from '../../../src/platform/service/wire/arrival.ts'
 
-/** What the caller got. */
+/** The response that the caller received. */
 export type Answer =
   | { readonly kind: 'reply'; readonly value: unknown; readonly headers: Headers }
   | { readonly kind: 'end'; readonly values: readonly unknown[]; readonly headers: Headers }
@@ -28,7 +28,7 @@ export class FakeArrival implements Arrival {
   readonly head: CallHead
   readonly shown: Shown
   readonly input: Uint8Array | undefined
-  /** What the caller got until now, of many answers. */
+  /** The messages of a streamed response so far. */
   readonly sent: unknown[] = []
   readonly answer: Promise<Answer>
   /** The end of the call; undefined before. */
@@ -76,7 +76,7 @@ export class FakeArrival implements Arrival {
     else this.whenLeft.push(run)
   }
 
-  /** The caller leaves. */
+  /** Simulates that the caller cancels or disconnects. */
   leave(error: NitroError): void {
     if (this.ended !== undefined) return
     this.gone = error

@@ -1,4 +1,4 @@
-/** Handlers in virtual time, as one app has them. */
+/** Test fixture: an app's call dispatcher and its handlers, in virtual time. */
 import { silentLogger } from '../../../base/index.ts'
 import type { Logger, LogFields } from '../../../base/index.ts'
 import { createServing } from '../../../src/platform/service/serve/create-serving.ts'

@@ -18,7 +18,7 @@ describe.each([
   })
   afterEach(() => fixture.close())
 
-  /** Sends until the other side is slow; returns how many messages that took. */
+  /** Sends until backpressure sets in, and returns the number of messages sent. */
   const fill = (
     to: { send(message: Uint8Array): Promise<void> | undefined },
     one = message,

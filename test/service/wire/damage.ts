@@ -1,6 +1,6 @@
 /**
- * Two ends of calls with a vandal between them, who changes frames on their way. Each end must refuse with `MalformedFrame` what it can't
- * read, and do nothing worse. `npm test` runs a few thousand frames; run this file for as many as you like:
+ * Fuzzes the RPC protocol between apps by corrupting frames in transit. Each end must reject unreadable frames with
+ * `MalformedFrame`, and fail in no other way. `npm test` runs a few thousand frames; run this file for any number:
  *
  *     node test/service/wire/damage.ts 1000000 [SEED]
  */
@@ -24,7 +24,7 @@ const someHeaders = new Map([
 
 type Frame = readonly [kind: number, payload: Uint8Array]
 
-/** A session that keeps what is sent, and delivers what it is told to. */
+/** A session that records the sent frames, and delivers the frames that the test gives it. */
 class Captured {
   readonly remote = appHello(new Uint8Array(8), limits)
   readonly sent: Frame[] = []
@@ -59,11 +59,11 @@ export interface Damage {
   readonly damaged: number
   /** Links that ended with `MalformedFrame`. */
   readonly refused: number
-  /** Calls that came to an end, whichever. */
+  /** Calls that ended, with any outcome. */
   readonly ended: number
 }
 
-/** Sends at least so many damaged frames. Throws whatever an end throws that is not `MalformedFrame`. */
+/** Sends at least `frames` corrupted frames. Rethrows any error other than `MalformedFrame`. */
 export async function damage(
   frames: number,
   seed: number,
@@ -73,7 +73,7 @@ export async function damage(
   const total = { frames: 0, damaged: 0, refused: 0, ended: 0 }
   while (total.damaged < frames) {
     const openCalls = oneLink(random, total)
-    // Promises of readers settle, calls that were given up tell their callers, and progress is shown.
+    // Lets readers' promises settle, aborted calls notify their callers, and progress be printed.
     await new Promise<void>((resolve) => systemScheduler.endOfTurn(resolve))
     if (openCalls() !== 0) throw new Error(`${openCalls()} calls never ended`)
     progress(total.damaged)
@@ -81,7 +81,7 @@ export async function damage(
   return total
 }
 
-/** Returns what tells how many calls have not ended. */
+/** Fuzzes one link. Returns a function that counts its unfinished calls. */
 function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: number }): () => number {
   const chance = (of: number): boolean => below(random, of) === 0
   const [near, far] = [new Captured(), new Captured()]
@@ -159,7 +159,7 @@ function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: numbe
     }
     return true
   }
-  // A link that drains may come to rest.
+  // A draining link may become idle, so the steps are limited.
   for (let step = 0; step < stepsMax && !near.isClosed && !far.isClosed; step++) {
     act()
     if (pass(near, far) && pass(far, near)) continue
@@ -180,7 +180,7 @@ function delivers(to: Captured, kind: number, payload: Uint8Array): boolean {
   }
 }
 
-/** Changes a frame in one of the ways in which bytes go wrong, or programs lie. */
+/** Corrupts a frame as a faulty network or a malicious peer might. */
 function damaged([kind, payload]: Frame, random: Random): Frame {
   const bytes = payload.slice()
   const at = below(random, Math.min(bytes.length, 12) + 1)

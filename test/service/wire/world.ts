@@ -1,4 +1,4 @@
-/** Two apps with a line between them, for tests of the wire. */
+/** Test fixture for the RPC protocol: two apps with a connection between them. */
 import { text, utf8 } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
 import type { ServiceLimits } from '../../../src/platform/service/api.ts'
@@ -20,7 +20,7 @@ export const head = (endpoint: string, more: Partial<CallHead> = {}): CallHead =
   ...more,
 })
 
-/** Collects what a call brings back. */
+/** Records the response of a call. */
 export class Taken implements AnswerTaker {
   readonly messages: Uint8Array[] = []
   readonly done: Promise<string>
