@@ -1,5 +1,5 @@
 /**
- * Fuzzes the arguments of the built-in programs: any bytes get a response, never stop a node, and change nothing if
+ * Fuzzes the arguments of the built-in programs. Any bytes get a response, never stop a node, and change nothing if
  * rejected.
  */
 import fc from 'fast-check'

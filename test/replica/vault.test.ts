@@ -1,4 +1,4 @@
-/** Opening a data directory: each row of the table in the header of `DataDirectory`, on an in-memory disk. */
+/** Opening a data directory, on an in-memory disk: each row of the table in `src/replica/data/vault.ts`. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import {
   ByteWriter,

@@ -278,7 +278,7 @@ describe('when a process is stopped', () => {
     const successor = await next
     expect(lock.state).toBe('lost')
     expect(() => lock.throwIfLost()).toThrow(expect.objectContaining({ code: 'LockLost' }))
-    // A paused process's timers fire late, but a guarded transaction fails at once.
+    // A paused process's timers fire late, so the signal is not aborted yet. Explicit checks report the loss at once.
     expect(lock.signal.aborted).toBe(false)
     expect(await isGuarded(lock)).toBe(false)
     box.process.goOn()

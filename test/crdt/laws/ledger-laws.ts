@@ -1,5 +1,5 @@
 /**
- * CRDT laws for `Ledger`, which validates updates without loading the document: any update that it accepts is accepted
+ * CRDT laws for `Ledger`, which validates updates without loading the document. Any update that it accepts is accepted
  * by every document with the same events.
  */
 import fc from 'fast-check'

@@ -63,7 +63,7 @@ describe('the key', () => {
     const key = await cluster.node('a').draws.key()
     await cluster.heldBy('a', 'b', 'c')
     const old = (await Promise.all(['a', 'b', 'c'].map((name) => cluster.secretsOf(name)))).flat()
-    // No caller waits for the resharing; the leader does.
+    // The test does not wait for each resharing, because the leader does.
     for (const [name, by] of [
       ['a', 'b'],
       ['b', 'c'],
