@@ -1,4 +1,7 @@
-/** The released packages and the one that this checkout makes, each installed by npm in a project of its own. */
+/**
+ * Installs the packed releases and this checkout's package with npm, each in its own project, for the compatibility
+ * checks.
+ */
 import { spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,10 +32,10 @@ interface Manifest {
   readonly devDependencies: Readonly<Record<string, string>>
 }
 
-/** The compiler that programs of users are checked with; the project's own has no interface for programs. */
+/** The compiler that type-checks users' programs. This project's own compiler has no programmatic API. */
 const compiler = ['typescript@6.0.3', '@types/node@24.10.1']
 
-/** A command that runs for so long is taken to hang, and is ended. */
+/** A command that runs this long is assumed to hang, and is killed. */
 const hungMs = 600_000
 
 /** All packed releases, oldest first, or only the one of this version. Fails if there is none. */
@@ -49,7 +52,7 @@ export function packedRelease(version: string): string {
   return archive
 }
 
-/** Whether a release has what came with version `since`. */
+/** Whether a release is version `since` or later. */
 export function isSince(since: string, { version }: { readonly version: string }): boolean {
   return compareVersions(version, since) >= 0
 }
@@ -107,7 +110,7 @@ export async function installed(project: string, archive: string, beside = compi
   return buildIn(project)
 }
 
-/** Runs a command to its end and resolves with what it printed; fails with that when it ends otherwise than with `end`. */
+/** Runs a command and resolves with its output. Rejects with the output if the exit code or signal is not `end`. */
 export function run(command: string, args: readonly string[], cwd: string, end: number | string = 0): Promise<string> {
   return new Promise((done, failed) => {
     const child = spawn(command, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'], timeout: hungMs })

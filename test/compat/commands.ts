@@ -1,4 +1,7 @@
-/** What people and scripts type: commands, flags and the choices of their values, read from the help of both builds. */
+/**
+ * Compatibility check of the CLI: compares commands, flags and allowed flag values in the help of a release and of this
+ * build.
+ */
 import { join } from 'node:path'
 import { expect, root } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
@@ -13,7 +16,6 @@ interface Help {
   readonly args: readonly string[]
 }
 
-/** Runs the part. */
 export async function commands(report: Report, builds: Builds): Promise<void> {
   const { released, current } = builds
   // Since 0.2.0, the first page of the help is a summary.
@@ -62,11 +64,11 @@ async function helps({ main }: Build, paths: readonly string[], isSummary: boole
   return paths.map((path, at) => parse(path, texts[at] ?? ''))
 }
 
-/** Undefined when there is no such command: then the help of the one above is printed. */
+/** Returns undefined if the command does not exist, in which case the CLI prints the help of the parent command. */
 function parse(path: string, out: string): Help | undefined {
   const usage = /^Usage: nitrostate(.*)$/m.exec(out)?.[1]?.trim() ?? ''
   if (!usage.startsWith(path)) return undefined
-  // behind the lists stand texts and examples, which begin at the left edge
+  // The lists are followed by prose and examples, which are not indented.
   const [above = ''] = out.split(/^(?:Examples|\S.*step by step):$/m)
   const lists = above.replace(/^Arguments:\n(?: .*\n)*/m, '')
   const flags = [...lists.matchAll(/^ {2}(?:(-\w), )?(--[\w-]+)( [<[][^>\]]+[>\]])?([^]*?)(?=^ {0,2}\S|^$)/gm)]

@@ -1,4 +1,7 @@
-/** Clients of one build at servers of the other, and `etcdctl`. */
+/**
+ * Checks wire compatibility between a release and this build: clients of each use servers of the other, and `etcdctl`
+ * uses servers of this build.
+ */
 import { join } from 'node:path'
 import { Cluster, expect } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
@@ -6,7 +9,6 @@ import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 import { compile, start } from './programs.ts'
 
-/** Runs the part. */
 export async function exchange(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('clients and servers of two releases')
   await compile(builds)
@@ -40,7 +42,7 @@ export async function exchange(report: Report, builds: Builds, directory: string
 const visit = (client: Build, server: Build, directory: string): Promise<string> =>
   at(server, directory, (address) => start(client, 'everything.ts', address))
 
-/** Does something at a new server, which is gone afterwards. */
+/** Starts a new server, calls `run` with its address, and stops the server. */
 async function at<T>({ main }: Build, directory: string, run: (address: string) => Promise<T>): Promise<T> {
   const cluster = await Cluster.make({ directory, founders: ['n1'] })
   try {

@@ -1,4 +1,7 @@
-/** The highest flag that each release knows. A new release gets its line here. */
+/**
+ * The highest flag (feature gate) that each release supports, for tests of upgrades and downgrades. Add a line for each
+ * new release.
+ */
 import { flagNumbers } from '../../base/index.ts'
 
 const lastFlags: Readonly<Record<string, number>> = {

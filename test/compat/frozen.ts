@@ -1,4 +1,7 @@
-/** Runs the frozen programs of `programs/0.2.0`, and compares what they print with both builds. */
+/**
+ * Compiles the frozen user programs in `programs/0.2.0`, runs them with a release and with this build, and compares
+ * their output.
+ */
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts, root } from '../e2e/harness/index.ts'
@@ -18,7 +21,7 @@ export interface Program {
 
 const compilations = new Map<Builds, Promise<unknown>>()
 
-/** Checks and translates the programs against both packages, once for each release. */
+/** Type-checks and compiles the programs against both packages, once for each release. */
 export function compile(builds: Builds): Promise<unknown> {
   const compilation = compilations.get(builds) ?? Promise.all([builds.released, builds.current].map(compileIn))
   compilations.set(builds, compilation)
@@ -32,7 +35,7 @@ async function compileIn({ project }: Build): Promise<void> {
   await run(process.execPath, [join(project, 'node_modules/typescript/lib/tsc.js'), '-p', copy], copy)
 }
 
-/** The path of a translated program. */
+/** The path of a compiled program. */
 export function scriptOf({ project }: Build, name: string): string {
   return join(project, 'frozen/out', `${name}.js`)
 }
@@ -62,7 +65,10 @@ export async function writeAndRead(program: Program, directory: string): Promise
   expectKnownLines('this build', await start(program, current, 'read', directory), program.name)
 }
 
-/** Checks each form in which members keep their data, with a program that has the modes `close`, `kill`, `read` and `restore`. */
+/**
+ * Checks every form in which members store their data. The program must have the modes `close`, `kill`, `read` and
+ * `restore`.
+ */
 export async function checkStoredForms(report: Report, program: Program, directory: string): Promise<void> {
   const { released } = program.builds
   const closed = join(directory, 'closed')
@@ -95,7 +101,7 @@ export function compareReadings(
   })
 }
 
-/** The release must print the known lines, and this build what the release printed. */
+/** The release must print the expected lines, and this build must print the same as the release. */
 export async function compareOutputs(
   { released, current }: Builds,
   name: string,

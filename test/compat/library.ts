@@ -1,4 +1,6 @@
-/** What programs import: exports, options, methods. */
+/**
+ * Compatibility check of the library API: every export, option and method of a release must still exist in this build.
+ */
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, root } from '../e2e/harness/index.ts'
@@ -14,7 +16,7 @@ interface Breakage {
   readonly reported: string
 }
 
-/** Changes to the packed releases, which show that the comparison notices what it should. */
+/** Breaking changes that are applied to copies of the packed releases, to test that the comparison detects them. */
 const breakages: Readonly<Record<string, readonly Breakage[]>> = {
   '0.1.0': [
     { file: 'src/node/options.d.ts', find: /readonly dataDir\?:.*\n/, reported: 'NodeOptions.dataDir: is gone' },
@@ -31,7 +33,7 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       find: /readonly drainMs\?:.*\n/,
       reported: 'createApp() options.drainMs: is gone',
     },
-    // An option of a type that has no name.
+    // An option of an anonymous type.
     { file: 'src/platform/service/api.d.ts', find: /readonly once\?:.*\n/, reported: 'run() options.once: is gone' },
     // An option of a type that is derived from another.
     {
@@ -83,7 +85,7 @@ export async function brokenLibrary(report: Report, { version, released }: Build
   }
 }
 
-/** The problems of the package in `path`, and a line that counts what was compared. */
+/** Returns the incompatibilities of the package in `path`, and a line that counts the compared items. */
 async function compare(released: Build, path: string, directory: string): Promise<readonly [string[], string]> {
   const script = join(root, 'test/compat/surface.mjs')
   const args = [script, released.project, copy(released, join(directory, 'released')), path]
@@ -91,7 +93,9 @@ async function compare(released: Build, path: string, directory: string): Promis
   return [lines.slice(0, -1), lines.at(-1) ?? '']
 }
 
-/** Copies a package out of node_modules: there the compiler takes packages of the same name and version for one. */
+/**
+ * Copies a package out of node_modules, where the compiler treats packages with the same name and version as identical.
+ */
 function copy({ project, path }: Build, folder: string): string {
   for (const name of ['package.json', 'dist']) cpSync(join(path, name), join(folder, name), { recursive: true })
   symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'))

@@ -1,10 +1,11 @@
 /**
- * The promises to users: a program written against a release works on this build, and what was stored with it opens whole.
+ * Checks backward compatibility: programs written against a release work on this build, and all data that the release
+ * stored can be read.
  *
  *   npm run compat -- [PART...] [--release VERSION] [--short] [--jobs N]
  *
- * Every part runs once for each packed release in the folder NITROSTATE_RELEASES. Name parts to run only those; an unknown
- * name prints the known ones. The packages are installed by npm, as users do it.
+ * Every part runs once for each packed release in the folder NITROSTATE_RELEASES. Name parts to run only those; an
+ * unknown name prints the known ones. The packages are installed with npm, as a user would install them.
  *
  *   --release VERSION  check against this release alone
  *   --short            run only the parts that are checked for every change, and those that are named
@@ -44,7 +45,7 @@ interface Part {
   readonly isShort?: boolean
 }
 
-/** They start in this order, so the longest comes first. */
+/** Parts start in this order, so the longest comes first. */
 const parts: Readonly<Record<string, Part>> = {
   servers: { run: servers },
   library: { run: library, isShort: true },

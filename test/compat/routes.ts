@@ -1,4 +1,7 @@
-/** The HTTP routes that came with 0.2.0: logins at a node, calls at an app and at the gateway, and the dashboard's port. */
+/**
+ * Compatibility check of the HTTP routes that exist since 0.2.0: logins at a node, calls at an app and at the gateway,
+ * and the dashboard's port.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, ServerProcess, expect, freePorts, until } from '../e2e/harness/index.ts'
@@ -44,13 +47,12 @@ const [cluster, listen] = process.argv.slice(2)
 await createApp({ name: 'hello', cluster: [cluster], listen }).handle({ greet: ({ name }) => ({ message: name }) }).run()
 `
 
-/** The status of an answer, and what programs can rely on in it: its type, the paths of its JSON, or the names of its metrics. */
+/** The status of a response, and the parts that programs can rely on: its content type, JSON paths or metric names. */
 interface Answer {
   readonly status: number
   readonly facts: readonly string[]
 }
 
-/** Runs the part. */
 export async function routes(report: Report, { released, current }: Builds, directory: string): Promise<void> {
   report.section('routes of logins, apps, the gateway and the dashboard')
   const [before, after] = await Promise.all([

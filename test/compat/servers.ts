@@ -1,4 +1,7 @@
-/** What servers answer: paths of HTTP and of gRPC, metrics with their labels; and with which exit codes and data commands end. */
+/**
+ * Compares servers of a release and of this build: HTTP and gRPC paths, metrics and their labels, and the exit codes
+ * and output of CLI commands.
+ */
 import { connect as http2 } from 'node:http2'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -13,7 +16,6 @@ interface Method {
   readonly http: readonly string[]
 }
 
-/** Runs the part. */
 export async function servers(report: Report, builds: Builds, directory: string): Promise<void> {
   const { released, current } = builds
   const later = Object.entries(laterSessions).filter(([since]) => isSince(since, builds))
@@ -74,7 +76,7 @@ async function start({ main }: Build, directory: string): Promise<Cluster> {
   return cluster
 }
 
-/** Exit code and data of a command; what differs from run to run is taken out. */
+/** Runs a command and returns its exit code and output, without the parts that vary between runs. */
 async function type(cluster: Cluster, line: string, input: string, main: string): Promise<string> {
   const { address } = cluster.at('n1')
   const words = line.split(' ')
@@ -89,7 +91,7 @@ async function type(cluster: Cluster, line: string, input: string, main: string)
   return `exit code ${code}\n${steady}`
 }
 
-/** The release's own table of methods; it is made without a node, since nothing of it is called. */
+/** Loads the release's table of etcd methods. No node is needed, since no handler is called. */
 async function methodsOf(builds: Builds): Promise<readonly Method[]> {
   const folder = join(builds.released.path, 'dist/src/gateway/etcd', isSince('0.2.0', builds) ? 'services' : '')
   const anything: unknown = new Proxy(() => {}, { get: () => anything, apply: () => anything })
@@ -101,7 +103,10 @@ async function methodsOf(builds: Builds): Promise<readonly Method[]> {
   return (await Promise.all(tables)).flat()
 }
 
-/** How a call with an empty message ends: `grpc-status`, or nothing when it goes on after its first answer, or waits for a lock. */
+/**
+ * Sends an empty message and resolves with the `grpc-status`. Resolves with undefined if the call stays open after its
+ * first response, or waits for a lock.
+ */
 function grpcStatus(origin: string, path: string): Promise<string | undefined> {
   return new Promise((done, failed) => {
     const session = http2(origin)

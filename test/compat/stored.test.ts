@@ -1,8 +1,10 @@
 /**
- * What the releases stored, packed here so that no clone needs the releases for it: this build reads the same as they did.
+ * Checks that this build reads data of earlier releases as they did. The data is checked in, so the test needs no
+ * packed release.
  *
- * For each archive, the programs ran with `die DIR` in a project that had the packed release, and DIR was packed with tar. The text beside
- * it is what they printed there with `read`, one after the other, from a copy of DIR.
+ * To make an archive, run the programs with `die DIR` in a project that has the packed release, and pack DIR with tar.
+ * The text file beside the archive is their output in that project when they run with `read`, one after the other, on a
+ * copy of DIR.
  */
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** What the release stored opens whole: directories, also of processes that were killed at work, backups, exports, documents. */
+/**
+ * Checks that this build reads all data of a release: data directories (also of processes that were killed while
+ * writing), backups, exports and documents.
+ */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, Load, Promises, expect, nitrostate, writeCounterProgram } from '../e2e/harness/index.ts'
@@ -7,7 +10,6 @@ import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
 import { compile } from './programs.ts'
 
-/** Runs the part. */
 export async function stored(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('what the release stored')
   const { released, current } = builds
@@ -40,7 +42,7 @@ function difference(before: string, after: string): string {
   return `it reads\n${is[at]}\ninstead of\n${was[at]}`
 }
 
-/** Three servers of the release under load are killed at once and go on as servers of this build. */
+/** Kills three servers of the release at once under load, and restarts them with this build. */
 async function cluster(report: Report, { released, current }: Builds, directory: string): Promise<void> {
   const founders = ['n1', 'n2', 'n3']
   const program = writeCounterProgram(`${directory}.mjs`)

@@ -1,9 +1,9 @@
 /**
- * Compares what two builds of the package export, as the compiler sees it: nothing that a program could use may be gone, no option may
- * have become necessary, no argument may be refused that was taken, no result may lack what it had.
+ * Compares the exports of two builds of the package, using the TypeScript compiler. It reports anything that was
+ * removed, options that became required, arguments that are no longer accepted, and results that lost a member.
  *
- * `node surface.mjs FOLDER OLD NEW`: FOLDER has the TypeScript compiler in its node_modules, OLD and NEW are folders of packages. Prints one
- * difference a line; the last line counts what was compared.
+ * `node surface.mjs FOLDER OLD NEW`: FOLDER has the TypeScript compiler in its node_modules, OLD and NEW are folders of
+ * packages. Prints one difference per line; the last line counts what was compared.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -14,8 +14,8 @@ const [folder, before, after] = process.argv.slice(2).map((path) => resolve(path
 const ts = createRequire(join(folder, 'package.json'))('typescript')
 
 /**
- * The declarations of each entry point, and what it has at run time: a class of which only the type is exported can't be made. What the
- * condition `browser` selects counts as an entry point of its own.
+ * Returns the declarations and the run-time exports of each entry point. Both matter, because a class that is exported
+ * only as a type cannot be instantiated. The `browser` condition counts as a separate entry point.
  */
 async function entries(root, isCompared = () => true) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -32,7 +32,7 @@ async function entries(root, isCompared = () => true) {
 }
 
 const old = await entries(before)
-// An entry point that the old build lacks has nothing to lose, and may need an optional peer.
+// Skip entry points that the old build lacks: they cannot break a program, and may need an optional peer.
 const current = await entries(after, (name) => old.has(name))
 const options = {
   module: ts.ModuleKind.NodeNext,
@@ -65,9 +65,10 @@ let compared = 0
 const found = (path, says) => [`${path}: ${says}`]
 
 /**
- * What a program loses when a value of type `is` stands where one of type `was` did. Results (`out`) must offer all they did; arguments
- * (`in`) must accept all they did. That one type is assignable to the other is not enough, because it stays so when an optional member or a
- * last parameter is removed. So the package's own types are compared member by member.
+ * Returns the breaking changes when type `is` replaces type `was`. Results (`out`) must offer everything that they
+ * offered before, and arguments (`in`) must accept everything that they accepted. Assignability is not enough, because
+ * it still holds when an optional member or a last parameter is removed. The package's own types are therefore compared
+ * member by member.
  */
 function losses(was, is, path, way) {
   if (was === is || isInside(was)) return []
@@ -102,8 +103,8 @@ const met = new Map()
 const underWay = new Set()
 
 /**
- * Compares a pair of types once. Types contain themselves, and generic ones do so with ever new arguments, so a pair of declarations is
- * taken for equal while it is being compared.
+ * Compares each pair of types only once. Types can be recursive, and generic ones can recurse with new arguments
+ * forever, so a pair of declarations is assumed to be equal while it is being compared.
  */
 function once(was, is, way, compare) {
   const pair = `${was.id} ${is.id} ${way}`
@@ -117,11 +118,17 @@ function once(was, is, way, compare) {
   return met.get(pair)
 }
 
-/** A class without a public name is no part of what is promised, wherever a public field leads to it; nor is a method that takes one. */
+/**
+ * A class that is not exported is not part of the public API, even if a public field leads to it. Nor is a method that
+ * takes one.
+ */
 const isInside = ({ symbol }) =>
   symbol !== undefined && (symbol.flags & ts.SymbolFlags.Class) !== 0 && !offered.has(symbol)
 
-/** Where a type is written, a class and its instances apart. Mapped types and types without a place go by their number. */
+/**
+ * Identifies a type by its declaration, distinguishing a class from its instances. Mapped types and types without a
+ * declaration use their id.
+ */
 function placeOf({ id, symbol, objectFlags }) {
   const [declaration] = symbol?.declarations ?? []
   if (declaration === undefined || objectFlags & ts.ObjectFlags.Mapped) return id
@@ -132,13 +139,16 @@ function partLosses(was, is, path, way) {
   if (was.isUnion() || is.isUnion()) return unionLosses(was, is, path, way)
   if (was.isIntersection() || is.isIntersection() || (was.flags & objectFlag && is.flags & objectFlag))
     return objectLosses(was, is, path, way)
-  // a result may take further values of a kind: codes of errors, the length of a list, the newest version of a protocol
+  // A result may gain new literal values: error codes, the length of a list, the newest protocol version.
   const alike = was.flags & is.flags
   if (way === 'out' && alike & (StringLiteral | NumberLiteral)) return []
   return found(path, `${checker.typeToString(is)} where ${checker.typeToString(was)} stood`)
 }
 
-/** Whether a type tells by a word that it is another kind than all of these. Programs meet it only once they make one. */
+/**
+ * Whether a type is a new variant: its discriminant differs from those of all `others`. Programs only see it once they
+ * create one.
+ */
 const isFurther = (one, others) =>
   [...properties(one)].some(([name, property]) => {
     const word = checker.getTypeOfSymbol(property)
@@ -171,7 +181,7 @@ const isHidden = (property) =>
     (ts.ModifierFlags.Private | ts.ModifierFlags.Protected)) !==
     0
 const isOptional = ({ flags }) => (flags & ts.SymbolFlags.Optional) !== 0
-/** What a type offers, by name; well-known symbols have one that ends with a number of this run. */
+/** The properties of a type, by name. The names of well-known symbols end with a number that varies between runs. */
 const properties = (type) =>
   new Map(
     (type.flags & objectFlag || type.isUnionOrIntersection() ? checker.getPropertiesOfType(type) : [])
@@ -180,8 +190,8 @@ const properties = (type) =>
   )
 
 /**
- * Types of which the library gives programs values, by their places. Programs need not make those themselves, so they may get new members
- * although they are taken as arguments, too.
+ * Types whose values the library passes to programs, keyed by declaration. Programs need not construct these values, so
+ * the types may gain members even if they are also used as arguments.
  */
 const given = new Set()
 const walked = new Set()
@@ -259,7 +269,7 @@ function signatureLosses(was, is, path, way) {
   return [...lost, ...losses(was.getReturnType(), is.getReturnType(), call, way)]
 }
 
-/** Exported symbols of a module by name, behind their aliases. */
+/** Exported symbols of a module by name, with aliases resolved. */
 function exported(path) {
   const file = program.getSourceFile(path)
   const all = checker.getExportsOfModule(checker.getSymbolAtLocation(file))
@@ -292,7 +302,9 @@ for (const [name, entry] of old) {
   }
 }
 
-/** Whether programs make or read values of a type is not known, so all that it names must be there. */
+/**
+ * We do not know whether programs construct or read values of an exported type, so all its members must still exist.
+ */
 function typeLosses(symbol, same, place) {
   const [was, is] = [symbol, same].map((one) => checker.getDeclaredTypeOfSymbol(one))
   const has = properties(is)

@@ -1,12 +1,12 @@
 /**
- * Command lines that scripts of users contain, in the order in which they are typed at a new server. What they print and how they end is
- * compared between the release and this build; so everything here must come out the same in every run.
+ * Typical command lines of users' scripts, in the order in which they run against a new server. Their output and exit
+ * codes are compared between a release and this build, so every line must be deterministic.
  */
 
-/** A line without `nitrostate`, and what stands on standard input. */
+/** A command line without `nitrostate`, and its standard input. */
 export type TypedLine = readonly [line: string, input?: string]
 
-/** Lines by what they are about. */
+/** Command lines by topic. */
 export const sessions: Readonly<Record<string, readonly TypedLine[]>> = {
   keys: [
     ['put a one'],

@@ -1,4 +1,4 @@
-/** The client in a real browser, at a real server. Needs Debian's `chromium`. */
+/** Tests the client in a real browser against a real server. Needs Debian's `chromium`. */
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { WebSocket } from 'ws'

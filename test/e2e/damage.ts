@@ -1,8 +1,8 @@
 /**
- * Damage to every file of a node, checked against real processes. The table in `damage/table.ts` says what must come of it.
+ * Damages each file of a real server's data directory, and checks the outcome against the table in `damage/table.ts`.
  *
- * Lanes run side by side; name some to run only those: log, witness, state. A second word picks targets by a part of their
- * name.
+ * The cases run in parallel lanes, each with its own cluster. Name lanes to run only those: log, witness, state. A
+ * second argument selects the targets whose name contains it.
  */
 import { join } from 'node:path'
 import { main } from './harness/index.ts'
@@ -18,7 +18,7 @@ type Run = (lane: Lane, one: Case, victim: string) => Promise<string>
 interface Plan {
   readonly cases: readonly Case[]
   readonly run: Run
-  /** Who is damaged in the case of this number. */
+  /** The member to damage in the case with this index. */
   readonly victim: (at: number) => string
   /** Prepares the lane. */
   readonly before?: (lane: Lane) => Promise<void>
@@ -37,7 +37,7 @@ const plans: Readonly<Record<string, readonly Plan[]>> = {
   ],
 }
 
-/** n3 becomes a member that joined: its log begins with a snapshot, so it can't rebuild its state alone. */
+/** Replaces n3 with a newly joined member. Its log begins with a snapshot, so it cannot rebuild its state alone. */
 async function makeJoined(lane: Lane): Promise<void> {
   await lane.cluster.server('n3').stop()
   await lane.replace('n3')
@@ -53,7 +53,7 @@ async function runLane(scene: Scene, name: string, part: string): Promise<void> 
       for (const [at, one] of chosen.entries()) {
         const title = `${one.target}, ${one.damage}: ${one.outcome}, because ${one.because}`
         const passed = await report.check(title, () => run(lane, one, victim(at)))
-        // What a failed case leaves behind says nothing about the next one.
+        // A failed case leaves the cluster in an unknown state, which would make later results meaningless.
         if (!passed) return report.note(`lane ${name} ends here`)
       }
     }

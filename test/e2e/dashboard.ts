@@ -1,9 +1,9 @@
 /**
- * The dashboard in Chromium, on real servers.
+ * Tests the dashboard in Chromium against real servers.
  *
- * `--only PART`, which can be repeated, runs some of the parts; a wrong name lists them. `--short` is a run for every change, with fewer
- * keys and services. Without `chromium` on the PATH nothing is tested, which is a failure if CI is set. SHOTS names a folder for
- * screenshots of every page that is audited.
+ * `--only PART`, which can be repeated, selects parts; an unknown name lists them. `--short` is the quick run for every
+ * change, with fewer keys and services. Without `chromium` on the PATH nothing is tested, which is a failure if CI is
+ * set. SHOTS names a folder for screenshots of every audited page.
  */
 import { access } from './dashboard/access.ts'
 import { checks } from './dashboard/checks.ts'
@@ -41,6 +41,6 @@ await runOnStage({
   rough,
   revoked,
   returning,
-  // Last, as it leaves much behind.
+  // Last, because it leaves a lot of data behind.
   crowd,
 })

@@ -1,14 +1,14 @@
 /**
- * A stranger's day with the packed package, in empty folders. Its commands and programs are taken from the installed
- * manual, and what they print is compared with what the manual shows; `day/places.ts` has all that differs. It ends
- * with what each step took the machine, and how many lines a person typed or pasted. Needs chromium, etcdctl, curl,
- * openssl, and npm's registry.
+ * Follows the manual as a new user would on their first day, with the packed package and in empty folders. Commands and
+ * programs are taken from the installed manual, and their output is compared with the manual's; `day/places.ts` lists
+ * all substitutions. At the end it prints how long each step took, and how many lines the user typed or pasted. Needs
+ * chromium, etcdctl, curl, openssl, and npm's registry.
  *
  * Parts: dev, document, money, settings, kill, replace, restore, upgrade. Name some to run only those.
  *
- * NODES names the Node binaries that each have a day, with colons between them. Default: the one that runs this.
- * NITROSTATE_RELEASES names the folder with the packed release to upgrade from. With KEEP set, the folders stay, and in
- * each a transcript. SHELF names the `shelf` among them, to use what is installed there.
+ * NODES lists the Node binaries to test, separated by colons. Default: the one that runs this script.
+ * NITROSTATE_RELEASES names the folder with the packed release to upgrade from. With KEEP set, the folders are kept,
+ * each with a transcript. Set SHELF to the `shelf` folder of such a run to reuse the packages installed there.
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

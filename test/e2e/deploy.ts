@@ -1,9 +1,9 @@
 /**
- * The files of docs/deploy, as far as they can be tried without systemd as process 1, Docker and Kubernetes. Needs systemd's tools,
- * Python, strace, openssl, kubectl and Prometheus, and npm's registry or cache.
+ * Tests the deployment files in docs/deploy, as far as that is possible without Docker, Kubernetes, or systemd as
+ * process 1. Needs systemd's tools, Python, strace, openssl, kubectl and Prometheus, and npm's registry or cache.
  *
- * `--only PART`, which can be repeated, runs some of the parts; a wrong name lists them. KUBECTL names the programs that render the pods,
- * with colons between them. Default: kubectl.
+ * `--only PART`, which can be repeated, selects parts; an unknown name lists them. KUBECTL lists the programs that
+ * render the pods, separated by colons. Default: kubectl.
  */
 import { scriptArgs } from '../../bench/harness/usage.ts'
 import { alerts } from './deploy/alerts.ts'
@@ -29,7 +29,7 @@ if (unknown !== undefined) {
 await main('deploy', async ({ report, directory }) => {
   const image = await Image.layOut(directory)
   const chosen = Object.entries(parts).flatMap(([name, run]) => (only.includes(name) ? [run] : []))
-  // It takes as long as all others together.
+  // This part takes as long as all others together, so it runs in the background.
   const last = chosen.includes(kubernetes) ? aside((checks) => kubernetes(checks, image)) : undefined
   for (const run of chosen) if (run !== kubernetes) await run(report, image)
   await last?.(report)

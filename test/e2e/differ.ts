@@ -1,8 +1,8 @@
 /**
- * The same random requests to etcd and to a server of ours: each answer must be the same, and so must all events at the end.
- * What is found is made as small as possible. Needs Debian's `etcd-server`.
+ * Differential test: sends the same random requests to etcd and to a NitroState server. Every response must match, and
+ * so must all events at the end. A failing sequence is shrunk to a minimal one. Needs Debian's `etcd-server`.
  *
- * `--runs`: so many times up to 25 requests, by default 300. `--seed`: those of an earlier run.
+ * `--runs`: the number of sequences, each of up to 25 requests; by default 300. `--seed`: repeats an earlier run.
  */
 import { parseArgs } from 'node:util'
 import fc from 'fast-check'
@@ -21,7 +21,7 @@ await main('differ', async ({ report, directory, only }) => {
   expect(numRuns >= 1 && Number.isInteger(seed), `--runs ${values.runs} --seed ${values.seed}`)
   const pair = await Pair.start(directory)
   let asked = 0
-  /** Fails at the first request that is not answered alike. */
+  /** Fails at the first request whose responses differ. */
   const compare = async (requests: readonly Request[]): Promise<void> => {
     const began = await pair.begin()
     for (const one of requests) {

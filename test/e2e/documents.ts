@@ -1,6 +1,6 @@
 /**
- * Documents of real processes: devices that sleep, fifty of them that write while servers and devices are killed, and where devices keep
- * their documents. Needs Debian's `chromium`.
+ * Tests documents with real processes: devices that are offline for long, fifty devices that write while servers and
+ * devices are killed, browser tabs, and storage on devices. Needs Debian's `chromium`.
  *
  * Parts: sleepers, crowd, browser, storage. Name some to run only those.
  */

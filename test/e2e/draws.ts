@@ -1,6 +1,6 @@
 /**
- * Draws on three and five real servers, checked in Node and in a browser. Needs Debian's `chromium`, and for the
- * beacons of drand NITROSTATE_TEST_DATA.
+ * Tests draws (the random beacon) on three and five real servers, and verifies them in Node and in a browser. Needs
+ * Debian's `chromium`, and NITROSTATE_TEST_DATA for the beacons of drand.
  *
  * Parts: three, beacons, cheat, five, closed. Name some to run only those.
  */

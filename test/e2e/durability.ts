@@ -1,8 +1,8 @@
 /**
- * A server under strace: no vote, no append response and no answer to a client may leave it before what they promise is on its
- * disk. Then two builds that lie about their syncs, which the same check must find out.
+ * Runs a server under strace, and checks that it sends no vote, append response or client response before the data that
+ * it acknowledges is on disk. The same check must then catch two builds whose syncs are broken on purpose.
  *
- * `--puts`: single puts while the traced server follows, and again while it leads; by default 150.
+ * `--puts`: the number of single puts while the traced server follows, and again while it leads; by default 150.
  */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { expect, main } from './harness/index.ts'
 const elections = 6
 /** More than a segment of the log holds. */
 const largePuts = 40
-/** Rules that a server without syncs breaks for certain, whatever it is asked. */
+/** Rules that a server without syncs violates under any workload. */
 const found: readonly Rule[] = ['append response', 'vote response', 'vote request', 'commit', 'client answer']
 
 await main('durability', async ({ report, directory, only }) => {

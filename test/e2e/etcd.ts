@@ -1,6 +1,6 @@
 /**
- * Clients of etcd on a cluster of ours, all as they are: `etcdctl`, Patroni and `python3-etcd3` of Debian and the npm package `etcd3`; then
- * while the leader dies.
+ * Runs unmodified etcd clients against a NitroState cluster, also while the leader is killed: Debian's `etcdctl`,
+ * Patroni and `python3-etcd3`, and the npm package `etcd3`.
  *
  * Parts: etcdctl, operators, etcd3, python, patroni, users, crowd, failover, start. Name some to run only those.
  */

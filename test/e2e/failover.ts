@@ -1,8 +1,8 @@
 /**
- * Three server processes whose leader is killed again and again, while clients write without a pause. Nothing acknowledged
- * may be lost, and nothing may happen twice. It measures how soon there is a new leader.
+ * Repeatedly kills the leader of three server processes while clients write continuously. No acknowledged write may be
+ * lost, and none may be applied twice. Measures the time until there is a new leader.
  *
- * `--seconds` and `--kills`: it goes on until both are reached; by default 120 and 40.
+ * `--seconds` and `--kills`: the test runs until both are reached; by default 120 and 40.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

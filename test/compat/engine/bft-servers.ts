@@ -1,4 +1,7 @@
-/** BFT servers of the release are killed under load, and go on side by side with servers of this build. */
+/**
+ * Compatibility check of a mixed BFT cluster: servers of a release are killed under load, then restarted together with
+ * servers of this build.
+ */
 import { join } from 'node:path'
 import { Cluster, Load, Promises, expect, nitrostate, until, writeCounterProgram } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
@@ -9,7 +12,6 @@ const members = [...founders, 'n5']
 const writes = 40
 const timeoutMs = 60_000
 
-/** Runs the part. */
 export async function bftServers(report: Report, { released, current }: Builds, directory: string): Promise<void> {
   report.section('BFT servers of both builds')
   const key = join(directory, 'operator.key')
@@ -86,7 +88,7 @@ async function ready(cluster: Cluster, names: readonly string[]): Promise<void> 
   expect(!hasEnded(), () => `a server has ended:\n${why()}`)
 }
 
-/** A member that misreads its votes contradicts them, or sends them with signatures that do not fit. */
+/** A member that misreads its stored votes would contradict them, or send them with invalid signatures. */
 async function expectNoLiar(cluster: Cluster, names: readonly string[]): Promise<void> {
   for (const name of names) {
     const { evidence } = await (await cluster.only(name)).admin.status()

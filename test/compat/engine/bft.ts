@@ -1,4 +1,4 @@
-/** What four BFT members of the release stored: their state, logs and votes, and a backup. */
+/** Checks that this build reads the state, logs, votes and backup that four BFT members of a release have stored. */
 import { readFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../../e2e/harness/index.ts'
@@ -11,7 +11,6 @@ import { compareVotes } from './votes.ts'
 const members = ['n1', 'n2', 'n3', 'n4']
 const attemptsMax = 5
 
-/** Runs the part. */
 export async function bft(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('a BFT cluster')
   const program = await prepare(builds, 'engine/bft', members.length)
@@ -31,7 +30,10 @@ export async function bft(report: Report, builds: Builds, directory: string): Pr
   )
 }
 
-/** A write to the log that an earlier block has planned can take the last one along. Then the release writes anew. */
+/**
+ * Kills the release while its last write is only in the vote logs. A log write that was scheduled for an earlier block
+ * can include that write too, in which case the run is repeated.
+ */
 async function killBeforeLogging(program: Program, directory: string): Promise<void> {
   const hasLastWrite = (folder: string): boolean =>
     readdirSync(folder).some((file) => readFileSync(join(folder, file)).includes('the last write'))

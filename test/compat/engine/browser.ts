@@ -1,4 +1,7 @@
-/** Documents that a page of the release kept in IndexedDB, opened by a page of this build in the same profile and origin. */
+/**
+ * Checks that a web page of this build opens the documents that a page of a release stored in IndexedDB. Both use the
+ * same browser profile and origin.
+ */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -13,7 +16,7 @@ import { browserFlags } from '../../e2e/pages/browser.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compareReadings, compile, scriptOf } from '../frozen.ts'
 
-/** What stays the same between visits. */
+/** Settings that stay the same between visits. */
 interface Site {
   readonly executablePath: string
   readonly pagePort: number
@@ -25,7 +28,6 @@ type Step = (name: string) => Promise<unknown>
 
 const html = '<!doctype html><meta charset="utf-8"><script type="module" src="/page.js"></script>'
 
-/** Runs the part. */
 export async function browser(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('documents in IndexedDB')
   const executablePath = spawnSync('sh', ['-c', 'command -v chromium'], { encoding: 'utf8' }).stdout.trim()

@@ -1,4 +1,4 @@
-/** The folders in which devices of the release kept documents, with changes that they had not sent. */
+/** Checks that this build opens the document folders of devices that ran a release, including their unsent changes. */
 import { join } from 'node:path'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Builds } from '../builds.ts'
@@ -7,7 +7,6 @@ import { prepare, readWithBoth, start, writeAndRead } from '../frozen.ts'
 const kinds = { device: "a device's folder", mesh: 'the folders of a mesh' }
 const endings = { close: 'after the program was closed', kill: 'after the program was killed' }
 
-/** Runs the part. */
 export async function devices(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('documents on devices')
   for (const [name, kind] of Object.entries(kinds)) {

@@ -1,4 +1,7 @@
-/** What editors with y-websocket stored through a gateway of the release, opened through a gateway of this build. */
+/**
+ * Checks that this build's Yjs gateway opens the documents that y-websocket editors stored through the gateway of a
+ * release.
+ */
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
 import { WebsocketProvider } from 'y-websocket'
@@ -17,7 +20,6 @@ interface Gateway {
 
 const names = ['notes/folded', 'notes/unfolded'] as const
 
-/** Runs the part. */
 export async function editors(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('Yjs editors')
   const ports = await freePorts(2)
@@ -28,7 +30,10 @@ export async function editors(report: Report, builds: Builds, directory: string)
   })
 }
 
-/** A gateway folds a document when its last editor leaves. The editors of the other document are there until it is killed. */
+/**
+ * A gateway folds (compacts) a document when its last editor leaves. One document stays unfolded, because its editors
+ * remain connected until the gateway is killed.
+ */
 async function write(gateway: Gateway): Promise<void> {
   const { store } = gateway
   for (const name of names) {
@@ -66,7 +71,10 @@ async function type(writer: WebsocketProvider, reader: WebsocketProvider, words:
   await until(`the other editor gets "${words}"`, () => textOf(reader).endsWith(words))
 }
 
-/** Runs a server and a gateway of one build for some work. The gateway is then killed, so that it folds nothing more. */
+/**
+ * Runs a server and a gateway of one build until the callback finishes. The gateway is then killed, so that it folds
+ * nothing more.
+ */
 async function withGateway<T>(
   { main }: Build,
   directory: string,
@@ -79,7 +87,7 @@ async function withGateway<T>(
   const open = async (name: string): Promise<WebsocketProvider> => {
     const provider = new WebsocketProvider(`ws://${address}`, name, new Doc(), {
       WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
-      // Otherwise the editors of this process would tell each other, without the gateway.
+      // Otherwise the editors in this process would sync directly, bypassing the gateway.
       disableBc: true,
     })
     providers.push(provider)

@@ -1,8 +1,9 @@
 /**
- * The stored votes of BFT members, as each build reads them at its start.
+ * Checks that a release and this build read the same records from the vote logs of BFT members.
  *
- * No public interface shows them, and a cluster of honest members goes on although all of them have forgotten or misread their
- * votes. Such a member may later contradict itself. So this check calls the reader inside each package.
+ * No public interface exposes the votes, and a cluster of honest members keeps working even if all of them have lost or
+ * misread theirs. Such a member may later contradict itself. This check therefore calls the internal reader of each
+ * package.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

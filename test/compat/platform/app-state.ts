@@ -1,4 +1,7 @@
-/** Streams, records, settings, secrets and answers to repeated calls that an app of the release stored. */
+/**
+ * Checks that this build reads the streams, records, settings, secrets and idempotency results that an app of a release
+ * has stored.
+ */
 import { createRequire } from 'node:module'
 import type { Report } from '../../e2e/harness/index.ts'
 import { findPostgres, startPostgres } from '../../e2e/streams/postgres.ts'

@@ -1,4 +1,7 @@
-/** Apps are upgraded one at a time, so apps of the release and of this build must find and call each other. */
+/**
+ * Checks that apps of a release and of this build can discover and call each other, since apps are upgraded one at a
+ * time.
+ */
 import { join } from 'node:path'
 import { Cluster, ServerProcess, expect, freePorts } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
@@ -6,7 +9,6 @@ import { run } from '../builds.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectKnownLines, scriptOf } from '../frozen.ts'
 
-/** Runs the part. */
 export async function calls(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('calls and broadcasts between apps')
   await compile(builds)

@@ -1,4 +1,4 @@
-/** The runner of this build takes over the directory and the live services of the release's runner. */
+/** Checks that this build's runner takes over the data directory and the running services of a release's runner. */
 import { readFileSync, realpathSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -24,7 +24,6 @@ interface Scene {
 
 const services = ['greeter', 'mailer', 'site']
 
-/** Runs the part. */
 export async function runner(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section("a runner's directory with live services")
   await compile(builds)
@@ -76,7 +75,7 @@ async function runServices(stage: RunStage, { released, current }: Builds): Prom
   await cluster.server('n1').kill()
   cluster.main = current.main
   await cluster.startWhole(['n1'])
-  // A single service ends when the cluster is away for long, so it is deployed after the restart.
+  // A `--single` service stops when the cluster is unavailable for long, so it is deployed after the restart.
   await deploy('mailer', '--kind worker --single')
   return old
 }
@@ -149,7 +148,7 @@ async function startAgain({ report, stage, current, call }: Scene): Promise<void
 
   await report.check('killed instances start again from the stored code, with variables and secret', async () => {
     const [folder, token] = [await call('folder'), await fencingToken()]
-    // The process that holds the lock of the single service is spared, so that nobody has to wait for its lease to end.
+    // Spare the process that holds the lock of the `--single` service, to avoid waiting for its lease to expire.
     for (const { pid, group, name } of stage.processes()) if (name !== 'mailer' || pid !== group) signal(pid, 'SIGKILL')
     await until('all are restarted', async () => (await stage.reports()).every(({ restarts }) => restarts > 0))
     for (const name of services) await stage.ready(name)
@@ -175,7 +174,7 @@ async function instancesOf(stage: RunStage): Promise<string[]> {
   )
 }
 
-/** These columns of the rows that a command prints. Later builds may add others. */
+/** Returns only the given columns of a command's output, since later builds may add others. */
 async function rowsOf(stage: RunStage, command: string, columns: readonly string[]): Promise<string[]> {
   const rows = (await stage.ok(`${command} -o jsonl`)).split('\n').map((line) => JSON.parse(line))
   return rows.map((row) => columns.map((column) => String(row[column])).join(' '))

@@ -1,4 +1,7 @@
-/** Identities, invites, tokens and devices that an encrypted cluster of the release has issued. */
+/**
+ * Checks that this build accepts the identities, invites, tokens and devices that an encrypted cluster of a release has
+ * issued.
+ */
 import { cpSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { ownerOf } from '../../../src/index.ts'
@@ -11,7 +14,6 @@ import { expectNoRepair } from '../stored.ts'
 
 const members = ['n1', 'n2']
 
-/** Runs the part. */
 export async function trust(report: Report, builds: Builds, directory: string): Promise<void> {
   report.section('identities, invites and logins')
   const { released, current } = builds

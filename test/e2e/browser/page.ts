@@ -1,10 +1,10 @@
-/** What the page runs in the browser: as users write it, with the package as they get it. */
+/** The page script of the `browser` scenario. It uses the built package as a user's page would. */
 import { connect } from 'nitrostate'
 
 declare const location: { readonly search: string; reload(): void }
 declare const sessionStorage: { getItem(name: string): string | null; setItem(name: string, value: string): void }
 
-/** What the page found out. */
+/** The results that the page reports to the test. */
 export interface Findings {
   readonly seen?: string | undefined
   readonly token?: number
@@ -35,7 +35,7 @@ async function everything(): Promise<Findings> {
   return { seen, token, leader, due }
 }
 
-/** Logs in by an invite, then again after a reload, when there is none. */
+/** Logs in with an invite, then again without it after a reload. */
 async function device(): Promise<Findings | undefined> {
   const before = sessionStorage.getItem('writes')
   const invite = before === null ? (asked.get('invite') ?? undefined) : undefined

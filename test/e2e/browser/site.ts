@@ -1,4 +1,4 @@
-/** A web server for one page, with all that a bundler makes of it, and what the page reports. */
+/** A web server for browser tests. It serves one bundled page, and receives the results that the page reports. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { basename, join } from 'node:path'
@@ -8,7 +8,9 @@ import { root, until } from '../harness/index.ts'
 import { open } from '../pages/browser.ts'
 import type { Findings } from './page.ts'
 
-/** Bundles a page as users do: the built package, with nothing said about it. Resolves with scripts by name. */
+/**
+ * Bundles a page with the built package and no special configuration, as users do. Resolves with the scripts by name.
+ */
 export async function bundled(page: string): Promise<ReadonlyMap<string, string>> {
   const { outputFiles } = await build({
     entryPoints: [join(root, page)],
@@ -57,7 +59,7 @@ export class Site {
     return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}`
   }
 
-  /** Opens the page, and resolves with what it found out. */
+  /** Opens the page, and resolves with the results that it reports. */
   async visit(asked: Readonly<Record<string, string>>, directory: string): Promise<Findings> {
     this.found = undefined
     const end = open(`${this.origin}/?${new URLSearchParams(asked).toString()}`, directory)

@@ -1,9 +1,9 @@
-/** The files of a stopped node, and ways to damage them. */
+/** Locates and corrupts files in the data directory of a stopped node, for the `damage` scenario. */
 import { readFileSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 
-/** What may be damaged. */
+/** The kinds of file that can be damaged. */
 export type Target =
   | 'log segment'
   | 'witness'
@@ -16,7 +16,7 @@ export type Target =
   | 'state MANIFEST'
   | 'half-received snapshot'
 
-/** How. `used` counts up to the last byte that is not zero: a log segment is zeroed ahead of its use. */
+/** The kinds of damage. `used` means up to the last non-zero byte, because log segments are zero-filled in advance. */
 export type Damage =
   | 'flip first byte'
   | 'flip middle byte'
@@ -79,7 +79,7 @@ function largest(directory: string, pattern: RegExp): string {
   return path
 }
 
-/** Damages a file; resolves with what was done in words. */
+/** Damages a file, and returns a description of the damage. */
 export function damageFile(path: string, damage: Damage): string {
   if (damage === 'remove') {
     rmSync(path)
@@ -93,7 +93,7 @@ export function damageFile(path: string, damage: Damage): string {
   return flipByte(path, offset(path, size, damage))
 }
 
-/** Inverts one byte of a file, and says so in words. */
+/** Inverts one byte of a file, and returns a description of the damage. */
 export function flipByte(path: string, at: number): string {
   const bytes = readFileSync(path)
   bytes.writeUInt8(bytes.readUInt8(at) ^ 0xff, at)
@@ -101,7 +101,7 @@ export function flipByte(path: string, at: number): string {
   return `byte ${at} of ${bytes.length} flipped`
 }
 
-/** The place of the byte that a damage flips. */
+/** The offset of the byte to flip. */
 export function offset(path: string, size: number, damage: Damage): number {
   switch (damage) {
     case 'flip first byte':

@@ -1,17 +1,19 @@
-/** One cluster of three in which one case after the other is run; after each it is whole again. */
+/**
+ * A lane of the `damage` scenario: a three-member cluster on which cases run in sequence. Each case leaves it healthy.
+ */
 import { randomBytes } from 'node:crypto'
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { Cluster, Promises, expect, nitrostate, sleep } from '../harness/index.ts'
 
-/** Names in every lane. */
+/** The member names, which are the same in every lane. */
 export const names = ['n1', 'n2', 'n3'] as const
-/** Enough for several files of values. */
+/** Enough to fill several value files. */
 const bigValues = 96
 const bigBytes = 48 * 1024
 const smallBytes = 60
 
-/** A cluster with data, and what it promised. */
+/** A cluster with data, and a record of the writes that it acknowledged. */
 export class Lane {
   readonly cluster: Cluster
   readonly promises = new Promises()
@@ -34,7 +36,7 @@ export class Lane {
     this.cluster = cluster
   }
 
-  /** Writes some small keys, over several flushes: what each of them brings is short enough for LevelDB's own tables. */
+  /** Writes small keys over several flushes. Each flush is small enough to be stored in LevelDB's own tables. */
   async write(client: Client, count: number): Promise<void> {
     const round = this.round++
     for (let at = 0; at < count; at++) {
@@ -43,12 +45,12 @@ export class Lane {
     }
   }
 
-  /** The other two. */
+  /** The two members other than `victim`. */
   others(victim: string): [string, string] {
     return names.filter((name) => name !== victim) as [string, string]
   }
 
-  /** Starts a node again: LevelDB makes a table of its log when it is opened, and what is written later is in a new one. */
+  /** Restarts a node. On opening, LevelDB turns its log into a table, and later writes go to a new log. */
   async restart(victim: string): Promise<void> {
     const { cluster } = this
     await cluster.server(victim).stop()
@@ -68,7 +70,9 @@ export class Lane {
     await cluster.voter(victim, others)
   }
 
-  /** Compares everything that every node serves with what was promised, at both consistencies, and the hashes. */
+  /**
+   * Compares each node's keys with the acknowledged writes, at both consistency levels, and compares the state hashes.
+   */
   async verifyAll(): Promise<void> {
     const { cluster, promises } = this
     await cluster.whole(names)
@@ -78,8 +82,8 @@ export class Lane {
   }
 
   /**
-   * Reads from one node's own state, again and again until stopped: it may be old or refuse, but no value may be wrong.
-   * Resolves with how many records were read.
+   * Reads one node's local state in a loop. Reads may be stale or fail, but must never return a wrong value. `stop`
+   * resolves with the number of records read.
    */
   readAlong(name: string): { stop(): Promise<number> } {
     const stopping = new AbortController()

@@ -1,6 +1,7 @@
 /**
- * Damage to a table of LevelDB. A table also holds replaced versions of records, which nobody reads, and their places depend on when the
- * node has flushed. A node can only notice a flipped byte that changes what LevelDB returns.
+ * Corrupts a LevelDB table so that the node can detect it. A table also holds overwritten versions of records, which
+ * are never read, at offsets that depend on when the node flushed. A node only notices a flipped byte that changes what
+ * LevelDB returns.
  */
 import { execFile } from 'node:child_process'
 import { cpSync, mkdtempSync, rmSync, statSync } from 'node:fs'
@@ -17,7 +18,7 @@ const printDigest = `
   const db = new (require('classic-level').ClassicLevel)(process.argv[1], { keyEncoding: 'hex', valueEncoding: 'hex' })
   db.iterator().all().then((records) => console.log(require('node:crypto').hash('sha256', JSON.stringify(records))))`
 
-/** As `damageFile`, but a flip moves on from its place until it hits a byte that is in use. */
+/** Like `damageFile`, but advances the offset of a flip until it hits a byte that is in use. */
 export async function damageTable(path: string, damage: Damage): Promise<string> {
   if (damage === 'remove' || damage === 'truncate') return damageFile(path, damage)
   const intact = await digestOfRecords(path)
@@ -29,7 +30,10 @@ export async function damageTable(path: string, damage: Damage): Promise<string>
   throw new Failed(`no flipped byte of ${path} changes a record`)
 }
 
-/** Reads a copy of the table's database, in another process, since LevelDB may end it. Empty if the reading fails. */
+/**
+ * Hashes the records of a copy of the table's database. Uses a child process, since LevelDB may crash. Empty if reading
+ * fails.
+ */
 async function digestOfRecords(table: string, flippedAt?: number): Promise<string> {
   const copy = mkdtempSync(join(tmpdir(), 'nitrostate-table-'))
   try {

@@ -1,6 +1,6 @@
 /**
- * Damage to log, witness or identity, at the worst moment: the healthy node that is up lacks acknowledged writes, and only
- * the damaged node's vote stands between it and leadership.
+ * Tests damage to a node's log, witness (hard-state file) or identity at the worst moment: the only other running node
+ * lacks acknowledged writes, and would become leader if the damaged node voted for it.
  */
 import { expect } from '../harness/index.ts'
 import { damageFile, pathOf, usedBytes } from './files.ts'
@@ -9,7 +9,7 @@ import type { Case } from './table.ts'
 
 const watchMs = 10_000
 
-/** Runs one case against `victim` and leaves the lane whole. */
+/** Runs one case against `victim` and leaves the cluster healthy. */
 export async function runPromiseCase(lane: Lane, { target, damage, outcome }: Case, victim: string): Promise<string> {
   const { cluster } = lane
   const [away, stale] = lane.others(victim)

@@ -1,20 +1,20 @@
-/** Damage to the state: repaired in place, and the node is the member that it was. */
+/** Tests damage to a node's state database: the node must repair it in place and keep its membership. */
 import { expect } from '../harness/index.ts'
 import { damageFile, databases, pathOf } from './files.ts'
 import type { Lane } from './lane.ts'
 import { damageTable } from './level-table.ts'
 import type { Case, Outcome } from './table.ts'
 
-/** Starts after the damage; LevelDB may end the process on a damaged table, once. */
+/** How many starts the node may need. LevelDB may crash the process once on a damaged table. */
 const startsMax = 2
 
-/** Runs one case against `victim` and leaves the lane whole. */
+/** Runs one case against `victim` and leaves the cluster healthy. */
 export async function runStateCase(lane: Lane, { target, damage, outcome }: Case, victim: string): Promise<string> {
   const { cluster } = lane
   const before = await cluster.status(victim)
   await lane.restart(victim)
   const client = await cluster.client()
-  // LevelDB drops a damaged block of its log, 32 KiB: of a shorter one nothing would be left that could be wrong.
+  // LevelDB drops a whole damaged 32 KiB block of its log, so the log must be longer for any records to remain.
   await lane.write(client, target === 'state .log' ? 500 : 30)
   await client.close()
   await cluster.server(victim).stop()
@@ -51,7 +51,7 @@ function outcomeOf(lane: Lane, victim: string): Outcome {
   return stderr.includes('rebuilding the state from the log') ? 'rebuilt' : 'replayed'
 }
 
-/** Makes the node need a snapshot and ends it in the middle of receiving one. */
+/** Makes the node need a snapshot, and kills it while it receives one. */
 async function dieWhileReceiving(lane: Lane, victim: string): Promise<void> {
   const { cluster } = lane
   const { dataDir } = cluster.at(victim)
@@ -60,6 +60,6 @@ async function dieWhileReceiving(lane: Lane, victim: string): Promise<void> {
   const exit = await cluster.server(victim).end()
   expect(exit.signal === 'SIGKILL', () => `${JSON.stringify(exit)}\n${cluster.server(victim).tail()}`)
   const found = databases(dataDir)
-  // More than one has been begun if the sender changed meanwhile.
+  // Several transfers have begun if the sender changed meanwhile.
   expect(found.length > 1, `databases: ${found.join(', ')}`)
 }

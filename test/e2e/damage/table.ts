@@ -1,18 +1,18 @@
 /**
- * What every damage must lead to, and why.
+ * The expected outcome of each kind of damage to a node's files, with the reason.
  *
- *  replaced  the node ends with LogDamaged or IdentityLost: a vote or an acknowledged write may be gone. Replaced by command.
- *  fetched   the node says that its state is damaged, gets it from a peer in place, and goes on voting
- *  rebuilt   the node says that its state is damaged and makes a new one from its log, which holds everything
- *  replayed  the node comes up with an older but intact state, and its log brings it up to date
- *  harmless  nothing that anybody needs was damaged
+ *  replaced  the node exits with LogDamaged or IdentityLost, as a vote or an acknowledged write may be lost; it is replaced by command
+ *  fetched   the node reports damaged state, fetches the state from a peer in place, and keeps voting
+ *  rebuilt   the node reports damaged state and rebuilds it from its log, which is complete
+ *  replayed  the node starts with an older but intact state, and replays its log
+ *  harmless  the damaged bytes were not needed
  */
 import type { Damage, Target } from './files.ts'
 
-/** What becomes of the node. */
+/** How the node recovers. */
 export type Outcome = 'replaced' | 'fetched' | 'rebuilt' | 'replayed' | 'harmless'
 
-/** One row: the damage and what must come of it. */
+/** One row: the damage and its expected outcome. */
 export interface Case {
   readonly target: Target
   readonly damage: Damage
@@ -25,7 +25,10 @@ const rows = (
   list: readonly (readonly [damage: Damage, outcome: Outcome, because: string])[],
 ): readonly Case[] => list.map(([damage, outcome, because]) => ({ target, damage, outcome, because }))
 
-/** Damage to what a node has promised: these run with one healthy node down, so that the damaged one would decide. */
+/**
+ * Damage to log, witness and identity. These cases run with one healthy node down, so that the damaged node has the
+ * deciding vote.
+ */
 export const promiseCases: readonly Case[] = [
   ...rows('log segment', [
     ['flip first byte', 'replaced', 'a named segment always has a valid header'],
@@ -60,7 +63,7 @@ const noDatabase = 'LevelDB does not open what is left, and it never makes a new
 const noValue = 'a start reads every value and compares it with its checksum'
 const noTable = 'tables are checked record by record when the state is scanned'
 
-/** Damage to the state of a node whose log begins with a snapshot: only a peer has what is lost. */
+/** Damage to the state of a node whose log begins with a snapshot, so that only a peer has the lost data. */
 export const stateCases: readonly Case[] = [
   ...rows('state pointer', [
     ['flip first byte', 'fetched', 'the pointer has a checksum'],
@@ -112,7 +115,7 @@ export const stateCases: readonly Case[] = [
   ]),
 ]
 
-/** The same to a node whose log was never compacted: it needs nobody. */
+/** Damage to the state of a node whose log was never compacted, so that it needs no peer. */
 export const ownLogCases: readonly Case[] = rows('state .ldb', [
   ['flip middle byte', 'rebuilt', 'the log holds everything since the founding'],
   ['remove', 'rebuilt', 'the same'],

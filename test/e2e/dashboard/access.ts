@@ -1,4 +1,4 @@
-/** The page Access, for root on an encrypted cluster. */
+/** Tests the dashboard's Access page, logged in as root on an encrypted cluster. */
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, button, expectText, fillIn, hostile, link, openAs, paste, tabTo } from './acting.ts'

@@ -1,4 +1,7 @@
-/** What a person does on the pages Data and Access. */
+/**
+ * User actions that the tests of the dashboard's Data and Access pages share, such as filling in dialogs and logging
+ * in.
+ */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Locator } from 'playwright-core'
@@ -7,7 +10,7 @@ import type { Site } from './sites.ts'
 import type { Stage } from './stage.ts'
 import type { Tab } from './tab.ts'
 
-/** Text that would run if it became HTML. */
+/** Text that would run a script if it were rendered as HTML. */
 export const hostile = '<img src=x onerror=alert(1)>'
 
 export const button = (within: Pick<Locator, 'getByRole'>, name: string | RegExp): Locator =>
@@ -32,7 +35,7 @@ export async function fillIn(
   return dialog
 }
 
-/** The same; then confirms, and waits until the dialog has gone. */
+/** Like `fillIn`, then confirms and waits for the dialog to close. */
 export async function act(
   tab: Tab,
   opener: string | Locator,
@@ -61,7 +64,7 @@ export async function expectText(tab: Tab): Promise<void> {
   tab.expectQuiet()
 }
 
-/** Presses Tab until this has the focus, and then Enter. */
+/** Presses Tab until `target` has the focus, and then presses `key`. */
 export async function tabTo({ page }: Tab, target: Locator, key = 'Enter'): Promise<void> {
   await target.waitFor()
   const focused = target.and(page.locator(':focus'))
@@ -72,7 +75,7 @@ export async function tabTo({ page }: Tab, target: Locator, key = 'Enter'): Prom
   await page.keyboard.press(key)
 }
 
-/** Opens a place of a dashboard with permissions in force, and logs in by an invite. */
+/** Opens a route of a dashboard with authentication enabled, and logs in with an invite. */
 export async function openAs(stage: Stage, site: Site, invite: string, hash: string): Promise<Tab> {
   const tab = await stage.open(site, hash)
   await button(tab.page, 'Invite').click()
@@ -82,7 +85,7 @@ export async function openAs(stage: Stage, site: Site, invite: string, hash: str
   return tab
 }
 
-/** A key, a document and a lock with this prefix. */
+/** Creates a key, a document and a lock with this prefix. */
 export async function furnish({ client: { store, sync } }: Site, prefix: string): Promise<void> {
   await store.put(`${prefix}/price`, `the price of ${prefix}`)
   await using doc = await store.doc(`${prefix}/plan`)

@@ -1,4 +1,4 @@
-/** The checks of the other parts find what they look for, in a page that has every fault. */
+/** Tests the page audits that the dashboard tests rely on: they must find every fault in a deliberately faulty page. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

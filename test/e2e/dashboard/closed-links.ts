@@ -1,4 +1,7 @@
-/** Links that the gateway passes on, with TLS on both sides and permissions in force. */
+/**
+ * Tests the connections that the gateway proxies from dashboard pages to members, with TLS on both sides and
+ * authentication enabled.
+ */
 import { X509Certificate } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -58,7 +61,8 @@ export async function closedLinks(report: Report, stage: Stage): Promise<void> {
   await report.check("wrong passwords delay the page's address, not the gateway's", async () => {
     const content = await enter(decodeInvite(invite), nodeCertificates)
     const gateway = new Identity(content, { certificates: nodeCertificates, wallMs: Date.now })
-    // All pages of one machine have one address, so the test asks for links as the gateway does.
+    // All pages on one machine share an IP address, so the test opens links as the gateway does, naming the page's
+    // address.
     const logIn = (from: string, password: string): Promise<string> => {
       const endpoints = [`wss://${client.endpoint}/v1/link?from=${from}`]
       const options = { endpoints, encryption: gateway.encryption, user: 'linda', password }

@@ -1,4 +1,4 @@
-/** All four pages with 1,000 services and 100,000 keys, and the page Data under a flood of writes. */
+/** Tests all four dashboard pages with 1,000 services and 100,000 keys, and the Data page under a flood of writes. */
 import { memory, reactions } from '../../../bench/budgets/limits.ts'
 import type { Store } from '../../../src/api/index.ts'
 import { put } from '../../../src/client/index.ts'
@@ -55,7 +55,7 @@ async function fill({ client: { store, auth } }: Site, keys: number, services: n
   )
 }
 
-/** What the page's scripts hold, buffers included. */
+/** The memory that the page's scripts use, including buffers. */
 async function heapMb({ page }: Tab): Promise<number> {
   const session = await page.context().newCDPSession(page)
   await session.send('HeapProfiler.collectGarbage')

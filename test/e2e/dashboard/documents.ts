@@ -1,4 +1,4 @@
-/** A document that two pages and a program change. */
+/** Tests the dashboard's document view while two pages and a program edit the same document. */
 import { isDeepStrictEqual } from 'node:util'
 import type { WebSocketRoute } from 'playwright-core'
 import { expect, until } from '../harness/index.ts'
@@ -70,7 +70,10 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
   })
 }
 
-/** The script has less code and shorter names than the library that other tests run, so each kind of value goes through it once. */
+/**
+ * The dashboard's bundle is tree-shaken and minified, unlike the library in other tests, so each kind of value is
+ * tested in it once.
+ */
 async function madeAgain(report: Report, stage: Stage): Promise<void> {
   const site = await stage.dev()
   await using plan = await site.client.store.doc('plans/all')
@@ -96,7 +99,8 @@ async function madeAgain(report: Report, stage: Stage): Promise<void> {
     if (isCut) return socket.close()
     const server = socket.connectToServer()
     sockets.push(server)
-    // Left to itself, Playwright passes on what the page sent before it heard of the cut, to a real socket that is closing by then.
+    // By default, Playwright forwards messages that the page sent before it saw the disconnect, to a real socket that
+    // is already closing.
     socket.onMessage((message) => {
       if (!isCut) server.send(message)
     })

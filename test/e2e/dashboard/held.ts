@@ -1,4 +1,4 @@
-/** Locks, leases and watches on the page Data. */
+/** Tests the views of locks, leases and watches on the dashboard's Data page. */
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { act, button, expectText, hostile } from './acting.ts'

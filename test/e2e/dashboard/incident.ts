@@ -1,4 +1,7 @@
-/** What goes wrong is told in sentences, and the pages open while there is no majority. */
+/**
+ * Tests that the dashboard explains failures in plain sentences, and that its pages open while the cluster has no
+ * majority.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'

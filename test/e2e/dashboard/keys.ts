@@ -1,4 +1,4 @@
-/** Keys on the page Data. */
+/** Tests browsing and editing keys on the dashboard's Data page. */
 import { readFileSync } from 'node:fs'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, measured, until } from '../harness/index.ts'
@@ -59,7 +59,7 @@ async function changes(report: Report, site: Site, tab: Tab, isShort: boolean): 
     await tab.shows(`Somebody else has changed this key, at revision ${revision}`)
     await tab.shows(/− green\s+\+ theirs/)
     if (!isShort) await tab.audit('a change in between')
-    // As if the page had not heard of the change yet.
+    // Submit as if the page had not received the change yet.
     await page.evaluate("document.querySelector('.detail form').requestSubmit()")
     await button(page, `Go on, to replace revision ${revision}`).waitFor()
     expect((await stored(site, 'config/mode')) === 'theirs', 'their change was overwritten')

@@ -1,4 +1,7 @@
-/** Who may do little is offered little: a user who may read only `shop/`, and everybody at a read-only dashboard. */
+/**
+ * Tests that the dashboard offers only permitted actions: to a user who may only read `shop/`, and to all users of a
+ * read-only dashboard.
+ */
 import { bytesOf, wantedKey } from '../../../src/platform/runner/codec.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
@@ -10,7 +13,7 @@ import type { Tab } from './tab.ts'
 /** Buttons that change nothing in the cluster. */
 const harmless = /^(?:Copy|Text|Bytes|JSON|Revision \d+|Older|Queue|Ask|Show more)\b/
 
-/** Goes to each place, and expects what it is to show, no error, no button that writes, and nothing that is `hidden`. */
+/** Visits each route, and expects its text, no error, no button that writes, and nothing that matches `hidden`. */
 async function visit(tab: Tab, places: Readonly<Record<string, string | RegExp>>, hidden?: RegExp): Promise<void> {
   const main = tab.page.locator('main')
   for (const [hash, wanted] of Object.entries(places)) {

@@ -1,4 +1,7 @@
-/** Links that the gateway passes on, in a cluster that is open to all. Clients of Node play the pages, but for the foreign one. */
+/**
+ * Tests the connections that the gateway proxies from dashboard pages to members, without authentication. Node clients
+ * stand in for the pages, except for the cross-origin page.
+ */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -50,7 +53,7 @@ const urlOf = ({ address }: Port, member?: string): string =>
 
 const pageAt = (port: Port, member?: string): Promise<Client> => connect({ endpoints: [urlOf(port, member)] })
 
-/** One attempt at a link, which is not read until it is started. */
+/** Opens a link without retrying. Nothing is read from it until the session is started. */
 async function linkTo(port: Port, member?: string): Promise<Session> {
   return connectSession(
     await transport.dial(urlOf(port, member), dialing),

@@ -1,4 +1,4 @@
-/** The ways into a dashboard whose cluster has permissions in force, and out of it. */
+/** Tests logging in to and out of the dashboard when authentication is enabled. */
 import { join } from 'node:path'
 import { allowCalls } from '../../../src/platform/service/codec.ts'
 import { startIssuer } from '../../support/issuer.ts'

@@ -1,4 +1,4 @@
-/** Data and Access while writes have stopped. */
+/** Tests the dashboard's Data and Access pages while the cluster has no majority and cannot write. */
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { furnish } from './acting.ts'

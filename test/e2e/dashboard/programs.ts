@@ -5,7 +5,7 @@ export const markup = '<img src=x onerror=alert(1)>'
 
 const manifest = (name: string): string => JSON.stringify({ name, type: 'module', main: 'main.js' })
 
-/** As the template's, with a schema by hand. `GREETING` tells its releases apart. */
+/** Like the template's service, with a hand-written schema. `GREETING` distinguishes its releases. */
 export const helloworld = {
   'package.json': manifest('helloworld'),
   'main.js': `
@@ -24,7 +24,7 @@ export const helloworld = {
     }).run()`,
 }
 
-/** A worker that runs until the file `BROKEN` exists, and from then on ends at each start. */
+/** A worker that runs until the file `BROKEN` exists, and from then on exits at each start. */
 export const mailer = {
   'package.json': manifest('mailer'),
   'main.js': `

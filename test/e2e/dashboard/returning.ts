@@ -1,4 +1,7 @@
-/** A page whose gateway goes away and comes back, as at an upgrade, or when permissions are put in force. */
+/**
+ * Tests that a dashboard page reconnects when its gateway restarts, as happens during an upgrade or when authentication
+ * is enabled.
+ */
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Daemon } from '../run/daemon.ts'
@@ -25,7 +28,7 @@ export async function returning(report: Report, stage: Stage): Promise<void> {
     await gateway.kill()
     await tab.shows('No member answers this page')
     await until('the page has tried often', () => tab.problems.length >= 40, { timeoutMs: 60_000 })
-    // One for each of its four links, which may all be under way before the first has failed.
+    // One for each of the page's four links, which may all be connecting before the first has failed.
     expect(sockets <= 4, `it opened ${sockets}`)
     gateway = await start()
     await tab.shows(/^(?=[^]*leader)(?![^]*(?:No member answers|does not answer|last heard))/)

@@ -1,4 +1,4 @@
-/** Junk where the page expects order, and processes that die under it. */
+/** Tests that the dashboard copes with malformed data, crashing processes, and users who lose access during an edit. */
 import { silentLogger } from '../../../base/index.ts'
 import * as keys from '../../../src/platform/runner/codec.ts'
 import { servicesPrefix } from '../../../src/platform/service/codec.ts'
@@ -15,7 +15,7 @@ import type { Tab } from './tab.ts'
 const names = ['n1', 'n2', 'n3']
 /** The list of services. Before the search, the same names are those of namespaces. */
 const listed = /Search[^]*junk5[^]*vast/
-/** What the browser says of a gateway that is away or refuses. */
+/** The browser's console messages when the gateway is down or refuses a request. */
 const unreached = /^console: (?:WebSocket connection|Failed to load resource)/
 
 export async function rough(report: Report, stage: Stage): Promise<void> {
@@ -65,7 +65,7 @@ export async function revoked(report: Report, stage: Stage): Promise<void> {
   }
 }
 
-/** Goes to a place, and fails if the page breaks there. */
+/** Visits a route, and fails if the page crashes there. */
 async function visit(tab: Tab, hash: string, wanted: string | RegExp): Promise<void> {
   await tab.go(hash)
   await tab.page.evaluate('new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))')

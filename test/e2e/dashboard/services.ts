@@ -1,4 +1,7 @@
-/** The page Services: trying an endpoint, changing a service, and a namespace that is full. */
+/**
+ * Tests the dashboard's Services page: calling an endpoint, changing a service, and listing a namespace with many
+ * services.
+ */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/platform/runner/codec.ts'

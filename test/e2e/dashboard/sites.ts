@@ -1,4 +1,4 @@
-/** Clusters with a dashboard. Every port is a free one of 127.0.0.1. */
+/** Starts the clusters and gateways that the dashboard tests use, on free ports of 127.0.0.1. */
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { ownerOf } from '../../../src/index.ts'
@@ -7,15 +7,15 @@ import { Daemon } from '../run/daemon.ts'
 import { RunStage } from '../run/stage.ts'
 
 export interface Site {
-  /** Of the dashboard: `http://127.0.0.1:PORT`. */
+  /** The dashboard's URL: `http://127.0.0.1:PORT`. */
   readonly url: string
-  /** Of the gateway's port for calls. */
+  /** The URL of the gateway's port for calls. */
   readonly servicesUrl: string
-  /** Only that of `Stage.servers` has started its servers itself, and can kill them. */
+  /** Can kill servers only in a site from `Fixture.servers`, where it has started them itself. */
   readonly cluster: Cluster
-  /** With all rights. */
+  /** A client with all permissions. */
   readonly client: Client
-  /** The command line with all rights (`commands.ok('put a b')`), folders of code, runners. */
+  /** Runs the CLI with all permissions (`commands.ok('put a b')`), writes folders of code, and starts runners. */
   readonly commands: RunStage
   close(): Promise<void>
 }
@@ -59,7 +59,10 @@ export async function startServers(directory: string, gatewayArgs: readonly stri
   return gatewayOn(commands, gatewayArgs)
 }
 
-/** Starts one more gateway for a cluster that is open to all; `['--dashboard-read-only']`. It ends with the commands. */
+/**
+ * Starts another gateway for a cluster without authentication, with `args` such as `['--dashboard-read-only']`. It
+ * stops when `commands` is closed.
+ */
 export async function gatewayOn(commands: RunStage, args: readonly string[]): Promise<Site> {
   const [services = 0, dashboard = 0] = await freePorts(2)
   const line = `gateway http --listen 127.0.0.1:${services} --dashboard-listen 127.0.0.1:${dashboard} --exit-with-parent`
@@ -94,7 +97,7 @@ async function siteOf(
     commands,
     async close() {
       await serving.stop()
-      // Without a majority nothing can be tidied up in the cluster, and nothing needs to be.
+      // Cleaning up in the cluster fails without a majority, which does no harm.
       await client.close()
       await commands.close().catch(() => undefined)
       await cluster.close()

@@ -1,4 +1,4 @@
-/** What the dashboard adds to a page's loading, and to the package. */
+/** Checks the size of the dashboard's bundle, and the files that it adds to the package. */
 import { execFile } from 'node:child_process'
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
   // Packing takes seconds.
   if (stage.isShort) return
   await report.check('the package has the bundle and its licenses, and no other build of the pages', async () => {
-    // Without its scripts, packing does not build anew what other tests run.
+    // `--ignore-scripts` keeps npm from rebuilding `dist` while other tests run from it.
     const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
       cwd: root,
     })

@@ -1,4 +1,4 @@
-/** Where the parts of the dashboard's tests play: one browser, and clusters that are started when a part first asks for them. */
+/** The shared fixture of the dashboard tests: one browser, and clusters that start when a part first needs them. */
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { chromium } from 'playwright-core'
@@ -11,7 +11,7 @@ import { Tab } from './tab.ts'
 
 export type Part = (report: Report, stage: Stage) => Promise<void>
 
-/** The browser knows no name and no address but these, so whatever it wants to reach by itself stays unreached. */
+/** The browser resolves only localhost and 127.0.0.1, so its background requests reach no other host. */
 export const browserFlags = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1',
   ...['--no-proxy-server', '--no-pings', '--disable-gpu', '--enable-precise-memory-info'],
@@ -19,11 +19,11 @@ export const browserFlags = [
 
 export class Stage {
   readonly directory: string
-  /** Asks for the form that runs for every change. */
+  /** Whether `--short` was given. */
   readonly isShort: boolean
   private readonly browser: Browser
   private readonly shared = new Map<string, Promise<Site>>()
-  /** What ends with the part that runs. */
+  /** Resources to close when the current part ends. */
   private readonly ofPart: { close(): Promise<void> }[] = []
 
   constructor(browser: Browser, directory: string, isShort: boolean) {
@@ -32,12 +32,14 @@ export class Stage {
     this.isShort = isShort
   }
 
-  /** A `dev` cluster, open to all. Parts share it, so each keeps to names of its own and leaves it whole. */
+  /** A `dev` cluster without authentication. Parts share it, so each must use its own names and leave it healthy. */
   dev(): Promise<Site> {
     return this.once('dev', startDev)
   }
 
-  /** One `server --services --tls on`, with permissions in force. Its client and commands are root's. Parts share it. */
+  /**
+   * One `server --services --tls on` with authentication enabled. Its client and commands run as root. Parts share it.
+   */
   closed(): Promise<Site> {
     return this.once('closed', startClosed)
   }
@@ -49,7 +51,10 @@ export class Stage {
     return site
   }
 
-  /** Opens `hash` (`#/data`) as a person of its own, who shares no login and no storage with others. It ends with the part. */
+  /**
+   * Opens `hash` (`#/data`) in a new browser context, which shares no login or storage. The tab is closed when the part
+   * ends.
+   */
   async open(site: Pick<Site, 'url'>, hash = ''): Promise<Tab> {
     const tab = await Tab.open(this.browser, site.url)
     this.ofPart.push(tab)
@@ -74,7 +79,10 @@ export class Stage {
   }
 }
 
-/** Runs the parts that the command line chose. One that throws is a failed check, and the next one runs. */
+/**
+ * Runs the parts selected on the command line. A part that throws counts as a failed check, and the next part still
+ * runs.
+ */
 export async function runOnStage(parts: Readonly<Record<string, Part>>): Promise<void> {
   const { chosen, isShort } = chosenParts('dashboard', parts)
   const executablePath = onPath('chromium')

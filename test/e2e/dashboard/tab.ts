@@ -1,8 +1,8 @@
 /**
- * A page in the browser, and what goes wrong in it.
+ * Drives a browser tab for the dashboard tests, collects its errors, and audits its accessibility and layout.
  *
- * Code for the page is given as text, because this compiler knows no DOM. `page.waitForFunction` breaks the page's policy: wait for a
- * locator, or with `until`.
+ * Code for the page is passed as text, because the tests are compiled without DOM types. `page.waitForFunction`
+ * violates the page's content security policy, so wait for a locator or use `until`.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ const violations = `axe.run({ preload: false, resultTypes: ['violations'], rules
   .then(({ violations }) => violations.map(({ id, nodes }) =>
     'axe ' + id + ', ' + nodes.length + ' times: ' + nodes[0].html.slice(0, 160) + ' ' + nodes[0].failureSummary))`
 
-/** Names what sticks out furthest, if the page is wider than its window. */
+/** A script that names the element that overflows furthest, if the page is wider than its window. */
 const sideways = `(() => {
   const { scrollWidth, clientWidth } = document.documentElement
   if (scrollWidth <= clientWidth) return []
@@ -31,7 +31,10 @@ const sideways = `(() => {
 
 export class Tab {
   readonly page: Page
-  /** Errors on the console, uncaught errors, violations of the policy, dialogs, and requests to anybody but the dashboard. */
+  /**
+   * Console errors, uncaught errors, violations of the content security policy, dialogs, and requests that do not go to
+   * the dashboard.
+   */
   readonly problems: string[] = []
 
   static async open(browser: Browser, url: string): Promise<Tab> {
@@ -53,7 +56,7 @@ export class Tab {
       if (message.type() === 'error') this.problems.push(`console: ${message.text()}`)
     })
     page.on('dialog', (dialog) => {
-      // Asking before unsaved work is lost is no problem.
+      // A prompt about unsaved changes is expected.
       if (dialog.type() !== 'beforeunload') this.problems.push(`dialog: ${dialog.message()}`)
       void dialog.accept()
     })
@@ -64,7 +67,7 @@ export class Tab {
     await this.page.evaluate(`void (location.hash = ${JSON.stringify(hash)})`)
   }
 
-  /** What a person can read. */
+  /** The visible text of the page. */
   text(): Promise<string> {
     return this.page.locator('body').innerText()
   }
@@ -88,7 +91,10 @@ export class Tab {
     expect(found.length === 0, () => found.join('\n'))
   }
 
-  /** What axe finds and whether the page scrolls sideways, light and dark, at 360 px and, if asked for, wide as well. */
+  /**
+   * Returns axe violations and horizontal overflow, in light and dark mode, at 360 px and, with `alsoWide`, at desktop
+   * width.
+   */
   async faults(name: string, alsoWide = false): Promise<readonly string[]> {
     const { page } = this
     const shots = process.env['SHOTS']
@@ -109,7 +115,7 @@ export class Tab {
     return found
   }
 
-  /** Fails if the page as it stands has {@link faults}, or has had {@link problems}. */
+  /** Fails if the page currently has {@link faults}, or has had {@link problems}. */
   async audit(name: string, alsoWide = false): Promise<void> {
     const faults = await this.faults(name, alsoWide)
     expect(faults.length === 0, () => faults.join('\n'))

@@ -1,4 +1,7 @@
-/** An encrypted cluster on three machines, and those who are let in. */
+/**
+ * Follows the manual to set up an encrypted cluster on three machines and to invite users and a service, for the `day`
+ * scenario.
+ */
 import { execFileSync } from 'node:child_process'
 import type { Day } from './day.ts'
 import type { Line } from './manual.ts'
@@ -8,15 +11,15 @@ import { pasted, reworded, withFlags, type Command, type Terminal } from './term
 /** A machine with a server. */
 export interface Server {
   readonly terminal: Terminal
-  /** What starts it. */
+  /** The command line that starts the server. */
   readonly line: Line
   command: Command
 }
 
 export interface Company {
-  /** By the names of the members. */
+  /** Keyed by member name. */
   readonly servers: Map<string, Server>
-  /** Where the first member's owner types. */
+  /** The terminal of the first member's owner. */
   readonly owner: Terminal
   readonly ada: Terminal
   readonly admin: Terminal
@@ -24,9 +27,9 @@ export interface Company {
   readonly billing: Terminal
   /** How many services were run. */
   services: number
-  /** Checks of what was stored during the day. Each must hold after every trouble. */
+  /** Checks of the data stored so far. Each must pass after every failure and recovery. */
   readonly kept: (() => Promise<unknown>)[]
-  /** Such checks that need all hosts. */
+  /** Like `kept`, for checks that need all hosts to be running. */
   readonly whenWhole: (() => Promise<unknown>)[]
 }
 
@@ -57,7 +60,7 @@ async function machines(day: Day, owner: Terminal): Promise<Map<string, Server>>
   return servers
 }
 
-/** In place of one that an authority of the web has issued. */
+/** Makes a self-signed certificate, in place of one from a public certificate authority. */
 function makeCertificate(cwd: string): void {
   const key = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout tls.key'
   const name = '-subj /CN=localhost -addext subjectAltName=DNS:localhost'
@@ -69,7 +72,7 @@ export async function startServer(day: Day, name: string, host: string, line: Li
   return { terminal, line, command: terminal.start(line) }
 }
 
-/** Waits until their logs say that they serve. */
+/** Waits until each server logs that it is ready. */
 export async function isReady(servers: Iterable<Pick<Server, 'command'>>): Promise<void> {
   for (const { command } of servers) await command.prints(/"msg":"ready"/)
 }
@@ -121,5 +124,5 @@ async function service(day: Day, { owner, billing, kept }: Company): Promise<voi
   kept.push(start)
 }
 
-/** How the quickstart runs a program. */
+/** The command line with which the quickstart runs a program. */
 export const nodeLine = (day: Day): Line => day.read('docs/coding/quickstart.md#A client').line('node hello.js')

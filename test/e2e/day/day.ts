@@ -1,4 +1,7 @@
-/** One day on one release of Node: its machines, its manual, and what each step took. */
+/**
+ * One run of the `day` scenario on one Node version. It provides terminals and the installed manual, and measures each
+ * step.
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -8,7 +11,7 @@ import { Section } from './manual.ts'
 import type { Places, Variables } from './places.ts'
 import { Terminal, type Desk } from './terminal.ts'
 
-/** What a step took the machine, and a person. */
+/** The cost of a step: its duration, and the lines that the user typed. */
 export interface Effort {
   readonly step: string
   readonly ms: number
@@ -17,7 +20,7 @@ export interface Effort {
 
 export interface Setting {
   readonly report: Report
-  /** Has the packed package, and all that was installed from it. */
+  /** The folder with the packed package and everything installed from it. */
   readonly shelf: string
   /** An empty folder. */
   readonly directory: string
@@ -26,7 +29,7 @@ export interface Setting {
   readonly places: Places
 }
 
-/** Later steps build on earlier ones, so a chapter ends at its first failure. */
+/** Aborts a chapter at its first failed step, since later steps build on earlier ones. */
 export class Stumbled extends Error {}
 
 export class Day implements Desk {
@@ -60,7 +63,7 @@ export class Day implements Desk {
     this.lines++
   }
 
-  /** Runs checks of the day's own, side by side. Their lines are none that a person needs. */
+  /** Runs the test's own checks in parallel. Their commands do not count as lines that the user typed. */
   async verify(...checks: readonly (() => Promise<unknown>)[]): Promise<void> {
     const { lines } = this
     await Promise.all(checks.map((check) => check()))
@@ -97,7 +100,7 @@ export class Day implements Desk {
     return terminal
   }
 
-  /** The same with the project of the quickstart in its home. */
+  /** Like `machine`, with the quickstart's project in the home folder. */
   laptop(name: string, variables: Variables = {}): Terminal {
     const terminal = this.machine(name, variables)
     for (const file of ['node_modules', 'package.json']) {
@@ -113,7 +116,7 @@ export class Day implements Desk {
     return [dirname(this.node), ...installed, ...usual].join(delimiter)
   }
 
-  /** Checks and measures a step. Throws `Stumbled` if it fails. */
+  /** Checks and measures a step. Throws `StepFailed` if it fails. */
   async step<T>(step: string, run: () => Promise<T>): Promise<T> {
     const [startedMs, lines] = [performance.now(), this.lines]
     const results: T[] = []
@@ -122,7 +125,10 @@ export class Day implements Desk {
     return results[0] as T
   }
 
-  /** Services outlive their servers. They are known by their folders, which lie in the data directories of this day. */
+  /**
+   * Kills this run's services, which outlive their servers. They are recognised by their folders, which are inside this
+   * run's data directories.
+   */
   endServices(): void {
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
       try {
@@ -130,12 +136,12 @@ export class Day implements Desk {
         if (folder.startsWith(`${this.directory}/`) && folder.includes('/services/'))
           process.kill(Number(pid), 'SIGKILL')
       } catch {
-        // It has ended, or is somebody else's.
+        // The process has exited, or belongs to another user.
       }
     }
   }
 
-  /** Runs steps that belong together, and ends all that they have started. */
+  /** Runs a group of related steps, then stops all processes that they started. */
   async chapter(run: () => Promise<void>): Promise<void> {
     try {
       await run()

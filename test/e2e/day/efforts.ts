@@ -1,7 +1,7 @@
-/** The table at the end. */
+/** Formats the summary table of the `day` scenario. */
 import type { Effort } from './day.ts'
 
-/** A row for each step: the lines that a person typed, and the seconds of the machine on each release of Node. */
+/** One row per step: the lines that the user typed, and the seconds that it took on each Node version. */
 export function effortTable(days: ReadonlyMap<string, readonly Effort[]>): string[] {
   const all = [...days.values()].flat()
   const steps = [...new Map(all.map((effort) => [effort.step, effort.lines]))]

@@ -1,4 +1,7 @@
-/** The packed package, installed as the manual says: in a project, and as a command on servers. */
+/**
+ * Packs the package and installs it as the manual describes, in a project and as a global command, for the `day`
+ * scenario.
+ */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -6,14 +9,14 @@ import { root } from '../harness/index.ts'
 import type { Day } from './day.ts'
 import { Section } from './manual.ts'
 
-/** Packs the build as it is, because other scenarios may be running from it. */
+/** Packs without rebuilding, because other scenarios may be running from the build. */
 export function pack(shelf: string): void {
   execFileSync('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', shelf], { cwd: root })
 }
 
-/** Fills the shelf. `release` is the packed file of an earlier release. */
+/** Installs the packages into `day.shelf`. `release` is the archive of an earlier release. */
 export function install(day: Day, release: string | undefined): Promise<void> {
-  // Nothing is installed yet, so these lines are those of the clone.
+  // Nothing is installed yet, so these lines come from the checkout's manual.
   const quickstart = new Section(root, 'docs/coding/quickstart.md#Quickstart')
   const globally = new Section(root, 'docs/deploy/README.md#Deploying').line('npm install -g')
   const into = (prefix: string): Record<string, string> => ({ npm_config_prefix: join(day.shelf, prefix) })

@@ -1,17 +1,20 @@
-/** The manual as it is installed: the lines, outputs and programs that stand under its headings. */
+/**
+ * Extracts commands, expected output and programs from sections of the installed manual, so that the `day` scenario can
+ * run them.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 
-/** Something to type, and where it stands. */
+/** A command or program, and the section of the manual that it comes from. */
 export interface Line {
   readonly text: string
   readonly from: string
-  /** What the manual shows as its output. */
+  /** The output that the manual shows. */
   readonly shown?: string
 }
 
-/** What stands under one heading, up to the next one. */
+/** The text under one heading, up to the next heading. */
 export class Section {
   private readonly from: string
   private readonly blocks: readonly { readonly language: string; readonly code: string }[]
@@ -21,7 +24,7 @@ export class Section {
   constructor(installed: string, place: string) {
     const [page = '', heading] = place.split('#')
     const fenced = /^```(\w*)\n(.*?)^```$/gms
-    // A comment in a block looks like a heading.
+    // Indent comments in code blocks, which would otherwise be taken for headings.
     const text = readFileSync(join(installed, page), 'utf8').replaceAll(fenced, (all) => all.replaceAll('\n#', '\n #'))
     const found = text.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`))
     expect(found !== undefined, `the manual has no ${place}`)
@@ -39,7 +42,7 @@ export class Section {
     return { ...found, from: this.from }
   }
 
-  /** The first program that has these words. It shows its output in comments behind `console.log`. */
+  /** The first program that contains these words. Its expected output is in the comments after `console.log`. */
   program(words: string): Line {
     const found = this.blocks.find(({ language, code }) => /^[jt]s$/.test(language) && code.includes(words))
     expect(found !== undefined, `${this.from} has no program with "${words}"`)
@@ -58,7 +61,7 @@ function commandsOf(code: string): Omit<Line, 'from'>[] {
   })
 }
 
-/** What differs from run to run: invites, hashes, times, sizes, and positions in the log. */
+/** Patterns of output that varies between runs: invites, hashes, times, sizes and log positions. */
 const varying: readonly (readonly [RegExp, string])[] = [
   [/nsi1\.[\w.-]+/g, 'INVITE'],
   [/\b[\da-f]{64}\b/g, 'HASH'],
@@ -67,7 +70,7 @@ const varying: readonly (readonly [RegExp, string])[] = [
   [/^\d+ (put|delete) /gm, 'N $1 '],
 ]
 
-/** Whether `printed` has the lines that the manual shows, in a row. The widths of columns are left aside. */
+/** Whether `printed` contains the manual's lines consecutively, ignoring column widths. */
 export function isAsShown(printed: string, shown: string): boolean {
   const even = (text: string): string => text.replaceAll(/ +/g, ' ').replaceAll(/^ | $/gm, '').trim()
   const plain = (text: string): string => varying.reduce((rest, [one, as]) => rest.replaceAll(one, as), even(text))

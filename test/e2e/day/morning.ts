@@ -1,4 +1,4 @@
-/** The quickstart, on a laptop with `nitrostate dev`. */
+/** The first chapter of the `day` scenario: follows the quickstart on a laptop with `nitrostate dev`. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
@@ -73,7 +73,7 @@ export function runProgram(terminal: Terminal, program: Line, line: Line): Promi
   return terminal.type({ ...program, text: line.text })
 }
 
-/** A file that `new` has written: in JavaScript where Node runs no TypeScript. */
+/** Finds a file that `nitrostate new` has written. It is JavaScript if this Node cannot run TypeScript. */
 export function sourceOf({ folder }: Terminal, { text, from }: Line): string {
   const file = [text, text.replace(/\.ts$/, '.js')].find((one) => existsSync(join(folder, one)))
   expect(file !== undefined, `${from}: there is no ${text}`)

@@ -1,4 +1,7 @@
-/** A page in Chromium and a program on a laptop edit one document of the encrypted cluster. */
+/**
+ * A step of the `day` scenario: a page in Chromium and a program on a laptop edit the same document in the encrypted
+ * cluster.
+ */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
@@ -19,7 +22,7 @@ export function note(day: Day, { owner, ada, kept }: Company): Promise<void> {
     ada.save('page.js', section.program('device:'))
     const [invite] = /nsi1\.\S+/.exec(await owner.type(people.line('--user ada'))) ?? []
     await using _site = await serve(join(ada.folder, 'page.js'), day.places.site)
-    // It stands for a browser that knows the server's certificate.
+    // Stands in for a browser that trusts the server's certificate.
     using browser = await Browser.start(day.directory, 'chromium', ['--ignore-certificate-errors'])
     const tab = await browser.open(day.places.here(section.line('#nsi1').text).replace('nsi1...', invite ?? ''))
     const shows = async (isRight: (text: string) => boolean): Promise<void> => {
@@ -45,7 +48,7 @@ export function note(day: Day, { owner, ada, kept }: Company): Promise<void> {
   })
 }
 
-/** Bundles a page with nothing said about the package, and serves it. */
+/** Bundles a page with no special configuration for the package, and serves it. */
 async function serve(page: string, { port }: URL): Promise<AsyncDisposable> {
   const options = { bundle: true, write: false, format: 'esm', tsconfigRaw: {} } as const
   const { outputFiles } = await build({ entryPoints: [page], ...options })

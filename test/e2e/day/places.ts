@@ -1,10 +1,12 @@
-/** All that differs from the manual because the day takes place on one machine, beside other things. */
+/**
+ * Replaces the manual's addresses and paths with local ones, so that the `day` scenario can run on one shared machine.
+ */
 import { join } from 'node:path'
 import { expect, freePorts, freePortsInRow, root } from '../harness/index.ts'
 
 export type Variables = Readonly<Record<string, string>>
 
-/** Addresses and folders that a reader has for real, and the day must not touch. */
+/** Addresses and folders from the manual that the test must never touch. */
 const foreign = /\b10\.0\.\d+\.\d+|:(?:74\d\d|808\d)\b|\.example\b|[ =]\/(?:var|etc|usr|opt|srv)\//
 
 /** Hands out free ports for the addresses of the manual. */
@@ -13,7 +15,7 @@ export class Places {
   readonly devFlags: string
   /** The origin of the web page. */
   readonly site: URL
-  /** Where commands ask that are told nothing else. Nobody listens there. */
+  /** The default endpoint of commands. Nothing listens there. */
   readonly nowhere: string
   private readonly replaced: ReadonlyMap<string, string>
 
@@ -42,14 +44,17 @@ export class Places {
     ])
   }
 
-  /** A text of the manual with the places of this day. */
+  /** Applies the substitutions to a text from the manual. */
   here(text: string): string {
     const own = [...this.replaced].reduce((rest, [theirs, ours]) => rest.replaceAll(theirs, ours), text)
     expect(!foreign.test(own), `the day has no place for ${foreign.exec(own)?.[0]} in: ${text}`)
     return own
   }
 
-  /** What a server finds out by itself on a machine of its own: its name, its address, and that others can reach it. */
+  /**
+   * Variables for the settings that a server would detect on its own machine: its name, its address, and that others
+   * can reach it.
+   */
   async machine(name: string, host: string, hasServices: boolean): Promise<Variables> {
     const [gateway, dashboard] = await freePorts(2)
     return {

@@ -1,4 +1,7 @@
-/** Services that the encrypted cluster runs: one moves money by a stream, the other follows its settings. */
+/**
+ * Steps of the `day` scenario that deploy two services from the manual: one transfers money through a stream, and the
+ * other watches its settings.
+ */
 import type { Company } from './company.ts'
 import type { Day } from './day.ts'
 import type { Line, Section } from './manual.ts'
@@ -27,7 +30,7 @@ export function money(day: Day, company: Company): Promise<void> {
       ...reworded(get, 'bob', name),
       shown: String(sign * transfers * Number(get.shown)),
     })
-    // One more each time: a transfer that was lost or booked twice would stay in the balances.
+    // Each check adds a transfer. One that was lost or booked twice would show in the balances.
     kept.push(async () => {
       await admin.type({ ...transfer, shown: `{ "sequence": ${++transfers} }` })
       await admin.repeat(balance('bob', 1))

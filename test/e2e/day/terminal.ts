@@ -1,4 +1,4 @@
-/** A shell on one of the day's machines, and the commands that run in it. */
+/** Emulates a user's terminal for the `day` scenario: runs shell commands from the manual and checks their output. */
 import { spawn } from 'node:child_process'
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,12 +7,12 @@ import { atExit, expect, until } from '../harness/index.ts'
 import { isAsShown, type Line } from './manual.ts'
 import type { Places } from './places.ts'
 
-/** What all terminals of a day share. */
+/** The state that all terminals of a run share. */
 export interface Desk {
   readonly places: Places
-  /** Gets every command and all that it prints. */
+  /** The file that records every command and its output. */
   readonly transcript: string
-  /** Is told of each line that a person has typed or pasted. */
+  /** Called for each line that the user types or pastes. */
   typed(): void
 }
 
@@ -22,7 +22,7 @@ const waitMsMax = 120_000
 export class Command {
   /** Standard output and standard error, as a terminal shows them. */
   printed = ''
-  /** The variables of its shell when it had ended. */
+  /** The shell's variables after the command has exited. */
   variables = ''
   code: number | string | undefined
   private readonly line: Line
@@ -51,7 +51,7 @@ export class Command {
     })
   }
 
-  /** Waits until it has printed something that matches, by default what the manual shows. */
+  /** Waits for output that matches `pattern`, or by default for the output that the manual shows. */
   async prints(pattern?: RegExp): Promise<void> {
     const { shown } = this.line
     expect(pattern !== undefined || shown !== undefined, () => this.told('has no output in the manual'))
@@ -60,12 +60,12 @@ export class Command {
     expect(has(), () => this.told(`does not print\n${String(pattern ?? shown)}\nbut`))
   }
 
-  /** Waits for its end. */
+  /** Waits for the command to exit. */
   async end(): Promise<void> {
     await this.waits('its end', () => this.code !== undefined)
   }
 
-  /** Signals its whole group, as a terminal does at Ctrl-C, and waits for its end. */
+  /** Signals the process group, as a terminal does on Ctrl-C, and waits for the command to exit. */
   async stop(signal: NodeJS.Signals = 'SIGINT'): Promise<void> {
     this.signal(signal)
     await this.end()
@@ -84,7 +84,7 @@ export class Command {
     try {
       if (this.code === undefined) process.kill(-this.pid, signal)
     } catch {
-      // It has just ended.
+      // The process has just exited.
     }
   }
 }
@@ -93,7 +93,7 @@ export class Command {
 export class Terminal {
   readonly folder: string
   environment: Record<string, string | undefined>
-  /** What was started here and may still run. */
+  /** The commands started in this terminal that may still be running. */
   readonly started: Command[] = []
   private readonly desk: Desk
 
@@ -109,7 +109,7 @@ export class Terminal {
     return this.run(line)
   }
 
-  /** Types a line whose effect is on its way, again and again until it has come. It counts once. */
+  /** Repeats a line until it has the expected result. It counts as one typed line. */
   async repeat(line: Line, isDone: (printed: string) => boolean = () => true): Promise<string> {
     this.desk.typed()
     let printed = ''
@@ -126,7 +126,7 @@ export class Terminal {
     expect(command.code !== 0 && error.test(command.printed), () => command.told(`is not refused with ${error}:`))
   }
 
-  /** Types a line that goes on running. */
+  /** Types a long-running command, and does not wait for it to exit. */
   start(line: Line): Command {
     this.desk.typed()
     const command = this.command(line, (text) => `exec ${text}`)
@@ -167,7 +167,7 @@ export function pasted(printed: string, words: string): Line {
 /** A line with further flags. */
 export const withFlags = (line: Line, flags: string): Line => ({ ...line, text: `${line.text} ${flags}` })
 
-/** A line of the manual for another name. */
+/** Replaces `words` in a line from the manual, for example to use another name. */
 export function reworded(line: Line, words: string, instead: string): Line {
   expect(line.text.includes(words), `${line.from}: \`${line.text}\` lacks "${words}"`)
   return { from: line.from, text: line.text.replaceAll(words, instead) }

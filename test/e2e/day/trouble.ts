@@ -1,4 +1,7 @@
-/** What goes wrong with the company's cluster. After each trouble, all that the day has stored is still there. */
+/**
+ * Steps of the `day` scenario that kill a server, replace a member and restore a backup. All stored data must survive
+ * each of them.
+ */
 import { cpSync, existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
@@ -44,7 +47,7 @@ export function restored(day: Day, company: Company): Promise<void> {
     await Promise.all([...servers.values()].map(({ command }) => command.stop('SIGKILL')))
     const end = day.read(`${page}#Restore`).line('service host end')
     const hosts = [...servers.values()].filter(({ terminal }) => existsSync(join(terminal.folder, 'data/services')))
-    // The runner of a killed server stops by itself, and has the directory until then.
+    // The runner of a killed server stops by itself, and holds the directory until then.
     const told = await Promise.all(hosts.map(({ terminal }) => terminal.repeat(end)))
     expect(
       company.services === 0 || told.some((one) => one.includes('Ended ')),
@@ -63,7 +66,7 @@ export function restored(day: Day, company: Company): Promise<void> {
     for (const terminal of [ada, admin, billing]) await terminal.type(section.line('export NITROSTATE_ENDPOINTS'))
     await admin.type(section.line('host resume'))
     if (company.services > 0) await admin.type(section.line('host drain'))
-    // Until then, the lists are those of the backup.
+    // Until the runner is ready, the listings show the state from the backup.
     await serverOf(company, 'n1').command.prints(/the runner is ready/)
     const { text, from, shown = '' } = day.read('docs/coding/running-services.md#What runs').line('nitrostate services')
     const isRunning = (row: string): boolean =>

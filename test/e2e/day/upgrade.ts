@@ -1,4 +1,6 @@
-/** Three servers of the earlier release become this one, by the steps of the manual. */
+/**
+ * A chapter of the `day` scenario: follows the manual to upgrade three servers from the previous release to this build.
+ */
 import { until } from '../harness/index.ts'
 import type { Day } from './day.ts'
 import type { Line } from './manual.ts'

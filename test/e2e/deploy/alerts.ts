@@ -1,4 +1,7 @@
-/** The alerts under `promtool test rules`: an hour of a healthy cluster, and for each alert that hour with one thing wrong. */
+/**
+ * Tests the Prometheus alert rules with `promtool test rules`: on one hour of a healthy cluster's metrics, and for each
+ * alert on the same hour with one fault.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
@@ -21,7 +24,6 @@ const { groups } = parse(readFileSync(file, 'utf8')) as {
 }
 export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
 
-/** Runs the part. */
 export async function alerts(report: Report, { directory }: Image): Promise<void> {
   report.section('Prometheus: the alerts in promtool')
   /** Fails unless exactly these alerts have fired at any time of the hour. */

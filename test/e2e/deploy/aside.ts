@@ -1,9 +1,12 @@
-/** A part that runs beside the others, and whose lines are printed after theirs. */
+/**
+ * Runs a part of the `deploy` scenario in the background, and buffers its results to print them after those of the
+ * other parts.
+ */
 import type { Report } from '../harness/index.ts'
 
 export type Checks = Pick<Report, 'section' | 'check'>
 
-/** Starts the part. The result waits for its end, and reports what it has found. */
+/** Starts the part. The returned function waits for it to finish, and reports its results. */
 export function aside(part: (checks: Checks) => Promise<void>): (report: Report) => Promise<void> {
   const lines: ((report: Report) => unknown)[] = []
   const ended = part({

@@ -1,4 +1,4 @@
-/** The image's own command, started from what `layout.sh` has made. */
+/** Tests the Docker image without Docker: runs the image's command from the files that `layout.sh` produces. */
 import { join } from 'node:path'
 import { expect, freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
@@ -6,7 +6,6 @@ import { entrypoint, instruction, uid } from './image.ts'
 import type { Image } from './image.ts'
 import { Running, deployed, finished, output } from './programs.ts'
 
-/** Runs the part. */
 export async function docker(report: Report, image: Image): Promise<void> {
   report.section('Docker: layout.sh, and a server from there')
   const volume = image.volume('docker')

@@ -1,4 +1,7 @@
-/** Series of an hour, a sample a minute, in promtool's notation: `5+2x3` is 5 7 9 11, and `5x3` is four times 5. */
+/**
+ * Synthetic metrics for testing the Prometheus alerts. Each series covers one hour at one sample per minute, in
+ * promtool's notation: `5+2x3` is 5 7 9 11, and `5x3` is four times 5.
+ */
 
 export type Hour = Readonly<Record<string, string>>
 
@@ -11,7 +14,7 @@ const [m1, m2] = [of('runner', 'm1'), of('runner', 'm2')]
 
 /** One value for half of the hour, and then another. */
 const turns = (before: number, after: number): string => `${before}x29 ${after}x30`
-/** Another value for some minutes. */
+/** The usual value, interrupted by `other` for some minutes. */
 const dips = (usual: number, other: number, minutes = 1): string =>
   `${usual}x19 ${`${other} `.repeat(minutes)}${usual}x${40 - minutes}`
 
@@ -21,7 +24,7 @@ const histogram = (name: string, slow: number): Hour => ({
   [n1(`${name}_seconds_bucket`, ',le="0.25"')]: '0+1000x60',
   [n1(`${name}_seconds_bucket`, ',le="+Inf"')]: '0+1000x60',
 })
-/** A node that knows just as many holders of the key of draws as a draw needs. */
+/** A node that knows exactly as many holders of the draw key as a draw needs. */
 function holders(instance: string, count: number, peers: number): Hour {
   const node = of('node', instance)
   const values = { draws_holders: count, draws_threshold: count, network_peers: peers }
@@ -30,7 +33,7 @@ function holders(instance: string, count: number, peers: number): Hour {
 const requests = (status: number): string =>
   gateway('gateway_requests_total', `,namespace="shop",service="billing",status="${status}"`)
 
-/** A busy cluster. In minute 20 a node is restarted, a service is updated, and much else is wrong for a moment. */
+/** A busy cluster. In minute 20 a node restarts, a service is updated, and many other metrics are briefly abnormal. */
 export const healthy: Hour = {
   [n1('up')]: '1x60',
   [n2('up')]: dips(1, 0),
@@ -56,12 +59,12 @@ export const healthy: Hour = {
   [n1('bft_members_accused')]: '0x60',
   [n1('draws_holders')]: dips(5, 3, 4),
   [n1('draws_threshold')]: '3x60',
-  // A node without a key of draws, one of two voters, and a single voter with two learners.
+  // A node without a draw key, one of two voters, and a single voter with two learners.
   ...holders('n3', 0, 4),
   ...holders('n4', 2, 1),
   ...holders('n5', 1, 2),
   [n1('trust_certificate_expiry_seconds')]: '1300000-60x60',
-  // A node in plain text.
+  // A node without TLS.
   [n2('trust_certificate_expiry_seconds')]: '0x60',
   [n1('process_resident_memory_bytes')]: '1600000000x60',
   [n1('snapshots_sent_total')]: '7x19 9x40',
@@ -83,7 +86,7 @@ export const healthy: Hour = {
 /** One of two voters has lost its share. */
 export const lostKey: Hour = { [of('node', 'n4')('draws_holders')]: turns(2, 1) }
 
-/** By the alert that is to fire: the series that differ from the healthy hour. */
+/** For each alert, the series that must trigger it. They replace those of the healthy hour. */
 export const troubles: Readonly<Partial<Record<string, Hour>>> = {
   Down: { [m1('up')]: turns(1, 0) },
   NoLeader: { [n1('server_has_leader')]: dips(1, 0, 2) },

@@ -1,6 +1,6 @@
 /**
- * What the Dockerfile makes, as a folder: `layout.sh` has filled it, and Node lies beside that. Its programs can't write to it. Under root
- * they run as the Dockerfile's user.
+ * Emulates the Docker image as a folder with the output of `layout.sh` and with Node. The folder is read-only to its
+ * programs. If the test runs as root, they run as the Dockerfile's user.
  */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import type { Environment, Launch } from './programs.ts'
 const isRoot = process.getuid?.() === 0
 const dockerfile = readFileSync(deployed('docker/Dockerfile'), 'utf8')
 
-/** What follows the last instruction of this name. */
+/** The arguments of the Dockerfile's last instruction with this name. */
 export function instruction(name: string): string {
   const [, rest] = [...dockerfile.matchAll(new RegExp(`^${name} (.*)$`, 'gm'))].at(-1) ?? []
   expect(rest !== undefined, `the Dockerfile has no ${name}`)
@@ -23,7 +23,7 @@ export const [uid = 0, gid = 0]: readonly number[] = instruction('USER').split('
 export const entrypoint = JSON.parse(instruction('ENTRYPOINT')) as readonly string[]
 
 export class Image {
-  /** That of the script. */
+  /** The scenario's temporary directory. */
   readonly directory: string
   readonly root: string
 
@@ -32,7 +32,7 @@ export class Image {
     this.root = join(directory, 'image')
   }
 
-  /** The script gets only those files of the package that `docker build` would send. */
+  /** Runs `layout.sh` on only those files of the package that `docker build` would send. */
   static async layOut(directory: string): Promise<Image> {
     const image = new Image(directory)
     const context = join(directory, 'package')
@@ -59,7 +59,7 @@ export class Image {
     return path
   }
 
-  /** Neither its home nor its place for temporary files can be written. */
+  /** Describes how to start a program in the image, where neither its home nor its temporary directory is writable. */
   launch(words: readonly string[], env: Environment = {}): Launch {
     const user = ['--reuid', String(uid), '--regid', String(gid), '--clear-groups']
     return {
@@ -69,7 +69,7 @@ export class Image {
     }
   }
 
-  /** The output of `nitrostate LINE`, which must succeed. No word has a space in it. */
+  /** Runs `nitrostate LINE`, which must succeed, and returns its output. The line is split at spaces. */
   ok(line: string, env?: Environment): Promise<string> {
     return output(this.launch(['nitrostate', ...line.split(' ')], env))
   }

@@ -1,4 +1,4 @@
-/** The steps of the page about Kubernetes, with the rendered pods as processes. */
+/** Follows the manual's Kubernetes page, running the rendered pods as local processes. */
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,6 @@ import { finished, output, overTls } from './programs.ts'
 const asOwner = '--data-dir /var/lib/nitrostate/data'
 const inviteSecret = 'nitrostate-gateway-invite'
 
-/** Runs the part. */
 export async function kubernetes(report: Checks, image: Image): Promise<void> {
   report.section('Kubernetes: the rendered pods as processes')
   const programs = (process.env['KUBECTL'] ?? 'kubectl').split(':')
@@ -56,7 +55,7 @@ export async function kubernetes(report: Checks, image: Image): Promise<void> {
       const lost = second.start()
       expect((await lost.ended()).code === 6 && lost.log.includes('IdentityLost'), lost.log)
       const { err } = await first.tried(`nitrostate member replace ${second.name} ${asOwner}`)
-      // Its container is started again and again meanwhile.
+      // Kubernetes would keep restarting the container meanwhile.
       await second.delete()
       const early = second.start()
       await early.until('it is refused', () => /MemberUnknown/.test(early.log))

@@ -1,4 +1,4 @@
-/** What `kubectl kustomize` makes of our files. */
+/** Renders the project's Kubernetes manifests with `kubectl kustomize`, and parses them for the `deploy` scenario. */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -72,9 +72,9 @@ interface Budget extends Named {
 
 export type Resource = Workload | Service | Budget
 
-/** In the order of kinds and names. */
+/** Returns the resources, sorted by kind and name. */
 export async function render(kubectl: string, directory: string): Promise<Resource[]> {
-  // Some builds of kubectl ask their cluster for its version before they do anything. They get one that knows nothing.
+  // Some builds of kubectl first ask their cluster for its version. Give them a stub that always answers 404.
   const nobody = createServer((_request, response) => response.writeHead(404).end())
   await once(nobody.listen(0, '127.0.0.1'), 'listening')
   const server = `http://127.0.0.1:${(nobody.address() as AddressInfo).port}`

@@ -1,6 +1,7 @@
 /**
- * Runs the pods of workloads as processes, from the image. Words, variables and probes are those of the manifests, but that mounts are
- * folders, and that each port of a pod is a free one of 127.0.0.1. Pods keep their host names, which are known only while they exist.
+ * Emulates Kubernetes by running pods as local processes from the image folder. Commands, variables and probes come
+ * from the manifests, but mounts become folders, and each pod port becomes a free port of 127.0.0.1. Pods keep their
+ * host names, which resolve only while the pod exists.
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +13,7 @@ import type { Image } from './image.ts'
 import { Running, finished, output, overTls } from './programs.ts'
 import type { Environment } from './programs.ts'
 
-/** Takes the place of the cluster's DNS in each process: a name is 127.0.0.1 if it has a file in this folder. */
+/** Replaces the cluster's DNS in each process: a name resolves to 127.0.0.1 if it has a file in this folder. */
 const resolver = `const dns = require('node:dns')
 const { lookup } = dns
 dns.lookup = (host, ...rest) => {
@@ -24,9 +25,9 @@ type ProbeName = 'startupProbe' | 'livenessProbe' | 'readinessProbe'
 
 export class Pods {
   readonly image: Image
-  /** By the name of the Secret, and that of the key. */
+  /** Values by Secret name and key. */
   readonly secrets = new Map<string, Readonly<Record<string, string>>>()
-  /** For every process that lives in the cluster's network. */
+  /** The environment of every process in the emulated cluster network. */
   readonly network: Environment
   readonly names: string
   private readonly all: Pod[] = []
@@ -38,7 +39,7 @@ export class Pods {
     this.network = { NODE_OPTIONS: `--require ${join(this.names, 'resolver.cjs')}` }
   }
 
-  /** A pod that has not started yet. */
+  /** Adds a pod without starting it. */
   async add(workload: Workload, suffix: string | number): Promise<Pod> {
     const [container] = workload.spec.template.spec.containers
     const free = await freePorts(container.ports.length)
@@ -48,7 +49,7 @@ export class Pods {
     return pod
   }
 
-  /** The text with the ports that stand for those in it. Fails at an address that no pod has. */
+  /** Replaces pod ports in the text with their local ports. Fails on an address that belongs to no pod. */
   rewired(text: string, own: Pod): string {
     return text.replaceAll(/([\w.-]+):(\d{4,5})\b/g, (address, host: string, port: string) => {
       const isOwn = host === '0.0.0.0' || host === '127.0.0.1'
@@ -65,7 +66,7 @@ export class Pods {
 
 export class Pod {
   readonly name: string
-  /** Its name in the DNS, if it is of a StatefulSet. */
+  /** The DNS name, if the pod belongs to a StatefulSet. */
   readonly host: string
   readonly ports: ReadonlyMap<number, number>
   process: Running | undefined
@@ -115,12 +116,12 @@ export class Pod {
     return output(this.pods.image.launch(this.placed(line).split(' '), this.environment()))
   }
 
-  /** The same, for a command that may fail. */
+  /** Like `exec`, for a command that may fail. */
   tried(line: string): Promise<CliRun> {
     return finished(this.pods.image.launch(this.placed(line).split(' '), this.environment()))
   }
 
-  /** What a path of the container holds. */
+  /** Reads a file of the container. */
   read(path: string): string {
     return readFileSync(this.placed(path), 'utf8')
   }
@@ -129,7 +130,7 @@ export class Pod {
     return this.ports.get(this.container.ports.find((one) => one.name === name)?.containerPort ?? 0) ?? 0
   }
 
-  /** Asks as the kubelet does: by the pod's address, and whatever the certificate is. */
+  /** Runs a probe as the kubelet does: by the pod's address, and without verifying the certificate. */
   async passes(probe: ProbeName): Promise<boolean> {
     const { scheme, port, path } = this.container[probe].httpGet
     expect(scheme === 'HTTPS', `${probe} is not encrypted`)
@@ -183,7 +184,7 @@ export class Pod {
     return { ...Object.fromEntries(own), ...this.pods.network }
   }
 
-  /** With the folders and ports that stand for those of the container. */
+  /** Replaces the container's paths and ports in the text with the local ones. */
   private placed(text: string): string {
     let result = this.pods.rewired(text, this)
     for (const { name, mountPath } of this.container.volumeMounts)

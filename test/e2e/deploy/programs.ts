@@ -1,4 +1,7 @@
-/** Programs that these parts start: each gets exactly the environment that it is given, and none is left behind. */
+/**
+ * Starts child processes for the `deploy` scenario. Each gets exactly the given environment, and none outlives the
+ * script.
+ */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
@@ -67,7 +70,7 @@ export class Running {
     return readFileSync(this.logPath, 'utf8')
   }
 
-  /** Waits for something that this program brings about. Fails at once if it ends without that. */
+  /** Waits for a condition that this program should cause. Fails at once if the program exits first. */
   async until<T>(what: string, look: () => Promise<T | undefined | false> | T | undefined | false): Promise<T> {
     const why = (): string => this.log.split('\n').slice(-12).join('\n')
     const wrapped = async (): Promise<readonly T[] | undefined> => {

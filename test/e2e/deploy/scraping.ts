@@ -1,4 +1,7 @@
-/** A real Prometheus with our settings, at a node, a gateway and a runner: what the alerts name must come out of them. */
+/**
+ * Runs a real Prometheus with the project's configuration against a node, a gateway and a runner. They must export
+ * every metric that the alerts use.
+ */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
@@ -16,7 +19,6 @@ interface Settings {
 
 type Labels = Readonly<Record<string, string>>
 
-/** Runs the part. */
 export async function scraping(report: Report, image: Image): Promise<void> {
   report.section('Prometheus: real processes, and a service that crashes')
   const [node = 0, gateway = 0, runner = 0, calls, web] = await freePorts(5)
@@ -54,7 +56,7 @@ export async function scraping(report: Report, image: Image): Promise<void> {
   }
 }
 
-/** With other targets, and in a hurry. */
+/** Uses the project's configuration, with local targets and one-second intervals. */
 function startPrometheus(home: string, address: string, ports: Readonly<Record<string, number>>): Running {
   const settings = parse(readFileSync(deployed('prometheus/prometheus.yaml'), 'utf8')) as Settings
   settings.global = { scrape_interval: '1s', evaluation_interval: '1s' }

@@ -1,4 +1,7 @@
-/** The units: what systemd's tools say of them, and what their commands tell a socket that stands in for systemd. */
+/**
+ * Tests the systemd units: analyses them with systemd's tools, runs their commands, and checks the notifications that
+ * they send to a stand-in for systemd's socket.
+ */
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -12,7 +15,6 @@ import type { Unit } from './units.ts'
 const exposureMax = 2.5
 const working = /^READY=1\nSTATUS=.*listening on 127\.0\.0\.1:\d+$/
 
-/** Runs the part. */
 export async function systemd(report: Report, image: Image): Promise<void> {
   report.section('systemd: the units, and their commands as processes')
   await judge(report, image)
@@ -30,7 +32,7 @@ export async function systemd(report: Report, image: Image): Promise<void> {
 async function judge(report: Report, image: Image): Promise<void> {
   await report.check('systemd-analyze verify finds nothing, and the file of users makes theirs', async () => {
     const machine = image.volume('machine')
-    // It looks for the program where this machine has none.
+    // systemd's tools look for the executable at a path that this machine lacks, so they get edited copies.
     const copies = kinds.map((kind) => {
       const copy = join(machine, basename(unitPath(kind)))
       const text = readFileSync(unitPath(kind), 'utf8')

@@ -1,4 +1,7 @@
-/** Starts the command of a unit without systemd, with a socket for its messages, and with its system calls watched. */
+/**
+ * Runs the command of a systemd unit without systemd, with a socket for its notifications, and with its system calls
+ * traced.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, root } from '../harness/index.ts'
@@ -11,7 +14,7 @@ export type Kind = (typeof kinds)[number]
 
 export const unitPath = (kind: Kind): string => deployed(`systemd/nitrostate-${kind}.service`)
 
-/** Empty if the unit lacks it. */
+/** The value of a unit's setting, or empty if it is not set. */
 export function setting(kind: Kind, name: string): string {
   return new RegExp(`^${name}=(.*)$`, 'm').exec(readFileSync(unitPath(kind), 'utf8'))?.[1] ?? ''
 }
@@ -21,7 +24,7 @@ export interface Unit {
   readonly process: Running
   /** Its state directory. */
   readonly directory: string
-  /** What it has told systemd so far. */
+  /** The notifications that it has sent so far. */
   messages(): string[]
   told(pattern: RegExp): Promise<string>
 }
@@ -37,7 +40,7 @@ export class Units {
     this.directory = image.volume(name)
   }
 
-  /** `options` is the variable OPTIONS of the unit's file of settings, and `env` the rest of that. */
+  /** `options` is the variable OPTIONS of the unit's environment file, and `env` holds the other variables. */
   async start(kind: Kind, machine: string, options: string, env: Environment = {}): Promise<Unit> {
     const own = join(this.directory, `${machine}-${kind}-${this.traces.length}`)
     const trace = `${own}.calls`
@@ -71,7 +74,7 @@ export class Units {
     return [...new Set(this.traces.flatMap((path) => readFileSync(path, 'utf8').match(/(?<=^\d+ +)\w+(?=\()/gm) ?? []))]
   }
 
-  /** A file for all machines. */
+  /** Writes a file that all machines share, and returns its path. */
   file(name: string, content: string): string {
     writeFileSync(join(this.directory, name), content)
     return join(this.directory, name)

@@ -1,19 +1,25 @@
-/** Answers of both stores as text, without what tells only who answered or is documented to differ. */
+/**
+ * Normalises responses of etcd and NitroState to text for comparison. It drops fields that identify the server or are
+ * documented to differ.
+ */
 import type { Outcome } from '../../gateway/etcd/caller.ts'
 
-/** What a caller may rely on. Which fault of several is named is a matter of the order in which they are looked for. */
+/**
+ * The part of a response that callers may rely on. If a request has several errors, the reported one depends on the
+ * order of validation.
+ */
 export function answerText(path: string, { code, text }: Outcome, response: unknown): string {
   if (code !== 0) return path.endsWith('/Txn') || path.endsWith('/Put') ? 'refused' : `${code} ${text}`
   return JSON.stringify(response, shown)
 }
 
-/** Messages come in the form of JSON that protobuf defines: bytes in base64, long numbers as text. */
+/** Messages use protobuf's JSON mapping: bytes in base64, 64-bit numbers as strings. */
 function shown(name: string, value: unknown): unknown {
   if (name === 'key' || name === 'value') return Buffer.from(String(value), 'base64').toString('latin1')
   if (name === 'header') return (value as { readonly revision: string } | undefined)?.revision
   // Within a transaction etcd leaves some headers out.
   if (name.startsWith('response_')) return { ...(value as object), header: undefined }
-  // What is left of a lease's time.
+  // A lease's remaining time varies.
   if (name === 'TTL') return Number(value) > 0 ? 'some' : value
   // Sets, in any order.
   if (name === 'keys') return (value as readonly string[]).toSorted()

@@ -1,4 +1,6 @@
-/** An etcd and a server of ours, asked the same. */
+/**
+ * Runs an etcd server and a NitroState server, sends both the same requests, and compares their responses and events.
+ */
 import { join } from 'node:path'
 import { ServerProcess } from '../../../bench/cluster/process.ts'
 import { Caller } from '../../gateway/etcd/caller.ts'
@@ -11,15 +13,15 @@ const everything = { key: Buffer.from('\0'), range_end: Buffer.from('\0') }
 const pad = { key: Buffer.from('pad') }
 const last = Buffer.from('last')
 
-/** What the two said when it was not the same. */
+/** Two responses that differ. */
 export interface Difference {
   readonly etcd: string
   readonly ours: string
-  /** One that is documented: the two hold different things from here on. */
+  /** Whether the difference is documented. The contents of the two stores diverge from here on. */
   readonly known: boolean
 }
 
-/** Both, as clients see them. */
+/** The two servers, with a client for each. */
 export class Pair {
   private readonly callers: readonly [Caller, Caller]
   private readonly end: () => Promise<void>
@@ -56,7 +58,7 @@ export class Pair {
     this.end = end
   }
 
-  /** Empties both and brings them to one revision, which it resolves with. */
+  /** Empties both stores, brings them to the same revision, and resolves with it. */
   async begin(): Promise<number> {
     const [etcd, ours] = this.callers
     const write = async (caller: Caller): Promise<number> =>
@@ -74,7 +76,7 @@ export class Pair {
     return own + 1
   }
 
-  /** Asks both; undefined when they agree. */
+  /** Sends a request to both servers. Resolves with undefined if they agree. */
   async ask({ path, message, fields }: Request, began: number): Promise<Difference | undefined> {
     let known = false
     const request = messageOf(fields, began)
@@ -87,7 +89,7 @@ export class Pair {
     return etcd === ours ? undefined : { etcd, ours, known }
   }
 
-  /** Compares all events that can still be had, in order, with what was there before each. */
+  /** Compares all events that are not compacted, in order and with their previous values. */
   async compareEvents(): Promise<Difference | undefined> {
     const [etcd, ours] = [await events(this.callers[0]), await events(this.callers[1])]
     return etcd === ours ? undefined : { etcd, ours, known: false }

@@ -1,11 +1,14 @@
 /**
- * Random requests over so few keys that they meet. What is documented to differ is not asked for: two changes of one key in a
- * transaction, an order without a direction, negative revisions.
+ * Generates random etcd requests for the differential test, over so few keys that they collide. It avoids the
+ * documented differences: two changes of one key in a transaction, sorting without a direction, and negative revisions.
  */
 import fc from 'fast-check'
 import type { MessageName } from '../../../src/platform/gateway/etcd/schema/index.ts'
 
-/** Fields of a message; text stands for bytes, and revisions count from the start of the run: 2 is the one it began at. */
+/**
+ * Fields of a message. Strings represent bytes, and revisions are relative to the run: 2 is the revision at which it
+ * began.
+ */
 export type Fields = { readonly [name: string]: Value }
 type Value = string | number | boolean | Fields | readonly Value[]
 
@@ -29,7 +32,7 @@ const range = fc.oneof(
 )
 const boundedRange = fc.record({ key, range_end: fc.constantFrom('b', 'c', 'd', 'z') })
 
-/** A record with few of its fields, or nothing would be left to answer with. */
+/** Sets only a few of the fields, since otherwise most responses would be empty. */
 function some(fields: Readonly<Record<string, fc.Arbitrary<Value>>>): fc.Arbitrary<Fields> {
   const left = { weight: 5, arbitrary: fc.constant(undefined) }
   const each = Object.entries(fields).map(([name, arbitrary]) => [name, fc.oneof(left, { weight: 1, arbitrary })])

@@ -1,4 +1,7 @@
-/** A watch of strong keys that is away for long: the command line's, whose process is stopped and goes on later. */
+/**
+ * Runs the CLI's watch of ordinary keys in a process that can be paused, to test that it resumes after many document
+ * updates.
+ */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { atExit, mainPath, until } from '../harness/index.ts'

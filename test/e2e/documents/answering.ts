@@ -1,6 +1,9 @@
-/** The other end of `Program`: a process obeys orders, and answers each when it is done. */
+/**
+ * The child process's side of `Program`: runs commands that the test script sends over IPC, and replies when each is
+ * done.
+ */
 
-/** Obeys every order by `obey`, until the script has gone, however it ended. */
+/** Handles every command with `handle`, until the parent script exits for any reason. */
 export function answer<Order>(obey: (order: Order) => Promise<unknown>): void {
   process.on('message', ({ to, order }: { readonly to: number; readonly order: Order }) => {
     obey(order).then(

@@ -1,4 +1,7 @@
-/** A device that is a web page: it loses the network, reloads and goes on, beside a second tab and a program in Node. */
+/**
+ * Tests offline editing in a web page: it loses the network, reloads and continues, together with a second tab and a
+ * Node program.
+ */
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
@@ -13,7 +16,7 @@ export async function browser(report: Report, _cluster: Cluster, directory: stri
   report.section('a device that is a web page')
   const [port = 0, passed = 0] = await freePorts(2)
   const direct = `127.0.0.1:${port}`
-  // A client that is given a URL stays there, so that nothing leads around the relay.
+  // A client that is given a URL uses only that URL, so it cannot bypass the relay.
   const endpoint = `http://127.0.0.1:${passed}`
   const network = (): Promise<Relay> => Relay.start({ port: passed, target: port, record: join(directory, 'passed') })
   const [tabs, stranger] = await Promise.all([Tabs.serve(), Tabs.serve()])

@@ -1,6 +1,7 @@
 /**
- * Fifty devices write while each server is killed in turn, and ten of the devices, too. Beside them people type so much that it would have
- * compacted the history of strong keys, if documents counted for it.
+ * Tests fifty devices that edit documents while each server in turn, and ten of the devices, are killed. Other clients
+ * meanwhile make so many edits that the history of ordinary keys would be compacted if document updates counted towards
+ * it.
  */
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
@@ -15,20 +16,20 @@ const names = ['n1', 'n2', 'n3']
 const processes = 10
 const devicesEach = 5
 const rooms = 7
-/** These processes are killed, each after another server. */
+/** The processes to kill, each after a different server. */
 const killed = [2, 7]
 const typists = 2
 const documentsEach = 500
 const changesEach = 150
 const strongKeys = 100
-/** How long work goes on without a server, and before the next one is killed. */
+/** How long a server stays down, and the pause before the next one is killed. */
 const spellMs = 2_000
 /** On a busy machine Node alone takes seconds to start. */
 const patienceMs = 120_000
 
-/** The devices of one process, through all its lives. */
+/** The devices of one process, across its restarts. */
 class Devices {
-  /** What the log has, by document. */
+  /** The committed changes, by document. */
   readonly anchored = new Map<string, Set<string>>()
   readonly refused: string[] = []
   private life = 0
@@ -53,7 +54,7 @@ class Devices {
     return this.program.ask<T>(order)
   }
 
-  /** They die, and start again on what they have kept. */
+  /** Kills the process, and restarts it on the devices' stored data. */
   async dieAndReturn(): Promise<void> {
     await this.program.kill()
     this.program = this.start()
@@ -71,7 +72,7 @@ interface Board {
   readonly count: number
 }
 
-/** Every change is there once and whole, and nothing that was anchored is missing. */
+/** Checks that every change was applied once and completely, and that no committed change is missing. */
 async function compare(client: Client, key: string, devices: readonly Devices[]): Promise<number> {
   const reading = await client.store.doc(key)
   const { items, text, count } = reading.value() as unknown as Board

@@ -1,4 +1,7 @@
-/** The programs in `programs/`, compiled as users compile theirs, as processes that answer questions. */
+/**
+ * Compiles the programs in a scenario's `programs/` folder as users would, and runs them as child processes that take
+ * commands over IPC.
+ */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,10 +10,10 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { atExit, Failed, root } from '../harness/index.ts'
 
-/** Within the project, so that `nitrostate` is the build of it. */
+/** Inside the project, so that `nitrostate` resolves to its build. */
 const compiled = join(root, 'build/e2e-documents')
 
-/** Compiles all programs of a script. What they import from packages stays where it is. */
+/** Compiles all programs of a script. Imported packages are not bundled. */
 export async function compilePrograms(script = 'documents'): Promise<void> {
   const sources = join(root, 'test/e2e', script, 'programs')
   const entryPoints = readdirSync(sources).map((name) => join(sources, name))
@@ -24,7 +27,7 @@ interface Answer {
   readonly error?: string
 }
 
-/** A process that is told what to do, and answers when it is done. What it says without being asked goes to `heard`. */
+/** A child process that runs commands and replies to each. Its unsolicited messages go to `heard`. */
 export class Program<Order, Said = never> {
   private readonly child: ChildProcess
   private readonly name: string
@@ -52,7 +55,7 @@ export class Program<Order, Said = never> {
     return this.child.exitCode
   }
 
-  /** Resolves with the answer, which may take as long as it needs. */
+  /** Sends a command and resolves with the reply. There is no timeout. */
   async ask<T>(order: Order): Promise<T> {
     if (!this.child.connected) throw new Failed(`${this.name} has ended`)
     const to = ++this.asked
@@ -63,7 +66,7 @@ export class Program<Order, Said = never> {
     return answer as T
   }
 
-  /** Ends it as the loss of power would. */
+  /** Kills the process without letting it clean up. */
   async kill(): Promise<void> {
     if (this.child.exitCode !== null || this.child.signalCode !== null) return
     const ended = once(this.child, 'exit')

@@ -1,4 +1,7 @@
-/** Devices that are away for long: what they changed meanwhile comes in when they are back, whatever has become of the document. */
+/**
+ * Tests devices that are offline for long: their changes must be merged when they reconnect, however the document has
+ * changed meanwhile.
+ */
 import { join } from 'node:path'
 import { connect } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions } from '../../../src/client/index.ts'
@@ -13,7 +16,7 @@ const edits = 10_000
 const folds = 3
 /** Changes that an editor makes before it waits for the log. */
 const gathered = 100
-/** On a busy machine. */
+/** Long enough for a busy machine. */
 const patienceMs = 120_000
 const dayMs = 24 * 3_600_000
 
@@ -26,7 +29,7 @@ async function foldsOf(cluster: Cluster): Promise<number> {
   return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0)
 }
 
-/** Many words, each at some place behind the first character. */
+/** Makes `count` edits, at positions after the first character. */
 async function edit(client: Client, key: string, count: number): Promise<void> {
   await using note = await client.store.doc(key)
   const text = note.text('body')
@@ -45,14 +48,14 @@ export async function sleepers(report: Report, cluster: Cluster, directory: stri
   const [nobody] = await freePorts(1)
   const client = await cluster.client(names)
   const clients: Client[] = []
-  /** A device, which is started anew each time. */
+  /** Starts a new client on the storage of the named device. */
   const device = async (name: string, isAway: boolean, ports?: ConnectOptions['ports']): Promise<Client> => {
     const there = isAway ? [`127.0.0.1:${nobody}`] : endpoints
     const started = await connect({ endpoints: there, storage: join(directory, name), ports })
     clients.push(started)
     return started
   }
-  /** Resolves when the log has all that a device had open; fails if something is refused. */
+  /** Resolves when all pending changes of a device are committed. Fails if one is rejected. */
   const settled = async (name: string, key: string): Promise<void> => {
     const back = await device(name, false)
     const note = await back.store.doc(key)

@@ -1,4 +1,4 @@
-/** Where devices keep documents: a folder whose processes are killed, and a browser's database. */
+/** Tests document storage on devices: a folder whose writing processes are killed, and IndexedDB in a browser. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { casesInBrowser } from './storage/browser.ts'
 const writers = 4
 const lives = 5
 
-/** Runs one writer after the other, and kills each at some moment. Returns what they were promised. */
+/** Runs writers in sequence, and kills each while it writes. Returns the changes that the storage acknowledged. */
 async function killedWriters(path: string, slot: number): Promise<string[]> {
   const promised: string[] = []
   for (let life = 0; life < lives; life++) {
@@ -26,7 +26,7 @@ async function killedWriters(path: string, slot: number): Promise<string[]> {
     end()
     await closed
     expect(child.signalCode === 'SIGKILL', () => `writer ${slot}.${life} ended by itself: ${told.join('').slice(-99)}`)
-    // What comes behind the last line end was not told whole.
+    // The text after the last newline is incomplete.
     promised.push(...told.join('').split('\n').slice(1, -1))
   }
   return promised

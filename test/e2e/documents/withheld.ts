@@ -1,4 +1,4 @@
-/** A server with users: a device loses the permission for one document while it is away. */
+/** Tests a device that loses its permission for one document while it is offline. */
 import { join } from 'node:path'
 import { connect } from '../../../src/client/index.ts'
 import { expect, freePorts, ServerProcess, until } from '../harness/index.ts'

@@ -1,4 +1,4 @@
-/** What the parts ask of a cluster that draws. */
+/** Commands and assertions that the end-to-end tests of draws (the random beacon) share. */
 import { hex } from '../../../base/index.ts'
 import { verifyDraw } from '../../../src/draws/index.ts'
 import { expect, nitrostate, until } from '../harness/index.ts'
@@ -12,19 +12,22 @@ export interface Printed {
   readonly key: string
 }
 
-/** Runs a command line at the servers that run. */
+/** Runs a command line against the running servers. */
 export function typed(cluster: Cluster, line: string): Promise<CliRun> {
   return nitrostate([...line.split(' '), '--endpoints', cluster.endpoints(cluster.running).join(',')])
 }
 
-/** What a command line prints that must succeed. */
+/** Runs a command line that must succeed, and returns its output. */
 export async function printed(cluster: Cluster, line: string): Promise<string> {
   const { code, out, err } = await typed(cluster, line)
   expect(code === 0, `nitrostate ${line}: exit code ${code}\n${err}`)
   return out.trim()
 }
 
-/** Asks all running servers at once, each by itself. Resolves with the one value, which must verify under the key. */
+/**
+ * Requests a draw from each running server at once. All must return the same value, which must verify under the key.
+ * Resolves with it.
+ */
 export async function sameOnAll(cluster: Cluster, key: string, name: string): Promise<string> {
   const draws = await Promise.all(cluster.running.map(async (one) => (await cluster.only(one)).draws.draw(name)))
   const values = new Set(draws.map(({ value }) => hex(value)))

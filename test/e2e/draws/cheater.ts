@@ -1,4 +1,4 @@
-/** A member that is started as a server is, and deals a wrong share to the second member whenever it deals. */
+/** A Byzantine server for the tests of draws: whenever it deals key shares, it gives the second member a wrong one. */
 import { parseArgs } from 'node:util'
 import type { Sharing } from '../../../base/index.ts'
 import { inThreadSharing } from '../../../src/draws/in-thread.ts'

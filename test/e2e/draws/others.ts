@@ -1,4 +1,7 @@
-/** Clusters that differ from three plain and honest servers. */
+/**
+ * Tests draws (the random beacon) in special clusters: with a dealer that cheats, with a server that lacks
+ * `@noble/curves`, and with TLS and authentication.
+ */
 import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { verifyDraw } from '../../../src/draws/index.ts'
@@ -8,7 +11,6 @@ import { Closed } from '../trust/closed.ts'
 import { heldBy, isUnavailable, printed, sameOnAll, typed } from './asking.ts'
 import type { Printed } from './asking.ts'
 
-/** Runs the part. */
 export async function cheat({ report, directory }: Scene): Promise<void> {
   report.section('a dealer that gives one member a wrong share')
   const founders = ['n1', 'n2', 'n3']
@@ -45,7 +47,7 @@ function buildWithoutCurves(home: string): { readonly main: string; readonly ins
   return { main: join(home, 'dist/src/cli/main.js'), install: () => link('@noble/curves') }
 }
 
-/** Runs the part. The server without the package lets a majority be up while too few holders are. */
+/** The server without the package holds no share, so a majority can be running while too few share holders are. */
 export async function five({ report, directory }: Scene): Promise<void> {
   report.section('five servers, of which one lacks the package')
   const able = ['n1', 'n2', 'n3', 'n4']
@@ -91,7 +93,6 @@ export async function five({ report, directory }: Scene): Promise<void> {
   }
 }
 
-/** Runs the part. */
 export async function closed({ report, directory }: Scene): Promise<void> {
   report.section('an encrypted cluster with permissions')
   const place = await Closed.start({ directory })

@@ -1,4 +1,4 @@
-/** A page that has what users import, for a script to call. */
+/** A page script that exposes the verification functions of `nitrostate/draws` as globals, for the test to call. */
 import { verifyBeacon, verifyDraw } from 'nitrostate/draws'
 
 Object.assign(globalThis, { verifyBeacon, verifyDraw })

@@ -1,4 +1,7 @@
-/** One name through the life of three servers: crashes, damage, new members, and a backup. */
+/**
+ * Tests that a draw (random beacon value) stays the same on three servers through crashes, damage, member replacement
+ * and a restore from backup.
+ */
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, expect, nitrostate } from '../harness/index.ts'
@@ -13,7 +16,6 @@ const tellThreads = `process.on('worker', () => console.error('${threadLine}'))`
 
 const sharesOf = (cluster: Cluster, name: string): string => join(cluster.at(name).dataDir, 'shares')
 
-/** Runs the part. */
 export async function three(scene: Scene): Promise<void> {
   const { report, directory } = scene
   report.section('three servers')
@@ -62,7 +64,10 @@ async function firstDraw(report: Report, cluster: Cluster): Promise<Printed> {
   return { ...(JSON.parse(await printed(cluster, 'draw lottery/7 -o json')) as Printed), key }
 }
 
-/** The first name has its value on all running servers, the key is the same, and a new name verifies under it. */
+/**
+ * Checks that the first draw is unchanged on all running servers, that the key is unchanged, and that a new draw
+ * verifies under it.
+ */
 async function isAsBefore(cluster: Cluster, { name, value, key }: Printed, newName: string): Promise<void> {
   expect((await sameOnAll(cluster, key, name)) === value, `${name} has another value`)
   expect((await (await cluster.client(cluster.running)).draws.key()) === key, 'the key has changed')

@@ -1,4 +1,4 @@
-/** The same questions to `nitrostate/draws` in Node and in headless Chromium. */
+/** Tests the verification functions of `nitrostate/draws` with the same inputs in Node and in headless Chromium. */
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -32,7 +32,7 @@ async function openPage(directory: string): Promise<Tab> {
   return tab
 }
 
-/** One check for each place: every list of arguments must get this answer. */
+/** Runs one check in Node and one in the browser. Every list of arguments must give the expected result. */
 async function everywhere<C extends keyof typeof checks>(
   { report, directory }: Scene,
   sentence: string,
@@ -61,7 +61,7 @@ function withBitChanged(digits: string, byte: number): string {
   return bytes.toString('hex')
 }
 
-/** Checks a draw of real servers, and what differs from it a little. */
+/** Checks that a draw from real servers verifies, and that slightly altered copies do not. */
 export async function verifies(scene: Scene, key: string, draw: Printed): Promise<void> {
   const { name, value, proof } = draw
   await everywhere(scene, 'accepts it', 'verifyDraw', [[key, name, draw]], true)
@@ -75,7 +75,6 @@ export async function verifies(scene: Scene, key: string, draw: Printed): Promis
   await everywhere(scene, 'refuses another name', 'verifyDraw', [[key, `${name}0`, draw]], false)
 }
 
-/** Runs the part. */
 export async function beacons(scene: Scene): Promise<void> {
   scene.report.section('the beacons of drand')
   const data = process.env['NITROSTATE_TEST_DATA']

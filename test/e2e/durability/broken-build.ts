@@ -1,7 +1,7 @@
-/** Copies of the build whose syncs do not do what they should, to see that the check would notice. */
+/** Makes copies of the build whose disk syncs are skipped or late, to test that the durability check detects them. */
 import { patchedBuild } from '../harness/index.ts'
 
-/** How a build can lie about its syncs. */
+/** The ways in which syncs are broken. */
 export type Lie = 'skipped' | 'late'
 
 const flag = 'fs.constants.O_DSYNC : 0'
@@ -11,7 +11,7 @@ const lies: Readonly<Record<Lie, string>> = {
   late: '(setTimeout(() => fs.fdatasync(this.descriptor, () => {}), 20), setImmediate(() => settle(null)))',
 }
 
-/** Makes such a copy, which leaves no sync to the system, in `directory` and gives the path of its executable. */
+/** Makes such a copy, with O_DSYNC disabled, in `directory`. Returns the path of its executable. */
 export function breakBuild(directory: string, lie: Lie): string {
   const file = 'src/storage/adapters/node-files.js'
   return patchedBuild(directory, [

@@ -1,28 +1,30 @@
-/** Whether anything left a process before what it promises was on its disk. */
+/**
+ * Checks a server's system call trace for messages that were sent before the data that they acknowledge was on disk.
+ */
 import type { Message } from '../../../consensus/index.ts'
 import { DiskReplay } from './disk.ts'
 import type { OnDisk } from './disk.ts'
 import { sentIn } from './sent.ts'
 import { readTrace } from './strace.ts'
 
-/** What is promised by a message, and so must be on disk before it leaves. */
+/** The kinds of message that may only be sent once their data is on disk. */
 export type Rule = 'append response' | 'vote response' | 'vote request' | 'leader message' | 'commit' | 'client answer'
 
-/** How often a rule was looked at, and where it did not hold. */
+/** How often a rule was checked, and its violations. */
 export interface Finding {
   checked: number
   readonly violations: string[]
 }
 
-/** When the traced process led and only it and one other ran, so that nothing was committed without its own disk. */
+/** The period in which the traced server led with only one follower, so that every commit needed its own disk. */
 export interface Alone {
   /** Seconds since 1970. */
   readonly fromSeconds: number
-  /** What is committed up to here may be so without its disk. */
+  /** Entries up to this index may have been committed without its disk. */
   readonly index: number
 }
 
-/** What came out of a trace. */
+/** The result of checking a trace. */
 export interface Verdict {
   readonly findings: Readonly<Record<Rule, Finding>>
   readonly logSyncs: number
@@ -52,7 +54,7 @@ export function checkTrace(path: string, alone: Alone): Verdict {
     }
     const isAlone = seconds > alone.fromSeconds
     if (message === undefined) {
-      // One put at a time: the record of the one that is answered is the last.
+      // Puts run one at a time, so the answered put is the last record.
       if (isAlone) note('client answer', now.unsynced === 0 ? undefined : `${now.unsynced} records are not synced`)
       continue
     }
@@ -67,7 +69,10 @@ export function checkTrace(path: string, alone: Alone): Verdict {
   return { findings, logSyncs, witnessSyncs, segments }
 }
 
-/** Messages that promise nothing have no rule: pre-votes, and answers to heartbeats, which count only while this start lives. */
+/**
+ * Messages that need no durability have no rule: pre-votes, and heartbeat responses, which only count until the process
+ * restarts.
+ */
 function ruleOf({ type }: Message): Rule | undefined {
   if (type === 'MsgAppResp') return 'append response'
   if (type === 'MsgVoteResp') return 'vote response'
@@ -75,7 +80,7 @@ function ruleOf({ type }: Message): Rule | undefined {
   return type === 'MsgApp' || type === 'MsgHeartbeat' ? 'leader message' : undefined
 }
 
-/** What a message promises that is not on disk. */
+/** Describes the state that a message depends on but that is not on disk, if there is any. */
 function broken({ type, term, from, to, index, reject }: Message, now: OnDisk): string | undefined {
   const told = `${type} of term ${term}`
   if (now.term < term) return `${told}, but term ${now.term} is on disk`

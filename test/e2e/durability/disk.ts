@@ -1,12 +1,14 @@
 /**
- * What was on disk at each moment of a trace: records of the log and slots of the witness, in the formats of
- * src/storage/log/README.md. A write is on disk once a sync of its file, begun after the write had returned, has returned 0, or
- * when it has returned itself if the file was opened with O_DSYNC; in a new segment only when the file has its name, and the
- * directory was synced after that.
+ * Reconstructs from a system call trace which log records and witness (hard-state) slots were durable at each moment.
+ * Their formats are in src/storage/log/README.md.
+ *
+ * A write is durable once a sync of its file, begun after the write returned, has returned 0. If the file was opened
+ * with O_DSYNC, it is durable when it returns. In a new segment, the file must also have its final name, and the
+ * directory must have been synced after that.
  */
 import type { Syscall } from './strace.ts'
 
-/** What is on disk. */
+/** The durable state at one moment. */
 export interface OnDisk {
   /** Index of the last record. */
   lastIndex: number
@@ -29,7 +31,7 @@ interface Slot {
   readonly vote: number
 }
 
-/** What one file was given and did not sync yet. */
+/** The writes to one file that are not synced yet. */
 interface Pending {
   records: LogRecord[]
   slots: Slot[]
@@ -59,7 +61,7 @@ export class DiskReplay {
   private readonly files = new Map<string, Pending>()
   /** Descriptors of the log that sync each write. */
   private readonly syncing = new Set<number>()
-  /** Synced, but in a file that would not be found after a crash; and whether it has been renamed. */
+  /** Records that are synced, but in a file that a crash would lose: before and after the file is renamed. */
   private nameless: LogRecord[] = []
   private named: LogRecord[] = []
 
@@ -68,7 +70,7 @@ export class DiskReplay {
     for (const call of calls) {
       if (!/\/log(?:$|\/wal-|\/witness$)/.test(call.target) || call.result === undefined || call.result < 0) continue
       if (call.name === 'openat') changes.push({ line: call.ended, apply: () => this.opened(call) })
-      // A used segment becomes the next one; that one becomes part of the log.
+      // A rename to `wal-next.tmp` recycles a used segment. Any other rename adds that file to the log.
       if (call.name === 'rename' && !call.target.endsWith('/wal-next.tmp'))
         changes.push({ line: call.ended, apply: () => this.renamed() })
       if (call.name === 'pwrite64') changes.push({ line: call.ended, apply: () => this.wrote(call) })
@@ -77,11 +79,11 @@ export class DiskReplay {
       changes.push({ line: call.began, apply: () => (covered = this.begin(call)) })
       changes.push({ line: call.ended, apply: () => this.synced(call, covered) })
     }
-    // At one line a call begins before it ends: the sort is stable.
+    // The sort is stable, so a call that begins and ends on the same line keeps that order.
     this.changes = changes.toSorted((a, b) => a.line - b.line)
   }
 
-  /** Goes on to just before a line. */
+  /** Replays the trace up to, but not including, this line. */
   advance(line: number): OnDisk {
     for (; this.next < this.changes.length; this.next++) {
       const change = this.changes[this.next] as Change
@@ -128,7 +130,7 @@ export class DiskReplay {
   private keep(records: readonly LogRecord[]): void {
     for (const record of records) {
       const { number, index } = record
-      // Syncs may overlap, so that two of them cover it.
+      // Syncs may overlap, so two of them can cover the same record.
       if (!record.synced) this.now.unsynced--
       record.synced = true
       if (number <= this.lastNumber) continue
@@ -137,7 +139,7 @@ export class DiskReplay {
     }
   }
 
-  /** What a sync that begins now will cover. */
+  /** Returns the writes that a sync beginning now will cover. */
   private begin(call: Syscall): Pending {
     if (call.target.endsWith('/log')) {
       const records = this.named

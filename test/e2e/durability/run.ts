@@ -1,4 +1,4 @@
-/** Runs three servers, one of them under strace, through everything that asks it for promises. */
+/** The workload of the `durability` scenario: runs puts and elections on three servers, one of them under strace. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeStatus } from '../../../src/api/index.ts'
@@ -6,20 +6,20 @@ import type { Client } from '../../../src/client/index.ts'
 import { Cluster, until } from '../harness/index.ts'
 import type { Alone } from './check.ts'
 
-/** How much to do. */
+/** The size of the workload. */
 export interface RunOptions {
   readonly directory: string
-  /** The executable that the traced server runs; the usual one without it. */
+  /** The executable of the traced server. Default: this build's. */
   readonly executable?: string
-  /** Single puts, one after the other, while it follows, and as many while it leads. */
+  /** The number of sequential puts while the traced server follows, and again while it leads. */
   readonly puts: number
   /** Puts of half a MiB, in both parts. */
   readonly largePuts: number
-  /** Elections in which it is asked for its vote. */
+  /** The number of elections in which the traced server is asked for its vote. */
   readonly elections: number
 }
 
-/** A trace to look at. */
+/** A recorded trace. */
 export interface Traced {
   readonly path: string
   readonly alone: Alone
@@ -30,7 +30,7 @@ const traced = 'n3'
 const stringBytesMax = 4096
 const largeBytes = 512 << 10
 
-/** Runs it; the cluster is gone afterwards. */
+/** Runs the workload, then stops the cluster. */
 export async function runTraced({ directory, executable, puts, largePuts, elections }: RunOptions): Promise<Traced> {
   mkdirSync(directory, { recursive: true })
   const path = join(directory, 'trace.txt')
@@ -80,7 +80,7 @@ async function putOneByOne(
   const large = new Uint8Array(largeBytes).fill(0x6c)
   for (let at = 0; at < count + largeCount; at++) {
     await client.store.put(`${prefix}/${Math.min(at, count)}`, at < count ? `value ${at}` : large)
-    // The trace holds the beginning of each write only, so there must be one record in it.
+    // The trace holds only the beginning of each write, so a write must not contain more than one record.
     await until(
       `${traced} has caught up`,
       async () => isAbreast(await cluster.status('n1'), await cluster.status(traced)),
@@ -107,7 +107,7 @@ async function lead(cluster: Cluster, client: Client, name: string): Promise<voi
   )
 }
 
-/** n1 leads and dies: the others elect one of them when they have missed it for long enough. */
+/** Kills the leader n1, so that the others elect a new one after their election timeout. */
 async function loseLeader(cluster: Cluster): Promise<void> {
   await cluster.server('n1').kill()
   await cluster.whole(['n2', traced])

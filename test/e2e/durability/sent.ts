@@ -1,11 +1,14 @@
-/** What a traced process sent: WebSocket frames put together from the writes of each connection, and messages out of them. */
+/**
+ * Reconstructs the messages that a traced server sent, by reassembling WebSocket frames from the writes to each
+ * connection.
+ */
 import { ByteReader } from '../../../base/index.ts'
 import { decodeMessage } from '../../../consensus/index.ts'
 import type { Message } from '../../../consensus/index.ts'
 import { frameKinds } from '../../../src/wire/index.ts'
 import type { Syscall } from './strace.ts'
 
-/** Something that left the process. */
+/** A message that the process sent. */
 export interface Sent {
   /** Line of the trace at which the write of its first byte began. */
   readonly line: number
@@ -33,9 +36,9 @@ export function sentIn(calls: readonly Syscall[]): Sent[] {
 class Connection {
   readonly sent: Sent[] = []
   private bytes = Buffer.alloc(0)
-  /** The write in which the bytes not yet understood begin. */
+  /** The write in which the unparsed bytes begin. */
   private first: Syscall | undefined
-  /** The request or response before the first frame is over. */
+  /** Whether the HTTP upgrade request or response, which precedes the first frame, is complete. */
   private upgraded = false
 
   wrote(data: Buffer, call: Syscall): void {

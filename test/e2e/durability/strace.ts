@@ -1,18 +1,18 @@
 /**
- * Reading what `strace -f -ttt -xx -yy` wrote: system calls with the place in the trace where each began and ended.
+ * Parses the output of `strace -f -ttt -xx -yy` into system calls, with the lines at which each began and ended.
  *
- * A line is printed when a call begins and goes on when it returns; if anything of another thread comes in between, it is
- * split in `<unfinished ...>` and `<... NAME resumed>`. The tracer stops a thread at both ends of each call, so of two
- * events of which one brings about the other the first always stands first.
+ * strace starts a line when a call begins, and completes it when the call returns. If another thread's event comes in
+ * between, the line is split into `<unfinished ...>` and `<... NAME resumed>`. The tracer stops a thread at both ends
+ * of each call, so a cause always appears before its effect.
  */
 import { readFileSync } from 'node:fs'
 
 /** One call that was traced. */
 export interface Syscall {
   readonly name: string
-  /** The new one of `openat`; -1 for `rename`. */
+  /** The file descriptor: the new one for `openat`, and -1 for `rename`. */
   readonly fd: number
-  /** What the descriptor was: a path, or `TCP:[here->there]`. The new path of `rename`. */
+  /** The descriptor's target: a path, or `TCP:[here->there]`. For `rename`, the new path. */
   readonly target: string
   /** Lines at which it began and returned; Infinity when it never did. */
   readonly began: number
@@ -21,9 +21,9 @@ export interface Syscall {
   readonly seconds: number
   /** What it returned; undefined when it never did. */
   readonly result: number | undefined
-  /** What it was given to write, as far as the trace holds it, zeros for the rest. */
+  /** The bytes to write, padded with zeros where the trace truncates them. */
   readonly data: Buffer
-  /** Where in the file, of `pwrite64`. */
+  /** The file offset, for `pwrite64`. */
   readonly offset: number
   /** Whether a descriptor made by `openat` syncs each write. */
   readonly syncsWrites: boolean
@@ -84,7 +84,7 @@ function add(calls: Syscall[], text: string, { line, seconds }: Begun, ended: nu
   const [, name = '', fd = '', target = ''] = partsOf(text)
   if (!interesting.has(name)) return
   const where = target.startsWith('TCP') ? target : bytesOf(target).toString('latin1')
-  // Nobody asks for what goes to pipes, terminals and wakeups.
+  // Writes to pipes, terminals and wakeup descriptors are irrelevant.
   if (!where.startsWith('TCP') && !where.startsWith('/')) return
   const result = resultPattern.exec(text)?.[1]
   calls.push({
@@ -101,7 +101,7 @@ function add(calls: Syscall[], text: string, { line, seconds }: Begun, ended: nu
   })
 }
 
-/** What it is, and its file: after the text itself, as patterns give it. */
+/** Returns the call's name, descriptor and target at indexes 1 to 3, like a regular expression match. */
 function partsOf(text: string): readonly string[] {
   const [, renamed] = renamePattern.exec(text) ?? []
   if (renamed !== undefined) return ['', 'rename', '-1', renamed]

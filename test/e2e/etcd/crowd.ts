@@ -1,11 +1,10 @@
-/** Many clients at one server, each with a connection of its own. */
+/** Tests many etcd clients on one server, each with its own connection. */
 import { Etcd3 } from 'etcd3'
 import { until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
 const count = 24
 
-/** Runs the part. */
 export async function crowd(report: Report, cluster: Cluster): Promise<void> {
   report.section('many connections to one server')
   const names = [...cluster.places.keys()]

@@ -1,13 +1,13 @@
-/** Runs `etcdctl`, as a person would. */
+/** Runs `etcdctl` as a child process for end-to-end tests, and captures its output. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { atExit, expect, until } from '../harness/index.ts'
 import type { CliRun } from '../harness/index.ts'
 
-/** On a machine that is busy, two seconds are soon over: logging in takes a good tenth of one of the processor alone. */
+/** The default of two seconds is too short on a busy machine: a login alone takes over 100 ms of CPU time. */
 const patience = ['--dial-timeout=20s', '--command-timeout=20s']
 
-/** A command that goes on until it is stopped. */
+/** A command that runs until it is stopped. */
 export interface RunningCtl {
   readonly out: () => string
   /** Waits until it has written this. */
@@ -29,7 +29,7 @@ export class Ctl {
     return new Ctl(endpoints)
   }
 
-  /** Runs a command to its end, whatever that is. */
+  /** Runs a command until it exits, with any exit code. */
   async run(args: readonly string[], input = ''): Promise<CliRun> {
     const { child, done } = this.spawn(args)
     child.stdin?.end(input)
@@ -51,7 +51,7 @@ export class Ctl {
     return err
   }
 
-  /** Starts a command that goes on. */
+  /** Starts a long-running command. */
   start(args: string): RunningCtl {
     const { child, done, out } = this.spawn(args.split(' '))
     const forget = atExit(() => void child.kill('SIGKILL'))

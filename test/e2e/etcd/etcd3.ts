@@ -1,4 +1,4 @@
-/** The npm package etcd3. */
+/** Tests the etcd API with the npm package `etcd3`. */
 import { EtcdLockFailedError, Etcd3 } from 'etcd3'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -8,7 +8,6 @@ type StmOptions = Parameters<Etcd3['stm']>[0]
 /** Serializable with and without a check of its writes, and repeatable reads; the package has no names for them at run time. */
 const isolations: readonly unknown[] = [0, 1, 2].map((isolation) => ({ retries: 100, isolation }))
 
-/** Runs the part. */
 export async function etcd3(report: Report, cluster: Cluster): Promise<void> {
   report.section('npm etcd3')
   const client = new Etcd3({ hosts: cluster.endpoints() })

@@ -1,9 +1,8 @@
-/** What applications do with etcdctl. */
+/** Tests keys, leases, watches and locks through `etcdctl`. */
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Ctl } from './ctl.ts'
 
-/** Runs the part. */
 export async function etcdctl(report: Report, cluster: Cluster): Promise<void> {
   report.section('etcdctl: keys, leases, watches, locks')
   const ctl = new Ctl(cluster.endpoints())

@@ -1,4 +1,4 @@
-/** Clients of etcd go on while leaders die under them. */
+/** Tests that etcd clients keep working while the leader is killed repeatedly. */
 import { Etcd3 } from 'etcd3'
 import { messageOf } from '../../../base/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
@@ -10,7 +10,6 @@ const writesEach = 100
 /** Long enough for an election on a busy machine. */
 const ttlSeconds = 10
 
-/** Runs the part. */
 export async function failover(report: Report, cluster: Cluster): Promise<void> {
   report.section('a leader dies, again and again')
   const names = [...cluster.places.keys()]
@@ -28,7 +27,7 @@ export async function failover(report: Report, cluster: Cluster): Promise<void> 
       await space.put('n').value(number)
       acknowledged.push(number)
     } catch {
-      // It may have happened or not: the next one follows.
+      // The outcome is unknown. Continue with the next write.
       refused++
     }
   }

@@ -1,11 +1,10 @@
-/** What operators do with etcdctl. */
+/** Tests the cluster administration commands of `etcdctl`. */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ServerProcess, expect, freePorts, nitrostate, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Ctl } from './ctl.ts'
 
-/** Runs the part. */
 export async function operators(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('etcdctl: the cluster')
   const endpoints = cluster.endpoints()

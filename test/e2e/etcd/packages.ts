@@ -1,9 +1,11 @@
-/** Steps that need packages of Debian which not everybody has. */
+/** Skips end-to-end checks that need Debian packages which are not installed. */
 import { existsSync } from 'node:fs'
 import { Failed } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 
-/** Whether these files of packages are there. Without them a step is left out, and says so; in CI that is a failure. */
+/**
+ * Whether the given file of each package exists. If not, reports that the step is skipped, which is a failure in CI.
+ */
 export async function hasPackages(report: Report, files: Readonly<Record<string, string>>): Promise<boolean> {
   const missing = Object.keys(files).filter((name) => !existsSync(files[name] as string))
   if (missing.length === 0) return true

@@ -1,4 +1,4 @@
-/** A real Patroni with a PostgreSQL of its own, which keeps its state in a cluster of ours. */
+/** Starts a real Patroni with its own PostgreSQL, using a NitroState cluster in place of etcd. */
 import { execFileSync, spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,6 @@ const versions = '/usr/lib/postgresql'
 /** The name of the PostgreSQL cluster. */
 export const scope = 'e2e'
 
-/** How one is set up. */
 export interface PatroniOptions {
   readonly name: string
   /** `host:port` of servers. */
@@ -20,9 +19,9 @@ export interface PatroniOptions {
   readonly postgresPort: number
 }
 
-/** A running one. */
+/** A running Patroni. */
 export class PatroniProcess {
-  /** Its own HTTP interface. */
+  /** The URL of Patroni's REST API. */
   readonly url: string
   private readonly directory = mkdtempSync(join(tmpdir(), 'nitrostate-patroni-'))
   private readonly child: ChildProcess
@@ -48,19 +47,19 @@ export class PatroniProcess {
     return this.said.split('\n').slice(-15).join('\n')
   }
 
-  /** The status of HTTP with which it answers: 200 for the role that it has. */
+  /** Whether Patroni has this role. It answers 200 on the path of its current role. */
   async answers(role: 'leader' | 'replica'): Promise<boolean> {
     return (await fetch(`${this.url}/${role}`)).status === 200
   }
 
-  /** Ends it and its PostgreSQL; nobody wants the data. */
+  /** Kills Patroni and its PostgreSQL. Their data is not needed. */
   async stop(): Promise<void> {
     this.child.kill('SIGKILL')
     await until('PostgreSQL has ended', () => !this.endPostgres())
     this.forget()
   }
 
-  /** It would outlive Patroni. False when it does not run. */
+  /** Stops PostgreSQL, which would outlive Patroni. Returns false if it is not running. */
   private endPostgres(): boolean {
     try {
       const [pid] = readFileSync(join(this.directory, 'data/postmaster.pid'), 'utf8').split('\n')

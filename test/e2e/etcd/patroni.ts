@@ -1,4 +1,4 @@
-/** Patroni: its leader is who holds a key of ours. */
+/** Tests that Patroni elects its PostgreSQL leader through NitroState's etcd API. */
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Ctl } from './ctl.ts'
@@ -7,7 +7,6 @@ import { PatroniProcess, scope } from './patroni-process.ts'
 
 const timeoutMs = 90_000
 
-/** Runs the part. */
 export async function patroni(report: Report, cluster: Cluster): Promise<void> {
   report.section('Patroni')
   if (!(await hasPackages(report, { patroni: '/usr/bin/patroni', postgresql: '/usr/lib/postgresql' }))) return

@@ -1,4 +1,4 @@
-/** Debian's python3-etcd3, by a program of its own language. */
+/** Tests the etcd API with Debian's `python3-etcd3`, by running a Python program. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect } from '../harness/index.ts'
@@ -8,7 +8,6 @@ import { hasPackages } from './packages.ts'
 const python = '/usr/bin/python3'
 const program = fileURLToPath(new URL('python_etcd3.py', import.meta.url))
 
-/** Runs the part. */
 export async function pythonEtcd3(report: Report, cluster: Cluster): Promise<void> {
   report.section('python3-etcd3')
   if (!(await hasPackages(report, { 'python3-etcd3': '/usr/lib/python3/dist-packages/etcd3' }))) return
@@ -23,7 +22,7 @@ export async function pythonEtcd3(report: Report, cluster: Cluster): Promise<voi
 
 interface Run {
   readonly code: number | null
-  /** What it could do, a line each. */
+  /** One line for each check that passed. */
   readonly out: string
   readonly err: string
 }

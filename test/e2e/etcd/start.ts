@@ -1,16 +1,18 @@
-/** `npm start`, as somebody does who has just cloned the project, and etcd's clients on what it starts. */
+/**
+ * Tests `npm start` as someone would run it after cloning the project, and uses etcd clients on the cluster that it
+ * starts.
+ */
 import { spawn } from 'node:child_process'
 import { Etcd3 } from 'etcd3'
 import { atExit, expect, freePortsInRow, root, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Ctl } from './ctl.ts'
 
-/** Runs the part. */
 export async function start(report: Report, _cluster: Cluster, directory: string): Promise<void> {
   report.section('npm start')
   const [first = 0, ...others] = await freePortsInRow(3)
   const args = ['start', '--', '--port', String(first), '--data-dir', `${directory}/start`]
-  // A group of its own: Ctrl-C at a terminal reaches npm, the command, and what it has started.
+  // Use a separate process group, because Ctrl-C in a terminal reaches npm, the command and its children.
   const child = spawn('npm', args, { cwd: root, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
   const interrupt = (signal: NodeJS.Signals): void => {
     if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)

@@ -1,10 +1,10 @@
-/** Users, roles and permissions with etcdctl and npm etcd3. */
+/** Tests users, roles and permissions through `etcdctl` and the npm package `etcd3`. */
 import { Etcd3 } from 'etcd3'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Ctl } from './ctl.ts'
 
-/** Runs the part; permissions are no longer in force when it has ended. */
+/** Disables authentication again before it returns. */
 export async function users(report: Report, cluster: Cluster): Promise<void> {
   report.section('users, roles and permissions')
   const ctl = new Ctl(cluster.endpoints())

@@ -1,15 +1,18 @@
-/** Kills the leader again and again, pauses nodes now and then, and measures how long nobody led. */
+/**
+ * Injects the faults of the `failover` scenario: kills the leader repeatedly, sometimes pauses nodes, and measures the
+ * time without a leader.
+ */
 import type { Store } from '../../../src/api/index.ts'
 import type { Cluster } from '../harness/index.ts'
 import { sleep } from '../harness/index.ts'
 
 /** Times after one kill, in milliseconds. */
 export interface Outage {
-  /** Until another node said that it leads. */
+  /** Until another node reported that it leads. */
   readonly leaderMs: number
   /** Until a write begun after the kill was acknowledged. */
   readonly writeMs: number
-  /** Nothing else was wrong: the two others ran all the time. */
+  /** Whether this was the only fault: the other two nodes ran throughout. */
   readonly plain: boolean
 }
 
@@ -25,11 +28,13 @@ export interface Prober {
 }
 
 const lookEveryMs = 10
-/** A kill in so many takes one follower along, or both in turn, so that no quorum is left until they are back. */
+/**
+ * Every so many kills also take down one follower, or alternately both, so that there is no quorum until they restart.
+ */
 const moreEvery = 5
 const pauseChance = 0.4
 
-/** Breaks a cluster and keeps it running. */
+/** Kills, pauses and restarts the servers of a cluster. */
 export class Faults {
   readonly outages: Outage[] = []
   pauses = 0
@@ -38,7 +43,7 @@ export class Faults {
   private readonly prober: Prober
   private readonly note: (line: string) => void
   private readonly startedMs = performance.now()
-  /** Who is stopped now, if anybody is. */
+  /** Resolves when the paused node resumes. Undefined if none is paused. */
   private paused: Promise<void> | undefined
 
   constructor(cluster: Cluster, names: readonly string[], prober: Prober, note: (line: string) => void) {
@@ -55,7 +60,7 @@ export class Faults {
       await sleep(Math.random() * 600)
       const more = (this.outages.length + 1) % moreEvery === 0
       if (!more && Math.random() < pauseChance) this.pause(Math.random() < 0.5 ? leader : this.any())
-      // A leader that was paused wakes up beside its successor, and must not serve what it believes.
+      // A paused leader resumes after its successor was elected, and must not serve stale state.
       if (this.paused === undefined || Math.random() < 0.5) await this.killLeader(leader)
       await this.paused
     }
@@ -92,7 +97,7 @@ export class Faults {
     const written = this.prober.store.put('probe', leader, { timeoutMs: 120_000 }).then(() => performance.now())
     for (const name of followers) this.cluster.start(name)
     const led = this.untilLed(written)
-    // Sometimes it is back while the others still look for a leader.
+    // Sometimes the old leader is back before the election has finished.
     const restarted = sleep(Math.random() * 2_000).then(() => this.cluster.start(leader))
     const [leaderMs, writeMs] = [(await led) - killedMs, (await written) - killedMs]
     await restarted
@@ -104,10 +109,13 @@ export class Faults {
     )
   }
 
-  /** When a node said that it leads; a write that was acknowledged says so, too. */
+  /**
+   * Resolves with the time at which a node reported that it leads. An acknowledged write also proves that there is a
+   * leader.
+   */
   private async untilLed(written: Promise<number>): Promise<number> {
     let found = false
-    // Each is asked on its own: one that is down must not keep the others' answers waiting.
+    // Poll each node separately, so that a node that is down does not delay the others' responses.
     const looks = this.names.map(async (name) => {
       while (!found) {
         if ((await this.cluster.status(name))?.role === 'leader') return performance.now()

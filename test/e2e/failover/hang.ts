@@ -1,4 +1,4 @@
-/** A leader that hangs: its connections stay open, but nothing comes from it any more. */
+/** Tests failover from a leader that hangs: its connections stay open, but it sends nothing. */
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -9,8 +9,8 @@ const pausedMsMin = 6_000
 const putsAtATime = 4
 
 /**
- * Stops the leader while a client of a follower writes all the time, what is on its way to the leader included. The leader
- * stays stopped until every writer has gone on. Gives the longest that a put took.
+ * Pauses the leader while a follower's client writes continuously, so that some puts are in flight. The leader stays
+ * paused until every writer has made progress. Reports the longest duration of a put.
  */
 export async function hangLeader(cluster: Cluster, names: readonly string[]): Promise<string> {
   const leader = await cluster.whole(names)

@@ -1,17 +1,17 @@
 /**
- * Clients that never stop writing, and every promise they were given: which value under which key at which revision, and
- * which count.
+ * The workload of the `failover` scenario: clients that write continuously, and a ledger of every acknowledged put
+ * (key, value, revision) and counter increment.
  */
 import { messageOf } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import type { Cluster } from '../harness/index.ts'
 import { expect, sleep } from '../harness/index.ts'
 
-/** Requests wait for as long as it takes, so that none ends without an answer. */
+/** Long enough that no request times out, so that every outcome is known. */
 const patienceMs = 180_000
-/** One request at a time each, per client. */
+/** Concurrent request loops per client, each with one request in flight. */
 const lanesPerClient = 3
-/** Every so many rounds of a lane. */
+/** A loop overwrites a key once in this many rounds. */
 const rewriteEvery = 5
 
 /** An acknowledged write. */
@@ -20,13 +20,13 @@ interface Acknowledged {
   readonly revision: number
 }
 
-/** What was promised, as the answers come. */
+/** Records acknowledged requests, and checks each response as it arrives. */
 export class Ledger {
   /** The last acknowledged write of each key. */
   readonly written = new Map<string, Acknowledged>()
   /** Acknowledged increments of each counter. */
   readonly counted = new Map<string, number>()
-  /** What must never happen, as it was seen. */
+  /** The invariant violations seen so far. */
   readonly wrongs: string[] = []
   puts = 0
   increments = 0
@@ -35,7 +35,7 @@ export class Ledger {
   private readonly counts = new Map<string, Set<number>>()
   private newest = 0
 
-  /** The highest revision acknowledged so far: what is asked from now on must come after it. */
+  /** The highest revision acknowledged so far. Later requests must get a higher one. */
   get now(): number {
     return this.newest
   }
@@ -64,12 +64,12 @@ export class Ledger {
     else seen.add(count)
   }
 
-  /** Remembers what must not be. */
+  /** Records an invariant violation. */
   wrong(what: string): void {
     if (this.wrongs.length < 20) this.wrongs.push(what)
   }
 
-  /** Fails unless this node holds just what was promised. */
+  /** Fails unless this node holds exactly the acknowledged writes. */
   async verify(cluster: Cluster, node: string): Promise<string> {
     const client = await cluster.only(node)
     let found = 0
@@ -93,7 +93,7 @@ export class Ledger {
   }
 }
 
-/** The writers. */
+/** Runs the request loops of all clients. */
 export class Writers {
   readonly ledger = new Ledger()
   private readonly clients: readonly Client[]
@@ -101,7 +101,7 @@ export class Writers {
   private readonly pauseMs: number
   private stopping = false
   private lanes: Promise<void>[] = []
-  /** Failed requests that certainly did nothing, and were made again. */
+  /** The number of requests that failed with no effect, and were retried. */
   repeated = 0
 
   constructor(clients: readonly Client[], counters: number, pauseMs: number) {
@@ -118,7 +118,7 @@ export class Writers {
     )
   }
 
-  /** No new requests; resolves when all have their answer. */
+  /** Stops sending requests, and resolves when all in flight have their response. */
   async stop(): Promise<void> {
     this.stopping = true
     await Promise.all(this.lanes)
@@ -144,7 +144,9 @@ export class Writers {
     }
   }
 
-  /** Repeats what certainly did nothing; anything else that fails is wrong, since requests wait for their answer. */
+  /**
+   * Retries a request that certainly had no effect. Any other failure is a violation, since requests do not time out.
+   */
   private async insist(request: () => Promise<void>): Promise<void> {
     for (;;) {
       try {

@@ -1,15 +1,15 @@
-/** Runs the built command line, as a person would. */
+/** Runs the built `nitrostate` command as a child process for end-to-end tests. */
 import { spawn } from 'node:child_process'
 import { mainPath } from './run.ts'
 
-/** What a command did. */
+/** The exit code and output of a command. */
 export interface CliRun {
   readonly code: number | null
   readonly out: string
   readonly err: string
 }
 
-/** Runs `nitrostate ARGS`, of this build or of another, and resolves when it has ended; after two minutes it is ended. */
+/** Runs `nitrostate ARGS`, of this build or of another, and resolves when it exits. It is killed after two minutes. */
 export function nitrostate(
   args: readonly string[],
   input = '',

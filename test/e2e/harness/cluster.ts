@@ -1,4 +1,4 @@
-/** A cluster of real server processes on ports of this machine, and the questions one asks it. */
+/** Starts, stops and inspects a cluster of real server processes on local ports, for end-to-end tests. */
 import { mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Consistency, MemberInfo, NodeStatus } from '../../../src/api/index.ts'
@@ -10,7 +10,7 @@ import { mainPath } from './run.ts'
 import { ServerProcess } from './server-process.ts'
 import { patienceMs, sleep, until, watch } from './wait.ts'
 
-/** One place in the cluster: an address, a directory, and whatever process runs there. */
+/** A slot for one server: its address, its data directory, and the process that uses them. */
 export interface ServerPlace {
   readonly name: string
   readonly address: string
@@ -27,19 +27,19 @@ export interface ClusterOptions {
   readonly founders: readonly string[]
   /** Further names that get an address. */
   readonly others?: readonly string[]
-  /** One for each place. Default: free ones. */
+  /** One port for each server. Default: free ports. */
   readonly ports?: readonly number[]
   /** Further arguments of every server. */
   readonly args?: readonly string[]
   /** Data directories that are not `directory/NAME`. */
   readonly dataDirs?: Readonly<Record<string, string>>
-  /** How clients get in, where not everybody may. */
+  /** Provides the credentials of clients, if the cluster requires them. */
   readonly entering?: () => Promise<Pick<ConnectOptions, 'identity' | 'owner'>>
 }
 
 /** How one start differs from the usual. */
 export interface StartOptions {
-  /** Start with `--join` and these places' addresses instead of `--peers`. */
+  /** Start with `--join` and these servers' addresses instead of `--peers`. */
   readonly join?: readonly string[]
   /** Start with these arguments instead of `--peers`. */
   readonly entry?: readonly string[]
@@ -51,7 +51,7 @@ export interface StartOptions {
 const dialTimeoutMs = 1_000
 const statusTimeoutMs = 10_000
 
-/** Places, processes and clients of one cluster. */
+/** The server slots, processes and clients of one cluster. */
 export class Cluster {
   readonly places: ReadonlyMap<string, ServerPlace>
   /** The executable that servers are started with. */
@@ -83,21 +83,21 @@ export class Cluster {
     this.places = new Map(places.map((place) => [place.name, place]))
   }
 
-  /** The place of this name. */
+  /** The slot with this name. */
   at(name: string): ServerPlace {
     const place = this.places.get(name)
     if (place === undefined) throw new Error(`there is no place ${name}`)
     return place
   }
 
-  /** The process at a place. */
+  /** The process that was last started under this name. */
   server(name: string): ServerProcess {
     const { process } = this.at(name)
     if (process === undefined) throw new Error(`${name} was never started`)
     return process
   }
 
-  /** Names of places whose process runs. */
+  /** The names of the running servers. */
   get running(): string[] {
     return [...this.places.values()].filter(({ process }) => process?.running === true).map(({ name }) => name)
   }
@@ -107,12 +107,12 @@ export class Cluster {
     return this.options.founders.map((name) => `${name}=${this.at(name).address}`).join(',')
   }
 
-  /** Addresses of some places, all by default. */
+  /** The addresses of the named servers, by default of all. */
   endpoints(names: readonly string[] = [...this.places.keys()]): string[] {
     return names.map((name) => this.at(name).address)
   }
 
-  /** Starts a server: with `--peers`, or as it was first told to come in. */
+  /** Starts a server with `--peers`, or with the `join` or `entry` option that it was given now or earlier. */
   start(name: string, options: StartOptions = {}): ServerProcess {
     const place = this.at(name)
     expect(place.process?.running !== true, `${name} runs already`)
@@ -136,7 +136,7 @@ export class Cluster {
     return ['--name', name, '--data-dir', dataDir, '--listen', address, ...entry, ...(this.options.args ?? [])]
   }
 
-  /** From now on the place is started with `--peers` again, as at first. */
+  /** Makes later starts of this server use `--peers` again. */
   forgetJoin(name: string): void {
     this.entries.delete(name)
   }
@@ -147,14 +147,14 @@ export class Cluster {
     await this.whole(names)
   }
 
-  /** Removes a stopped place's data directory. */
+  /** Removes a stopped server's data directory. */
   wipe(name: string): void {
     const { dataDir, process } = this.at(name)
     expect(process?.running !== true, `${name} still runs`)
     rmSync(dataDir, { recursive: true, force: true })
   }
 
-  /** Moves a stopped place's data directory aside, as operators are told to. */
+  /** Moves a stopped server's data directory aside, as the manual advises. */
   setAside(name: string): string {
     const { dataDir } = this.at(name)
     const aside = `${dataDir}.lost-${performance.now().toFixed(0)}`
@@ -169,7 +169,7 @@ export class Cluster {
     return client
   }
 
-  /** A client that stays with the node it reached, whoever leads, until it has to go elsewhere; closed with the cluster. */
+  /** A client that does not follow the leader, and changes nodes only when it has to. It is closed with the cluster. */
   async reader(): Promise<Client> {
     const client = await this.enter({ endpoints: this.endpoints(), followLeader: false, connectTimeoutMs: patienceMs })
     this.clients.add(client)
@@ -195,7 +195,7 @@ export class Cluster {
     return connect({ ...(await this.options.entering?.()), ...options })
   }
 
-  /** What a node says of itself; undefined when it does not answer. */
+  /** A node's status, or undefined if it does not answer. */
   async status(name: string): Promise<NodeStatus | undefined> {
     const { process } = this.at(name)
     if (process?.running !== true || process.isPaused) return undefined
@@ -249,7 +249,7 @@ export class Cluster {
     await this.whole([name, ...others], timeoutMs)
   }
 
-  /** Waits for a moment at which all of these nodes stand at one index, and compares their hashes there. */
+  /** Waits until all these nodes are at the same index, and compares their state hashes there. */
   async hashesAgree(names: readonly string[], timeoutMs = patienceMs): Promise<string> {
     const seen = await until(
       `${names.join(', ')} stand at one index`,

@@ -1,6 +1,6 @@
 /**
- * Durations, rates and memory that a scenario measures. They depend on the machine, so no check fails because of them:
- * `npm run bench -- budgets` runs the scenario on an idle machine and judges them.
+ * Records the durations, rates and memory use that a scenario measures. They depend on the machine, so they fail no
+ * check here. `npm run bench -- budgets` runs the scenario on an idle machine and compares them with their budgets.
  */
 import { record, withUnit } from '../../../bench/harness/budget.ts'
 import type { Budget } from '../../../bench/harness/budget.ts'

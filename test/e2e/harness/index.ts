@@ -1,4 +1,4 @@
-/** The harness of the scripts that run real processes. */
+/** The harness of the end-to-end scenarios: real server processes, the CLI, background load, waiting and reporting. */
 export { type CliRun, nitrostate } from './cli.ts'
 export { Cluster, type ClusterOptions, type ServerPlace, type StartOptions } from './cluster.ts'
 export { measured } from './figures.ts'

@@ -1,4 +1,7 @@
-/** Clients that write all the time and remember what was acknowledged. */
+/**
+ * Background load for end-to-end tests: clients that write continuously and record the outcomes, so that a node's
+ * contents can be verified.
+ */
 import { writeFileSync } from 'node:fs'
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -29,20 +32,20 @@ export function writeCounterProgram(path: string): string {
   return path
 }
 
-/** What was promised about the content of the store. */
+/** The expected contents of the store, derived from the outcome of each write. */
 export class Promises {
   /** Acknowledged writes. */
   readonly written = new Map<string, string>()
-  /** The key that is being written now, if it is one at a time. */
+  /** The key that is being written, if writes are sequential. */
   pending = ''
-  /** Writes whose outcome nobody knows. */
+  /** Writes whose outcome is unknown. */
   readonly doubtful = new Map<string, string>()
   /** Writes that were refused for certain. */
   readonly refused = new Set<string>()
-  /** Acknowledged and doubtful increments by counter. */
+  /** By counter, the number of acknowledged increments and of those with an unknown outcome. */
   readonly counters = new Map<string, { acknowledged: number; doubtful: number }>()
 
-  /** Writes one key and remembers what came of it; a failure is rethrown. */
+  /** Writes one key and records the outcome. A failure is rethrown. */
   async put(client: Client, key: string, value: string, timeoutMs?: number): Promise<void> {
     this.pending = key
     try {
@@ -55,7 +58,7 @@ export class Promises {
     }
   }
 
-  /** Counts one up. */
+  /** Increments a counter and records the outcome. */
   async count(client: Client, key: string): Promise<void> {
     const counter = this.counters.get(key) ?? { acknowledged: 0, doubtful: 0 }
     this.counters.set(key, counter)
@@ -68,7 +71,7 @@ export class Promises {
     }
   }
 
-  /** Fails unless a node's content is just what was promised: nothing lost, nothing twice, nothing invented. */
+  /** Fails unless a node's contents match: no write is lost, applied twice, or unexpected. */
   verify(node: string, found: ReadonlyMap<string, string>): string {
     for (const [key, value] of this.written) {
       expect(found.get(key) === value, () => `${node} has ${shown(found.get(key))} for acknowledged ${key}`)
@@ -123,7 +126,7 @@ export class Load {
     }
   }
 
-  /** Acknowledged so far. */
+  /** The number of requests acknowledged so far. */
   get acknowledged(): number {
     let sum = this.promises.written.size
     for (const { acknowledged } of this.promises.counters.values()) sum += acknowledged

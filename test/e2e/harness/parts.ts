@@ -1,4 +1,7 @@
-/** Scripts that try several things on one cluster of three, one part after the other. */
+/**
+ * Selects the parts of an end-to-end scenario from the command line, and runs them in sequence on one three-member
+ * cluster.
+ */
 import { scriptArgs } from '../../../bench/harness/usage.ts'
 import { Cluster } from './cluster.ts'
 import type { Report } from './report.ts'
@@ -7,7 +10,7 @@ import { main } from './run.ts'
 /** Parts by name, in the order in which they run. */
 export type Parts = Readonly<Record<string, Part>>
 
-/** `isShort` asks for the form that runs for every change. */
+/** `isShort` selects the quick variant that runs for every change. */
 export type Part = (report: Report, cluster: Cluster, directory: string, isShort: boolean) => Promise<void>
 
 /** The parts that were named on the command line, by themselves or after `--only`, or else all; and whether `--short` was given. */
@@ -29,7 +32,7 @@ export function chosenParts<P>(
   return { chosen, isShort: values.short }
 }
 
-/** Runs the chosen parts on a cluster that is whole when the first begins. */
+/** Starts a cluster, waits for a leader, and runs the chosen parts on it. */
 export async function runParts(name: string, parts: Parts): Promise<void> {
   const { chosen, isShort } = chosenParts(name, parts)
   await main(name, async ({ report, directory }) => {

@@ -1,17 +1,17 @@
-/** Copies of the build in which a few lines are others, to see that a check notices. */
+/** Makes copies of the build with a few lines patched, so that end-to-end tests can run deliberately faulty servers. */
 import { cpSync, copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from './report.ts'
 import { root } from './run.ts'
 
 export interface Patch {
-  /** A compiled file, from `dist` on. */
+  /** The path of a compiled file, relative to `dist`. */
   readonly file: string
   readonly find: string
   readonly replace: string
 }
 
-/** Makes such a copy in `directory` and gives the path of its executable. Each patch must fit exactly once. */
+/** Makes such a copy in `directory` and returns the path of its executable. Each patch must match exactly once. */
 export function patchedBuild(directory: string, patches: readonly Patch[]): string {
   mkdirSync(directory, { recursive: true })
   cpSync(join(root, 'dist'), join(directory, 'dist'), { recursive: true })

@@ -1,10 +1,13 @@
-/** Ports nobody listens on. */
+/** Finds free TCP ports on 127.0.0.1 for end-to-end tests. */
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 
 const given = new Set<number>()
 
-/** Two scripts at a time take a half of the ports each, or one could take the port of a server that the other has just killed. */
+/**
+ * Two concurrent scripts each use half of the range. Otherwise one could take the port of a server that the other has
+ * just killed.
+ */
 const halves: Readonly<Record<string, readonly [number, number]>> = { lower: [10_000, 9_900], upper: [20_000, 10_000] }
 const [lowest, span] = halves[process.env['E2E_HALF'] ?? ''] ?? [10_000, 20_000]
 
@@ -20,7 +23,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-/** The same, one after the other. */
+/** Like `freePorts`, but the ports are consecutive. */
 export async function freePortsInRow(count: number): Promise<number[]> {
   for (;;) {
     const [first = 0] = await freePorts(1)
@@ -33,8 +36,8 @@ export async function freePortsInRow(count: number): Promise<number[]> {
 }
 
 /**
- * One port of 127.0.0.1. A port that the system gave for the asking may be given to an outgoing connection a moment later, so
- * they are taken from below the range that those come from.
+ * Finds one free port below the ephemeral range. A port that the system assigns could be taken by an outgoing
+ * connection a moment later.
  */
 async function freePort(): Promise<number> {
   for (;;) {

@@ -1,6 +1,7 @@
 /**
- * A few devices, each with a folder of its own. All write into one document, and into one that they share with some others. A change adds
- * an item, a character and a count at once, so that the three tell whether a change came in half, twice or not at all.
+ * A test process that runs several devices, each with its own folder. Each edits one document that all devices share,
+ * and one that only some share. A change adds an item, a character and a count together, so comparing the three reveals
+ * a partial, duplicate or lost change.
  */
 import { createHash } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -8,33 +9,33 @@ import { connect } from 'nitrostate'
 import type { Client, LiveDocument } from 'nitrostate'
 import { answer } from '../answering.ts'
 
-/** What the process is given, as JSON. */
+/** The process's argument, as JSON. */
 export interface DevicesOptions {
   readonly endpoints: readonly string[]
   /** Each device keeps its documents in a folder in here. */
   readonly folder: string
   /** The numbers of the devices. */
   readonly numbers: readonly number[]
-  /** Which life of the process this is. */
+  /** Distinguishes the restarts of the process. */
   readonly life: number
-  /** How many documents some devices share, beside the one of all. */
+  /** The number of documents that only some devices share. */
   readonly rooms: number
 }
 
 export type DevicesOrder =
-  /** Write until you are told to rest. */
+  /** Write until the command `rest`. */
   | { readonly kind: 'write' }
-  /** Write no more, and answer with {@link Rested} when the log has everything. */
+  /** Stop writing, and reply with {@link WriteSummary} when all changes are committed. */
   | { readonly kind: 'rest' }
   /** Answer with a hash of each document's value at this revision or later: {@link Digests}. */
   | { readonly kind: 'read'; readonly revision: number }
 
-/** What the log has, or why not. */
+/** Reports a committed or rejected change. */
 export type DevicesSaid =
   | { readonly anchored: string; readonly document: string }
   | { readonly refused: string; readonly document: string }
 
-/** How many changes these devices have made in this life. */
+/** How many changes these devices have made since the process started. */
 export interface Rested {
   readonly changes: number
 }
@@ -114,7 +115,7 @@ answer<DevicesOrder>(async (order) => {
   if (order.kind === 'read') return Promise.all(documents.map((document) => digestOf(document, order.revision)))
   isResting = true
   await Promise.all(writing)
-  // What earlier lives have left on the device has no receipts here.
+  // Changes from before a restart have no receipts in this process, so poll for them.
   while (documents.some(({ open }) => open > 0)) await delay(50)
   return { changes } satisfies Rested
 })

@@ -1,17 +1,20 @@
-/** Many people who type, each into a document of its own: every change goes to the log by itself. */
+/**
+ * A test process that emulates many users, each typing into a separate document. Every change is sent to the log on its
+ * own.
+ */
 import { connect } from 'nitrostate'
 import type { LiveDocument } from 'nitrostate'
 import { answer } from '../answering.ts'
 
-/** What the process is given, as JSON. */
+/** The process's argument, as JSON. */
 export interface TypistsOptions {
   readonly endpoints: readonly string[]
-  /** What their documents' keys begin with. */
+  /** The key prefix of the documents. */
   readonly prefix: string
   readonly documents: number
 }
 
-/** Make so many changes in each document, and answer with the number of revisions that they got. */
+/** Make `each` changes in every document, and reply with the number of revisions that they got. */
 export interface TypistsOrder {
   readonly each: number
 }

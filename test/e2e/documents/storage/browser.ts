@@ -1,4 +1,4 @@
-/** Opens the test's page in a real browser. */
+/** Runs the tests of IndexedDB document storage in a real browser, and collects their results. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -7,7 +7,7 @@ import { root, until } from '../../harness/index.ts'
 import { open } from '../../pages/browser.ts'
 import type { Outcome } from './page.ts'
 
-/** Resolves with what became of each case. */
+/** Resolves with the outcome of each case. */
 export async function casesInBrowser(directory: string): Promise<readonly Outcome[]> {
   const { outputFiles } = await build({
     entryPoints: ['page', 'frame'].map((name) => `${root}/test/e2e/documents/storage/${name}.ts`),

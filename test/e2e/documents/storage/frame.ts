@@ -1,4 +1,7 @@
-/** A tab, as a frame of the test's page: what it holds ends with it. */
+/**
+ * A frame that stands in for a browser tab in the tests of IndexedDB storage. Removing the frame releases everything
+ * that it holds.
+ */
 import { openDatabase } from '../../../../src/documents/database/index.ts'
 import type { DatabasePlace } from '../../../../src/documents/database/index.ts'
 

@@ -1,4 +1,7 @@
-/** Runs what every storage of documents must do on the browser's database, and what only databases have to do. */
+/**
+ * A page script that runs the compliance suite for document storage on IndexedDB, and the cases that are specific to
+ * IndexedDB.
+ */
 import { systemRandom, systemScheduler, text, utf8 } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
 import { openDatabase } from '../../../../src/documents/database/index.ts'
@@ -7,7 +10,7 @@ import type { DocumentStorage } from '../../../../src/documents/index.ts'
 import { storageCases } from '../../../compliance/document-storage.ts'
 import type { StorageScene } from '../../../compliance/document-storage.ts'
 
-/** A case and what went wrong; empty if nothing did. */
+/** The name of a case and its failure, which is empty if it passed. */
 export type Outcome = readonly [name: string, failure: string]
 
 interface Frame {
@@ -81,7 +84,7 @@ const ownCases: readonly { readonly name: string; readonly run: () => Promise<vo
   {
     name: 'a tab that the browser had stopped goes on in a list of its own',
     async run() {
-      // Without locks, and deaf to the questions of others.
+      // A tab without locks that ignores messages from other tabs.
       const deaf = { postMessage: () => undefined, addEventListener: () => undefined, close: () => undefined }
       const { indexedDB, BroadcastChannel } = globalThis as unknown as Required<DatabasePlace>
       const Deaf = function Deaf() {
@@ -111,7 +114,7 @@ const ownCases: readonly { readonly name: string; readonly run: () => Promise<vo
   {
     name: 'a database that another tab blocks ends in an error, and is not opened later',
     async run() {
-      // This connection does not close when it is asked to, so the deletion waits, and the next opening with it.
+      // This connection ignores the request to close, which blocks the deletion and therefore the next `open`.
       const connection = await opened('blocked')
       await new Promise<void>((resolve) => {
         indexedDB.deleteDatabase('blocked').addEventListener('blocked', resolve)

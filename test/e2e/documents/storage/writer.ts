@@ -1,6 +1,6 @@
 /**
- * A process that writes changes into a folder until it is killed. It tells each one that it was promised, at once. It takes over whatever
- * others have left, and goes on in those lists.
+ * A test process that writes document changes to a storage folder until it is killed, and prints each change as soon as
+ * it is acknowledged. It adopts the change lists that other processes have left, and appends to them.
  */
 import { writeSync } from 'node:fs'
 import { utf8 } from '../../../../base/index.ts'

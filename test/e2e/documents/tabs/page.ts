@@ -1,4 +1,6 @@
-/** What each tab runs: it asks the script what to do, again and again, and tells what it found. */
+/**
+ * The page script of the offline editing test. Each tab polls the test script for commands, and reports their results.
+ */
 import { connect } from 'nitrostate'
 import type { Client } from 'nitrostate'
 
@@ -6,19 +8,19 @@ declare const location: { readonly search: string; reload(): void }
 declare const window: { open(address: string): unknown }
 
 export type TabOrder =
-  /** Write behind the text that is here. */
+  /** Append to the local text. */
   | { readonly kind: 'type'; readonly text: string }
-  /** Tell the text as soon as it has all of these words, and the log has every change of this page. */
+  /** Report the text once it contains all these words and all changes of this page are committed. */
   | { readonly kind: 'settle'; readonly words: readonly string[] }
   | { readonly kind: 'reload' }
   | { readonly kind: 'open'; readonly address: string }
   /** Use the other parts of the client, too. */
   | { readonly kind: 'use' }
 
-/** What a tab answers with. */
+/** A tab's reply to a command. */
 export interface TabAnswer {
   readonly text?: string
-  /** How many changes the log lacks. */
+  /** The number of uncommitted changes. */
   readonly open?: number
   readonly used?: undefined | { readonly seen: string | undefined; readonly token: number; readonly leader: string }
   readonly error?: string
@@ -57,7 +59,7 @@ async function work(): Promise<never> {
         break
       case 'reload':
         location.reload()
-        // Whoever asks for the next order must be the page that comes then.
+        // Never resolve, so that the next command goes to the reloaded page.
         return new Promise(() => undefined)
       case 'open':
         window.open(order.address)
@@ -74,7 +76,7 @@ async function work(): Promise<never> {
   }
 }
 
-/** A page that may not come in is told so by its first request. */
+/** Tries to connect and reports the error. A page that is not allowed must be rejected at its first request. */
 async function knock(): Promise<void> {
   const error = await connect({ endpoints }).then(() => 'it was let in', String)
   await fetch(`/answers/${tab}`, { method: 'POST', body: JSON.stringify({ error }) })

@@ -1,4 +1,6 @@
-/** A web server for one page, and the orders that tabs with this page get from the script. */
+/**
+ * A web server for the offline editing test. It serves the page, and passes commands from the test script to the tabs.
+ */
 import { createServer } from 'node:http'
 import type { ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -12,7 +14,7 @@ const patienceMs = 120_000
 
 export class Tabs {
   private readonly scripts: ReadonlyMap<string, string>
-  /** Tabs that wait for an order. One that reloads asks again. */
+  /** Tabs that are waiting for a command. A tab polls again after a reload. */
   private readonly waiting = new Map<string, ServerResponse>()
   private readonly answers = new Map<string, TabAnswer>()
   private readonly server = createServer((request, response) => {
@@ -50,7 +52,7 @@ export class Tabs {
     return `${this.origin}/?${new URLSearchParams({ tab, endpoint }).toString()}`
   }
 
-  /** Gives an order as soon as the tab asks for one, and resolves with the answer. */
+  /** Sends a command as soon as the tab polls, and resolves with the reply. */
   async order(tab: string, order: TabOrder): Promise<TabAnswer> {
     const response = await until(`the tab ${tab} asks what to do`, () => this.waiting.get(tab), {
       timeoutMs: patienceMs,
