@@ -1,5 +1,6 @@
 /**
- * Bad input of every kind: each gets a clear typed error and the documented exit code, and whoever did nothing wrong goes on.
+ * Tests bad input of every kind. Each must get a clear typed error and the documented exit code, and must not disturb
+ * other clients and nodes.
  *
  * Parts: options, endpoints, cluster, garbage, strangers, disk, places. Name some to run only those.
  */

@@ -1,8 +1,8 @@
 /**
- * What somebody has who installs the package: from a git URL and from a packed file, both made of a fresh clone that was never
- * built, into empty folders, with the npm that is there. What is not committed is not in it.
+ * Tests installing the package into empty folders with the local npm, from a git URL and from a packed file. Both are
+ * made from a fresh clone that was never built, so uncommitted changes are not tested.
  *
- * NODES names the Node binaries that run the examples, with colons between them. Default: the one that runs this.
+ * NODES lists the Node binaries that run the examples, separated by colons. Default: the one that runs this script.
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, readdirSync, statSync } from 'node:fs'

@@ -1,9 +1,11 @@
 /**
- * Four server processes of a BFT cluster, one of which lies, each time in another way. Clients of the others write without a pause while an
- * honest member is killed every five seconds, and twice all members at once. Nothing acknowledged may be lost, and nothing may happen
- * twice. Whoever asks several members, the liar among them, may get no wrong answer.
+ * Runs a BFT cluster of four server processes, one of which is Byzantine, in a different way each round. Clients of the
+ * honest members write continuously while one of those is killed every five seconds, and twice all members at once. No
+ * acknowledged write may be lost or applied twice. A client that compares the answers of several members, including the
+ * Byzantine one, must never get a wrong result.
  *
- * `--seconds`: how long all of that takes at least; by default 60. `--requests`: how many answers are compared; by default 10,000.
+ * `--seconds`: the minimum total duration; by default 60. `--requests`: how many answers are compared; by default
+ * 10,000.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

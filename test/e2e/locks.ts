@@ -1,13 +1,15 @@
 /**
- * Three servers, and thirty processes that fight for five locks, while servers and contenders are killed and stopped at random. Each
- * holder reads a counter and writes it one higher, and writes to a resource outside that compares tokens. Some holders are stopped between
- * read and write for twice the time to live.
+ * Thirty processes contend for five locks on three servers, while servers and contenders are killed and paused at
+ * random. Each holder reads a counter, writes it incremented, and writes to an external resource that checks fencing
+ * tokens. Some holders are paused between read and write for twice the lock's TTL.
  *
- * With guards the counters are exact; the same without loses updates, or it would show nothing.
+ * With guarded writes the counters must be exact. A second round without guards must lose updates, to prove that the
+ * test detects them.
  *
- * `--seconds` of trouble in each of the two rounds, 60 by default; `--stops`, how many holders are stopped at least, 10 by default;
- * `--contenders`; `--seed`, printed, repeats what is done to whom. `--short` is a run for every change: 8 s and half as many contenders.
- * `--commands` runs the commands of the command line only, which come first.
+ * `--seconds`: the duration of faults in each round, 60 by default. `--stops`: the minimum number of paused holders, 10
+ * by default. `--contenders`: the number of processes. `--seed`: repeats the faults of the run that printed this seed.
+ * `--short` is the quick run for every change: 8 s and half as many contenders. `--commands` runs only the checks of
+ * the CLI, which come first.
  */
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
@@ -113,7 +115,7 @@ async function unguardedRound(report: Report, options: RoundOptions): Promise<vo
   }
 }
 
-/** What is the same in both rounds, up to their end. */
+/** The steps that both rounds share. */
 async function troubled(report: Report, round: Round): Promise<void> {
   await report.check('every contender begins', () => round.allBegin())
   await report.check('servers and contenders are killed and stopped', async () => {

@@ -1,4 +1,6 @@
-/** People, companies and pages log in at an encrypted server. Needs Debian's `chromium`. */
+/**
+ * Tests logins at an encrypted server: of users, through OIDC providers, and from web pages. Needs Debian's `chromium`.
+ */
 import { join } from 'node:path'
 import { freePorts, main, ServerProcess } from './harness/index.ts'
 import { logins } from './trust/logins.ts'

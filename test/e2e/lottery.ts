@@ -1,4 +1,4 @@
-/** The example `examples/lottery` in a browser, on three real servers. Needs Debian's `chromium`. */
+/** Tests `examples/lottery` in a browser, on three real servers. Needs Debian's `chromium`. */
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ async function shows(tab: Tab, selector: string, part: string): Promise<void> {
   await until(`the page shows "${part}"`, async () => (seen = await textOf(tab, selector)).includes(part), { why })
 }
 
-/** From now on the page gets the lottery as an organiser would tell it who runs this code on `lottery` first. */
+/** Emulates a cheating organiser: from now on, `code` modifies `lottery` before the page receives it. */
 const mislead = (tab: Tab, code: string): Promise<unknown> =>
   tab.see(`{
     const real = (globalThis.real ??= fetch)

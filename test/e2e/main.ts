@@ -1,6 +1,6 @@
 /**
- * Starts the scripts of this folder: `npm run e2e -- NAME[,NAME...] [options]`. Several run one after the other, each with all
- * options.
+ * Runs end-to-end scenarios: `npm run e2e -- NAME[,NAME...] [options]`. Several scenarios run in sequence, and each
+ * gets all options.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -83,7 +83,7 @@ if (names.length === 1) {
   const report = new Report()
   for (const name of names) {
     await report.check(name, async () => {
-      // A process of its own, because a script ends its process.
+      // Use a child process, because each script exits its process.
       const child = fork(fileURLToPath(import.meta.url), [name, ...options])
       const stop = (): boolean => child.kill()
       process.once('exit', stop)

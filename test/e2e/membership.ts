@@ -1,6 +1,6 @@
 /**
- * Who is a member, and who must never be one again: joining under load, removal of the leader, and a founder that comes back
- * with an empty disk. With BFT, the operator signs each change.
+ * Tests membership changes on real servers: joining under load, removing the leader, and rejecting a founder that
+ * returns with an empty disk. With BFT, the operator signs each change.
  *
  * Parts: grow, wiped, intent, signed. Name some to run only those.
  */

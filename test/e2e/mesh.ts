@@ -1,5 +1,6 @@
 /**
- * Meshes and presence of real processes and web pages. Needs Debian's `chromium`.
+ * Tests meshes (devices that sync without a cluster) and presence, with real processes and web pages. Needs Debian's
+ * `chromium`.
  *
  * Parts: devices, minority, pages, strangers. Name some to run only those.
  */

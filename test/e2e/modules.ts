@@ -1,9 +1,12 @@
 /**
- * Deployed programs on real servers. Needs Debian's `clang` and `lld`, and the packed release (see `../compat/builds.ts`).
+ * Tests deployed programs (WebAssembly modules) on real servers. Needs Debian's `clang` and `lld`, and the packed
+ * release (see `../compat/builds.ts`).
  *
- * Parts: three, hostile, versions, upgrade, unable. Name some to run only those. `--short` is the run for every change: the first
- * three, with fewer calls.
- * NODES names the Node binaries for `versions` and `unable`, with colons between them. Default: the one that runs this.
+ * Parts: three, hostile, versions, upgrade, unable. Name some to run only those. `--short` is the quick run for every
+ * change: the first three parts, with fewer calls.
+ *
+ * NODES lists the Node binaries for `versions` and `unable`, separated by colons. Default: the one that runs this
+ * script.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'

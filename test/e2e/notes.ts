@@ -1,4 +1,4 @@
-/** The example `examples/notes` in two browsers, with and without its server. Needs Debian's `chromium`. */
+/** Tests `examples/notes` in two browsers, with and without its server. Needs Debian's `chromium`. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'

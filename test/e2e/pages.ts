@@ -1,4 +1,7 @@
-/** Web pages in a real browser try to call an app's services. None may, but listed ones and the address bar. Needs Debian's `chromium`. */
+/**
+ * Tests cross-origin protection in a real browser: only pages of listed origins and the address bar may call an app's
+ * services. Needs Debian's `chromium`.
+ */
 import { serve } from '../service/door/fake.ts'
 import type { Served, ServedOptions } from '../service/door/fake.ts'
 import { expect, main, until } from './harness/index.ts'

@@ -1,8 +1,8 @@
 /**
- * Services that are run: real servers, runners, gateways and services, driven by the command line.
+ * Tests deploying and running services through the CLI, with real servers, runners and gateways.
  *
- * `--only PART`, which can be repeated, runs some of the parts; a wrong name lists them. `--short` is a run for every change, with fewer
- * kills and calls.
+ * `--only PART`, which can be repeated, selects parts; an unknown name lists them. `--short` is the quick run for every
+ * change, with fewer kills and calls.
  */
 import { runParts } from './harness/index.ts'
 import { adoption } from './run/adoption.ts'

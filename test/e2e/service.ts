@@ -1,6 +1,6 @@
 /**
- * Services of real processes, beside three servers: programs as users write them, clients of other systems as they are, instances that
- * restart and die, servers that are gone, and those who may not call.
+ * Tests services in real processes with three servers: typical user programs, unmodified gRPC and Connect clients,
+ * instances that restart and crash, an outage of all servers, and unauthorised callers.
  *
  * Parts: greetings, clients, restarts, outage, bounds, damage, trust, subnet. Name some to run only those.
  */

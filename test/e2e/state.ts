@@ -1,6 +1,6 @@
 /**
- * What stands on transactions, history, watches and leases, with real processes: the commands, a watch that runs a command for each event,
- * and sessions.
+ * Tests transactions, history, watches and leases with real processes: the CLI commands, a watch that runs a command
+ * for each event, and sessions.
  *
  * Parts: commands, watching, sessions. Name some to run only those.
  */

@@ -1,8 +1,9 @@
 /**
- * What apps tell each other and what they keep, with real processes beside three servers: broadcasts, streams, config, records.
+ * Tests the messaging and storage of apps, in real processes with three servers: broadcasts, streams, config and
+ * records.
  *
- * `--only PART`, which can be repeated, runs some of the parts; a wrong name lists them. `--short` is a run for every change, with fewer
- * events.
+ * `--only PART`, which can be repeated, selects parts; an unknown name lists them. `--short` is the quick run for every
+ * change, with fewer events.
  */
 import { runParts } from './harness/index.ts'
 import { compileApps } from './service/app-process.ts'

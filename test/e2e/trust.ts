@@ -1,8 +1,10 @@
 /**
- * Real servers with `--tls on`, and everybody who deals with them: people, services, clients of etcd, and those who have to stay out.
+ * Tests real servers with `--tls on` and all kinds of client: users, services, etcd clients, and clients that must be
+ * rejected.
  *
- * `--short` is a run for every change, with fewer clients and less time. Parts: lines, etcd, refusals, revocation, restored, logins,
- * renewal, failover, change, expired. Name some to run only those; the first six share one cluster, which `lines` makes in any case.
+ * `--short` is the quick run for every change, with fewer clients and less time. Parts: lines, etcd, refusals,
+ * revocation, restored, logins, renewal, failover, change, expired. Name some to run only those. The first six share
+ * one cluster, which `lines` sets up in any case.
  */
 import { parseArgs } from 'node:util'
 import { main } from './harness/index.ts'
@@ -22,7 +24,7 @@ import { revocation } from './trust/revocation.ts'
 type PartOnOne = (report: Report, scenery: Scenery) => Promise<void>
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
 
-/** On the cluster that the lines have made. */
+/** Parts that share the cluster which the part `lines` sets up. */
 const onOne: Readonly<Record<string, PartOnOne>> = {
   etcd: etcdClients,
   refusals,
@@ -33,7 +35,7 @@ const onOne: Readonly<Record<string, PartOnOne>> = {
     await report.check('companies, devices and pages log in', () => logins(address, dataDir, directory))
   },
 }
-/** On clusters of their own. */
+/** Parts that start their own clusters. */
 const alone: Readonly<Record<string, Part>> = { renewal, failover, change, expired }
 
 await main('trust', async ({ report, directory, only }) => {

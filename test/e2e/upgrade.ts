@@ -1,12 +1,12 @@
 /**
- * A running cluster is upgraded from each packed release to this build, one member after the other, back, and forth again, while clients of
- * both releases and of etcd write, read, watch and hold locks. Nobody may notice. If this build has flags that the release lacks, they come
- * into force at last, and the release has to stay out. From 0.2.0 on, documents, streams, draws and modules are in use all the time, and a
- * BFT cluster is upgraded too.
+ * Tests rolling upgrades from each packed release to this build, back, and forward again. Clients of both versions and
+ * of etcd meanwhile write, read, watch and hold locks, and must be unaffected. If this build has flags (feature gates)
+ * that the release lacks, they are activated at the end, and the release must then be rejected. From 0.2.0 on,
+ * documents, streams, draws and modules are in use throughout, and a BFT cluster is upgraded too.
  *
- * `--release VERSION` chooses one release. `--seconds` is how long clients work for each release, by default 180. `--short` is a run for
- * every change: ten clients of each release, and members are replaced as fast as it goes. Takes the packed releases, and npm's registry
- * (see `../compat/builds.ts`).
+ * `--release VERSION` selects one release. `--seconds` is how long clients work for each release, by default 180.
+ * `--short` is the quick run for every change: ten clients of each version, and members are replaced as fast as
+ * possible. Needs the packed releases and npm's registry (see `../compat/builds.ts`).
  */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -36,13 +36,13 @@ await main('upgrade', async ({ report, directory, only }) => {
   }
 })
 
-/** After a failure the directory is kept; somebody who ends the script wants nothing of it. */
+/** Removes the directory if the user interrupts the script. After a failure it is kept. */
 function removeWhenInterrupted(directory: string): void {
   let isInterrupted = false
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.prependOnceListener(signal, () => (isInterrupted = true))
   atExit(() => {
-    // By a process of its own: whoever started this script may not wait until thousands of files are gone.
+    // Use a detached process, because the script's parent may not wait until thousands of files are deleted.
     if (isInterrupted) spawn('rm', ['-rf', directory], { detached: true, stdio: 'ignore' }).unref()
   })
 }

@@ -1,8 +1,8 @@
 /**
- * A million puts over a hundred thousand keys through three real servers: how fast, how much memory, how much log is kept.
- * Then all three die at once, come back, and must have it all.
+ * Writes a million puts over a hundred thousand keys to three real servers, and measures throughput, memory and
+ * retained log. Then all three are killed at once, and must have all data after they restart.
  *
- * `--total` puts; by default 1,000,000.
+ * `--total`: the number of puts; by default 1,000,000.
  */
 import { parseArgs } from 'node:util'
 import { memory, reactions } from '../../bench/budgets/limits.ts'
@@ -65,7 +65,7 @@ await main('volume', async ({ report, directory, only }) => {
   }
 })
 
-/** Writes it all; now and then notes how far it is and what the servers take. */
+/** Runs the load, and periodically prints its progress and the servers' memory and disk use. */
 async function loadWatched(
   report: Scene['report'],
   cluster: Cluster,
@@ -103,7 +103,10 @@ async function loadWatched(
   return `${load.acknowledged} in ${seconds.toFixed(1)} s, ${(load.acknowledged / seconds).toFixed(0)} puts per second`
 }
 
-/** Kills a follower, writes until the leader's log begins after what it has, and starts it while the writing goes on. */
+/**
+ * Kills a follower, writes until the leader has compacted its log past the follower's, and restarts the follower under
+ * load.
+ */
 async function leaveBehind(cluster: Cluster, load: VolumeLoad): Promise<string> {
   const leader = await cluster.whole(names)
   const behind = names.find((name) => name !== leader) as string

@@ -1,10 +1,10 @@
 /**
- * Three server processes, a thousand watches over fifty prefixes and twenty of everything, and clients that write, while the
- * leader is killed again and again. Each watch must get exactly the history filtered by it: nothing twice, nothing missing, in
- * order, revision by revision.
+ * Tests watches on three server processes while clients write and the leader is killed repeatedly. There are a thousand
+ * watches over fifty prefixes, and twenty over all keys. Each must receive exactly its part of the history: in order,
+ * revision by revision, without gaps or duplicates.
  *
- * `--writes`, `--kills`: it goes on until both are reached, 50,000 and 10 by default. `--short` is a run for every change: fewer
- * watches, 4,000 writes, 2 kills.
+ * `--writes`, `--kills`: the test runs until both are reached, 50,000 and 10 by default. `--short` is the quick run for
+ * every change: fewer watches, 4,000 writes, 2 kills.
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -17,7 +17,7 @@ const names = ['n1', 'n2', 'n3']
 const prefixes = 50
 const watchClients = 6
 const writeClients = 8
-/** While leaders die, writes are spread over the time that takes; what is left is written as fast as it goes. */
+/** Writes are paced while leaders are being killed. The rest is written at full speed. */
 const burst = 10
 const pauseMs = 60
 const fastBurst = 50

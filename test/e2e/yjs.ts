@@ -1,4 +1,7 @@
-/** CodeMirror and Quill with y-websocket, through two gateways to three servers with permissions. Needs Debian's `chromium`. */
+/**
+ * Tests CodeMirror and Quill with y-websocket, through two gateways to three servers with authentication. Needs
+ * Debian's `chromium`.
+ */
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -122,7 +125,7 @@ await main('yjs', async ({ report, directory }) => {
   await report.check('a page that was offline for 10,000 edits and two folds merges', async () => {
     const [before = ''] = await agreed(ann, ben)
     await ben.run('editors.provider.disconnect()')
-    // Drawing each one would take most of the time, so nine of ten go to a text that no editor shows.
+    // Rendering every edit would take most of the time, so nine in ten go to a text that no editor shows.
     const edits = (count: number, insert: string): string =>
       `for (let i = 0; i < ${count}; i++) editors.provider.doc.getText(i % 10 ? 'bulk' : 'code').insert(i % 3, ${JSON.stringify(insert)})`
     await ben.type('code', 'offline')
@@ -166,7 +169,7 @@ await main('yjs', async ({ report, directory }) => {
       const cwd = join(directory, 'project')
       const npm = async (...args: string[]): Promise<string> =>
         (await promisify(execFile)('npm', args, { cwd })).stdout.trim()
-      // Without its scripts, which would build it anew.
+      // Copy the package without its scripts, which would rebuild it.
       const copy = join(directory, 'package')
       for (const folder of [cwd, copy]) mkdirSync(folder)
       cpSync(join(root, 'dist'), join(copy, 'dist'), { recursive: true })

@@ -71,8 +71,8 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
 }
 
 /**
- * The dashboard's bundle is tree-shaken and minified, unlike the library in other tests, so each kind of value is
- * tested in it once.
+ * Rebases each kind of value once, because the dashboard's bundle is tree-shaken and minified, unlike the library in
+ * other tests.
  */
 async function madeAgain(report: Report, stage: Stage): Promise<void> {
   const site = await stage.dev()

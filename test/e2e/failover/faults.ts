@@ -29,7 +29,7 @@ export interface Prober {
 
 const lookEveryMs = 10
 /**
- * Every so many kills also take down one follower, or alternately both, so that there is no quorum until they restart.
+ * Every nth kill also takes down followers, alternately one and both, so that there is no quorum until they restart.
  */
 const moreEvery = 5
 const pauseChance = 0.4

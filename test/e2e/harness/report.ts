@@ -1,4 +1,4 @@
-/** What a script prints: readable lines, one per check, and a count at the end. */
+/** Runs the named checks of an end-to-end scenario, and prints one line for each and a total at the end. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/index.ts'
 
@@ -30,17 +30,20 @@ export class Report {
     this.print([`\n#### ${title} (${group.seconds()} s)`, ...lines].join('\n'))
   }
 
-  /** A heading. */
+  /** Prints a heading. */
   section(title: string): void {
     this.print(`\n== ${title}`)
   }
 
-  /** A line about what is going on. */
+  /** Prints a progress line. */
   note(line: string): void {
     this.print(`   ${line}`)
   }
 
-  /** Runs one named check: it passes unless it throws. What it resolves with is a remark. Resolves with whether it passed. */
+  /**
+   * Runs one named check, which passes unless it throws. A string that it returns is printed as a remark. Resolves with
+   * whether it passed.
+   */
   async check(name: string, run: () => Promise<string | void> | string | void): Promise<boolean> {
     const check = { name }
     this.running.add(check)
@@ -59,7 +62,10 @@ export class Report {
     }
   }
 
-  /** Resolves when the script has ended, or after so many minutes with a failure that names the checks that hang. */
+  /**
+   * Resolves when the script finishes. After `minutes`, resolves anyway and records a failure that names the hanging
+   * checks.
+   */
   async inTime(minutes: string | undefined, script: Promise<void>): Promise<void> {
     if (minutes === undefined) return script
     const late = delay(Number(minutes) * 60_000, 'late', { ref: false })
@@ -70,7 +76,7 @@ export class Report {
     })
   }
 
-  /** Prints `N passed, N failed` and gives the exit code. */
+  /** Prints `N passed, N failed` and returns the exit code. */
   finish(): number {
     for (const name of this.failures) this.print(`failed: ${name}`)
     this.print(`\n${this.passed} passed, ${this.failures.length} failed (${this.seconds()} s)`)
@@ -87,7 +93,7 @@ export class Report {
   }
 }
 
-/** A check that did not hold, told without a stack. */
+/** A failed assertion. It is reported without a stack trace. */
 export class Failed extends Error {}
 
 /** Fails the check unless `condition`. */

@@ -1,6 +1,6 @@
 /**
- * The life of a script: a fresh directory, the build, and an end after which no process and no file of it is left, however
- * it came about.
+ * Sets up and tears down an end-to-end scenario: builds the project, creates a temporary directory, and stops all child
+ * processes however the script exits.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -18,7 +18,7 @@ export const mainPath: string = join(root, 'dist/src/cli/main.js')
 
 const undo = new Set<() => void>()
 
-/** Registers what must be undone when the script ends, by whatever end; returns a function that does it now. */
+/** Registers a cleanup that runs however the script exits. Returns a function that runs it early. */
 export function atExit(run: () => void): () => void {
   undo.add(run)
   return () => {
@@ -37,12 +37,12 @@ function cleanUp(): void {
   }
 }
 
-/** What a script is given. */
+/** The context that a scenario receives. */
 export interface Scene {
   readonly report: Report
   /** A fresh directory; removed at the end unless a check failed or KEEP is set. */
   readonly directory: string
-  /** Words of the command line; scripts take them as names of the parts to run, none meaning all. */
+  /** Command-line arguments. Scripts take them as the names of the parts to run; none means all. */
   readonly only: readonly string[]
 }
 
@@ -57,7 +57,7 @@ export async function main(name: string, script: (scene: Scene) => Promise<void>
   process.once('uncaughtException', fatal)
   process.once('unhandledRejection', fatal)
   build()
-  // What commands print is compared; some environments ask for colours even where nobody looks.
+  // Checks compare command output, and some environments force colours even without a terminal.
   process.env['NO_COLOR'] = '1'
   const directory = mkdtempSync(join(tmpdir(), `nitrostate-${name}-`))
   const report = new Report()
@@ -81,7 +81,7 @@ export async function main(name: string, script: (scene: Scene) => Promise<void>
   process.exit(code)
 }
 
-/** Servers run what is built, so it must be what is written. SKIP_BUILD trusts what is there. */
+/** Rebuilds `dist`, from which the servers run, unless SKIP_BUILD is set. */
 function build(): void {
   if (process.env['SKIP_BUILD'] !== undefined) return
   const { status, stdout, stderr, error } = spawnSync('npm', ['run', '-s', 'build'], { cwd: root, encoding: 'utf8' })

@@ -1,4 +1,4 @@
-/** One real server process: started, watched, stopped, and never left behind. */
+/** Starts, signals and observes one real server process for end-to-end tests. The process never outlives the script. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync } from 'node:fs'
@@ -43,7 +43,7 @@ export class ServerProcess {
     const [command, ...rest] = [...wrapper, ...served] as [string, ...string[]]
     const inherited = Object.entries(process.env).filter(([name]) => !/^(?:NITROSTATE_|NODE_OPTIONS$)/.test(name))
     this.child = spawn(command, rest, {
-      // Nobody writes to its standard input; it closes with this script, however that ends, and the server with it.
+      // Standard input is unused, but it closes however this script exits, and the server then exits too.
       stdio: ['pipe', 'ignore', 'pipe'],
       env: { ...Object.fromEntries(inherited), ...environment },
     })
@@ -80,19 +80,19 @@ export class ServerProcess {
     return this.exit === undefined
   }
 
-  /** Ends it in order. */
+  /** Shuts the server down gracefully. */
   stop(): Promise<Exit> {
     this.child.kill('SIGTERM')
     return this.ended
   }
 
-  /** Ends it as the loss of power would. */
+  /** Kills the server without letting it clean up. */
   kill(): Promise<Exit> {
     this.child.kill('SIGKILL')
     return this.ended
   }
 
-  /** Stops it from running, without its knowing. */
+  /** Suspends the process with SIGSTOP. */
   pause(): void {
     this.isPaused = true
     this.child.kill('SIGSTOP')
@@ -104,7 +104,7 @@ export class ServerProcess {
     this.child.kill('SIGCONT')
   }
 
-  /** Waits until it has written something that matches. Fails at once when it ends without that. */
+  /** Waits for output that matches. Fails at once if the process exits first. */
   async wrote(pattern: RegExp, timeoutMs = patienceMs): Promise<string> {
     const found = await until(
       `the server writes ${pattern}`,
@@ -115,7 +115,7 @@ export class ServerProcess {
     return found
   }
 
-  /** Waits for its end. */
+  /** Waits for the process to exit. */
   async end(timeoutMs = patienceMs): Promise<Exit> {
     return until('the server ends', () => this.exit, { timeoutMs, everyMs: 20, why: () => this.tail() })
   }

@@ -1,4 +1,4 @@
-/** Waiting for something to become true, and watching that it does not. */
+/** Polling and timeouts for end-to-end tests: waits until a condition holds, or checks that it keeps holding. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/index.ts'
 import { Failed } from './report.ts'
@@ -6,7 +6,6 @@ import { Failed } from './report.ts'
 /** How long to wait for something that must happen. It only guards against a hang, also on a busy machine. */
 export const patienceMs = 60_000
 
-/** Sleeps. */
 export const sleep = (ms: number): Promise<void> => delay(ms)
 
 /** Resolves as `work` does, or fails after `ms`. */
@@ -43,7 +42,7 @@ export async function until<T>(
 
 const indented = (text: string): string => (text === '' ? '' : `\n${text}`)
 
-/** Runs `look` again and again for `ms`; it throws when it sees what must not be. Resolves with how often it looked. */
+/** Calls `look` repeatedly for `ms`; it must throw on a violation. Resolves with the number of calls. */
 export async function watch(ms: number, look: () => Promise<void>, everyMs = 200): Promise<number> {
   const endMs = performance.now() + ms
   let looks = 0

@@ -1,4 +1,4 @@
-/** Command lines that can't be right, and endpoints where nobody is. */
+/** Tests the CLI's errors for invalid options, and for endpoints at which no node listens. */
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
@@ -7,7 +7,7 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { atExit, expect, freePorts, measured, nitrostate } from '../harness/index.ts'
 import type { CliRun, Scene } from '../harness/index.ts'
 
-/** Checks the exit code and that the error says what it is about. Resolves with the first line of the error. */
+/** Checks the exit code and the error message. Returns the first line of the error. */
 export function refusedWith({ code, out, err }: CliRun, wanted: number, ...says: (string | RegExp)[]): string {
   expect(code === wanted, `exit code ${code} instead of ${wanted}\n${err}`)
   for (const text of says) {
@@ -18,7 +18,6 @@ export function refusedWith({ code, out, err }: CliRun, wanted: number, ...says:
   return err.split('\n', 1)[0] ?? ''
 }
 
-/** Runs the part. */
 export async function badOptions({ report, directory }: Scene): Promise<void> {
   report.section('options that are wrong: exit code 2, the message names the option')
   const dir = join(directory, 'n1')
@@ -59,7 +58,6 @@ export async function badOptions({ report, directory }: Scene): Promise<void> {
   }
 }
 
-/** Runs the part. */
 export async function badEndpoints({ report }: Scene): Promise<void> {
   report.section('endpoints where no node is: exit code 5, the message names each')
   const [nobody] = (await freePorts(1)) as [number]

@@ -1,4 +1,4 @@
-/** Disks that are full. */
+/** Tests servers whose disk is full or whose file size limit is reached. */
 import { spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,6 @@ const names = ['n1', 'n2', 'n3']
 const valueBytes = 256 * 1024
 const smallMb = 64
 
-/** Runs the part. */
 export async function fullDisks({ report, directory }: Scene): Promise<void> {
   report.section('full disks')
   await fileSizeLimit(report, directory)
@@ -93,7 +92,9 @@ async function smallDisk(report: Scene['report'], small: string, mount: string):
   }
 }
 
-/** Writes a file until the disk has no block left: what a node leaves when it ends may have room for its next start. */
+/**
+ * Writes a file until the disk has no free block. Otherwise a node that has exited may find enough room to start again.
+ */
 function fillUp(path: string): void {
   const file = openSync(path, 'w')
   for (const size of [1 << 20, 4096]) {

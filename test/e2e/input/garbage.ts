@@ -1,4 +1,4 @@
-/** Bytes that are no protocol, at every layer: the connection ends, the node goes on. */
+/** Sends malformed bytes to a node at every protocol layer. The node must close the connection and keep serving. */
 import { randomBytes } from 'node:crypto'
 import { connect as connectSocket } from 'node:net'
 import type { Socket } from 'node:net'
@@ -10,7 +10,6 @@ import type { Scene } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-/** Runs the part. */
 export async function garbage({ report, directory }: Scene): Promise<void> {
   report.section('garbage on the port of a node')
   const cluster = await Cluster.make({ directory, founders: names })
@@ -137,7 +136,10 @@ function open(port: number): Promise<Socket> {
   })
 }
 
-/** Sends bytes and waits until the node ends the connection; half of a request may be waited for, so it is ended here. */
+/**
+ * Sends bytes and waits until the connection closes. The node may wait for the rest of an incomplete request, so the
+ * test then closes it.
+ */
 async function ended(port: number, bytes: Uint8Array): Promise<void> {
   const socket = await open(port)
   socket.write(bytes)
@@ -145,12 +147,12 @@ async function ended(port: number, bytes: Uint8Array): Promise<void> {
   await until('the connection ends', () => socket.destroyed, { timeoutMs: 12_000, everyMs: 10 })
 }
 
-/** Opens a link, sends frames, and tells whether the node ended it within `waitMs`. */
+/** Opens a link, sends frames, and returns whether the node closed it within `waitMs`. */
 async function linkEnds(address: string, frames: readonly (Uint8Array | string)[], waitMs = 4_000): Promise<boolean> {
   return (await endOf(address, frames, waitMs)) !== undefined
 }
 
-/** The same, with the code and reason that the link was closed with; undefined when it was not. */
+/** Like `linkEnds`, but returns the close code and reason, or undefined if the link stayed open. */
 async function endOf(
   address: string,
   frames: readonly (Uint8Array | string)[],

@@ -1,4 +1,4 @@
-/** Directories and ports that can't be used, or are in use. */
+/** Tests starting a server on data directories and ports that are unusable or already in use. */
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
@@ -16,7 +16,6 @@ async function endsWith(server: ServerProcess, wanted: string, ...says: string[]
   return said[0]
 }
 
-/** Runs the part. */
 export async function badPlaces({ report, directory }: Scene): Promise<void> {
   report.section('directories and ports that are not free')
   const cluster = await Cluster.make({ directory: join(directory, 'one'), founders: ['n1'] })
@@ -91,7 +90,7 @@ export async function badPlaces({ report, directory }: Scene): Promise<void> {
   await twoBeforeForming(report, join(directory, 'forming'))
 }
 
-/** Before the cluster is formed there is no state to lock: the directory itself must be. */
+/** Before the cluster has formed there is no state database to lock, so the directory needs its own lock. */
 async function twoBeforeForming(report: Scene['report'], directory: string): Promise<void> {
   const cluster = await Cluster.make({ directory, founders: names, others: ['again'] })
   try {

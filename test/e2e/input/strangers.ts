@@ -1,4 +1,7 @@
-/** Nodes that belong elsewhere: another cluster, another directory, no cluster at all. */
+/**
+ * Tests that a cluster rejects nodes and clients that belong to another cluster, to another data directory, or to no
+ * cluster.
+ */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isNitroError, systemRandom, systemScheduler } from '../../../base/index.ts'
@@ -10,7 +13,6 @@ import type { Scene } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-/** Runs the part. */
 export async function strangers({ report, directory }: Scene): Promise<void> {
   report.section('nodes and clients that belong to another cluster')
   const ours = await Cluster.make({ directory: join(directory, 'ours'), founders: names, others: ['n0'] })
@@ -124,7 +126,7 @@ export async function strangers({ report, directory }: Scene): Promise<void> {
 
 const unhex = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'))
 
-/** What a node says of itself to a client. */
+/** Returns the hello that a node sends to a client. */
 async function helloOf(address: string): Promise<Hello> {
   const scheduler = systemScheduler
   const link = await wsTransport({ scheduler }).dial(address, { timeoutMs: 30_000 })
@@ -134,7 +136,7 @@ async function helloOf(address: string): Promise<Hello> {
   return session.remote
 }
 
-/** What a node answers to a hello; undefined when it takes it. */
+/** Sends a hello, and returns the node's error, or undefined if it accepts. */
 async function refusal(address: string, hello: Hello): Promise<NitroError | undefined> {
   const scheduler = systemScheduler
   const link = await wsTransport({ scheduler }).dial(address, { timeoutMs: 30_000 })

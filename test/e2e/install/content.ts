@@ -1,4 +1,4 @@
-/** What files of an installed package lead to. */
+/** Finds broken references in an installed package: links in Markdown pages, source maps, and their sources. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 

@@ -1,4 +1,4 @@
-/** Draws in a project that has only the package, and then what the command has told it to install. */
+/** Tests draws in a new project, before and after installing the optional dependency that the CLI asks for. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'

@@ -1,14 +1,14 @@
-/** The programs of the installed README.md, pasted into files. */
+/** Runs the example programs of the installed README.md, pasted into files as a user would. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Project } from './project.ts'
 
-/** The first release that runs TypeScript and knows `await using`. */
+/** The first Node version that runs TypeScript and supports `await using`. */
 const modernNode = 24
 
-/** Runs each program on each Node; those behind the first `await using` only where it is known. */
+/** Runs each program on each Node version. Those from the first `await using` on run only where that is supported. */
 export async function runExamples(report: Report, project: Project, nodes: readonly string[]): Promise<void> {
   const page = readFileSync(join(project.installed, 'README.md'), 'utf8')
   const programs = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].flatMap(([, code = '']) =>
@@ -17,7 +17,7 @@ export async function runExamples(report: Report, project: Project, nodes: reado
   const first = programs.findIndex((code) => code.includes('await using'))
   const [port] = await freePorts(1)
   for (const [at, code] of programs.entries()) {
-    // A port of its own is all that differs from what stands there.
+    // Only the port differs from the README.
     const text = code.replaceAll('127.0.0.1:7411', `127.0.0.1:${port}`)
     writeFileSync(join(project.directory, `example${at}.mjs`), text)
     writeFileSync(join(project.directory, `example${at}.ts`), text)

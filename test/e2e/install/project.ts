@@ -1,4 +1,6 @@
-/** A folder outside of the checkout, and what a person types there. */
+/**
+ * A user's npm project outside the checkout, in which the `install` scenario installs the package and runs commands.
+ */
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,13 +9,13 @@ import { atExit, expect, freePortsInRow, until } from '../harness/index.ts'
 const commandMsMax = 600_000
 const devMsMax = 60_000
 
-/** Without what the npm that runs this script has told its children. */
+/** The environment without the variables of the npm that runs this script. */
 const environment = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name)))
 
 /** A folder with a package.json, or one that will get it. */
 export class Project {
   readonly directory: string
-  /** Where the package lies once it is installed. */
+  /** The folder of the installed package. */
   readonly installed: string
 
   constructor(directory: string) {
@@ -22,7 +24,10 @@ export class Project {
     mkdirSync(directory, { recursive: true })
   }
 
-  /** Runs a command here and resolves with its standard output; fails with all it said if its exit code is not 0. */
+  /**
+   * Runs a command in the project and resolves with its standard output. Rejects with all output if the exit code is
+   * not 0.
+   */
   run(command: string, ...args: readonly string[]): Promise<string> {
     return new Promise((resolve, reject) => {
       const options = { cwd: this.directory, env: environment, timeout: commandMsMax } as const
@@ -43,13 +48,13 @@ export class Project {
   }
 
   async install(what: string): Promise<void> {
-    // From npm 12 on packages from git are for those who allow them.
+    // From npm 12 on, packages from git must be allowed explicitly.
     const major = Number.parseInt(execFileSync('npm', ['--version'], { encoding: 'utf8', env: environment }), 10)
     await this.run('npm', 'install', '--no-audit', '--no-fund', ...(major >= 12 ? ['--allow-git=all'] : []), what)
     await this.run('npm', 'pkg', 'set', 'type=module')
   }
 
-  /** Packs what is here; resolves with the file. */
+  /** Packs this folder, and resolves with the path of the archive. */
   async pack(into: string): Promise<string> {
     const name = (await this.run('npm', 'pack', '--silent', '--pack-destination', into)).trim()
     const file = join(into, name)
@@ -64,7 +69,7 @@ export class Project {
     const child = spawn('npx', args, { cwd: this.directory, env: environment, detached: true, stdio: 'ignore' })
     let ended = false
     child.once('exit', () => (ended = true))
-    // The group, as a terminal does it.
+    // Signal the process group, as a terminal does.
     const interrupt = atExit(() => {
       if (child.pid !== undefined && !ended) process.kill(-child.pid, 'SIGINT')
     })

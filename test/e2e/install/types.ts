@@ -1,11 +1,13 @@
-/** The types of the installed package, as strict programs see them that have nothing else installed. */
+/**
+ * Checks that the installed package's type declarations compile in a strict project that has nothing else installed.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { Project } from './project.ts'
 
-/** The oldest that can read the types, the last one written in TypeScript, and the one that the project uses. */
+/** Tested besides the project's own compiler: the oldest TypeScript that can read the types, and the last 5.x. */
 const older = ['5.7', '5.9']
 
 /** How programs find modules: `module` and `moduleResolution`. */

@@ -1,4 +1,4 @@
-/** Clients that ask several members, a liar among them, and compare each answer with what it must be. */
+/** Checks the results of a BFT client that asks several members, one of which gives false answers. */
 import type { Client } from '../../../src/client/index.ts'
 import type { Ledger } from '../failover/writers.ts'
 import { expect } from '../harness/index.ts'
@@ -6,7 +6,7 @@ import { expect } from '../harness/index.ts'
 const lanes = 100
 const timeoutMs = 60_000
 
-/** Makes so many requests: each put is followed by a read of what it has written. Fails at a wrong answer. */
+/** Makes `requests` requests, following each put with a read of its key. Fails on a wrong answer. */
 export async function askMuch(client: Client, ledger: Ledger, requests: number): Promise<string> {
   let left = requests
   const lane = async (key: string): Promise<void> => {

@@ -1,12 +1,12 @@
-/** How a member of a BFT cluster can lie, as changes of its build. */
+/** Byzantine behaviours for a real server of a BFT cluster, as patches to its compiled code. */
 import type { Patch } from '../harness/index.ts'
 
-/** The lie that leaves a proof. */
+/** The behaviour that leaves evidence. */
 export const votesTwice = 'votes for and against each block'
-/** The lie that deceives the liar's own clients. */
+/** The behaviour that deceives the member's own clients. */
 export const answersFalsely = 'answers its clients falsely'
 
-/** Without patches the member is not there at all. */
+/** Patches by behaviour. Undefined means that the member does not run. */
 export const lies: Readonly<Record<string, readonly Patch[] | undefined>> = {
   [votesTwice]: [
     {

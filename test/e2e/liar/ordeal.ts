@@ -1,4 +1,7 @@
-/** What happens to the members of a cluster with a liar: the honest ones are killed in turn, and sometimes all members at once. */
+/**
+ * Injects crashes into a BFT cluster with a Byzantine member: kills the honest members in rotation, and sometimes all
+ * members at once.
+ */
 import { mainPath, sleep, until } from '../harness/index.ts'
 import type { Cluster } from '../harness/index.ts'
 
@@ -36,7 +39,7 @@ export class Ordeal {
     return Promise.all(names.map((name) => this.cluster.server(name).kill()))
   }
 
-  /** The liar runs this executable from now on; undefined: it does not run. */
+  /** Restarts the Byzantine member with this executable, or stops it if `main` is undefined. */
   async change(main: string | undefined): Promise<void> {
     if (this.cluster.running.includes(this.liar)) await this.kill([this.liar])
     if (main === undefined) return
@@ -44,7 +47,7 @@ export class Ordeal {
     await this.start([this.liar])
   }
 
-  /** Kills an honest member every five seconds, for so long. */
+  /** Kills an honest member every five seconds, for `ms`. */
   async go(ms: number): Promise<void> {
     const endMs = performance.now() + ms
     while (performance.now() < endMs) {

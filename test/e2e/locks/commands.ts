@@ -1,4 +1,4 @@
-/** The commands over locks and elections, as a person would type them: children, signals, exit codes, tables. */
+/** Tests the CLI commands for locks and elections: child processes, signals, exit codes and tables. */
 import { expect, nitrostate, sleep, until } from '../harness/index.ts'
 import type { CliRun, Cluster, Report } from '../harness/index.ts'
 import { RunningCommand } from './running-command.ts'
@@ -8,7 +8,7 @@ const ttlMs = 15_000
 /** Longer than it takes to notice the loss of a brief lock. */
 const graceMs = 3_000
 
-/** Says who it is, then goes on until SIGTERM, which it obeys or not. */
+/** Arguments for a child that prints its identity and then idles. It runs `onTerm` on SIGTERM. */
 const child = (onTerm: string): string[] => [
   ...['--', process.execPath, '-e'],
   `process.on('SIGTERM', () => { ${onTerm} }); setInterval(() => {}, 1000)
@@ -18,7 +18,7 @@ const child = (onTerm: string): string[] => [
 const obeys = child("console.log('term'); process.exit(9)")
 const doesNot = child("console.log('term')")
 
-/** A child, from what it said. */
+/** The identity that a child has printed. */
 interface Said {
   readonly pid: number
   readonly name: string
@@ -27,7 +27,6 @@ interface Said {
   readonly endpoints: string
 }
 
-/** Runs the part. */
 export async function commands(report: Report, cluster: Cluster): Promise<void> {
   report.section('the commands')
   const endpoints = cluster.endpoints().join(',')

@@ -1,4 +1,7 @@
-/** A contender as the script sees it: a process that is told things, tells things, and is stopped, killed and started again. */
+/**
+ * Controls one contender process of the `locks` scenario: sends it commands, receives its events, and pauses, kills and
+ * restarts it.
+ */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -11,7 +14,7 @@ export interface Programs {
   readonly resource: string
 }
 
-/** What all starts of a contender share. */
+/** The settings that stay the same when a contender restarts. */
 export interface ContenderStart {
   readonly program: string
   readonly number: number
@@ -20,16 +23,16 @@ export interface ContenderStart {
   readonly onTold: (told: Told, contender: Contender) => void
 }
 
-/** One contender, through all its starts. */
+/** One contender, across its restarts. */
 export class Contender {
   readonly number: number
   /** How often it was started. */
   starts = 0
-  /** Grants since it was last asked. */
+  /** Grants since this count was last reset. */
   grants = 0
-  /** The process is stopped by a signal now, or has been told to stop itself: others leave it alone. */
+  /** Whether the process is paused, or was asked to pause itself. Other faults then skip it. */
   isBusy = false
-  /** What it wrote to standard error, last. */
+  /** The end of its standard error. */
   stderr = ''
   private readonly start_: ContenderStart
   private child: ChildProcess | undefined
@@ -41,12 +44,12 @@ export class Contender {
     this.number = start.number
   }
 
-  /** Whether its process is there, stopped or not. */
+  /** Whether the process exists, paused or not. */
   get isRunning(): boolean {
     return this.child !== undefined
   }
 
-  /** Starts it anew. */
+  /** Starts a new process. */
   start(): void {
     const { program, options, seed, onTold } = this.start_
     const label = `c${this.number}.${++this.starts}`
@@ -73,7 +76,7 @@ export class Contender {
     )
   }
 
-  /** Tells it something. */
+  /** Sends a command to the process. */
   order(order: Order): void {
     this.child?.stdin?.write(`${order}\n`)
   }
@@ -83,13 +86,13 @@ export class Contender {
     this.child?.kill(signal)
   }
 
-  /** Ends it as the loss of power would; resolves when all it has told was heard. */
+  /** Kills the process, and resolves when all its events have been read. */
   kill(): Promise<void> {
     this.child?.kill('SIGKILL')
     return this.ended
   }
 
-  /** Asks it to end, and ends it when it has not in time. Resolves with whether it ended by itself. */
+  /** Asks the process to exit, and kills it after the timeout. Resolves with whether it exited by itself. */
   async end(timeoutMs: number): Promise<boolean> {
     this.child?.stdin?.end()
     let isInTime = true
@@ -102,7 +105,7 @@ export class Contender {
     return isInTime
   }
 
-  /** The next it tells of this kind; undefined when it has not in time, or has ended. */
+  /** Resolves with the next event of this kind, or with undefined if the process exits or the timeout expires. */
   next<K extends Told['kind']>(kind: K, timeoutMs: number): Promise<Extract<Told, { kind: K }> | undefined> {
     return new Promise((resolve) => {
       const done = (told: Told | undefined): void => {
@@ -119,7 +122,7 @@ export class Contender {
   }
 }
 
-/** A line cut short by a SIGKILL is none. */
+/** Ignores a line that a SIGKILL has truncated. */
 function toldIn(line: string): Told | undefined {
   try {
     return JSON.parse(line) as Told

@@ -1,7 +1,9 @@
 /**
- * One of those who fight for the locks, as a process. Again and again it takes a lock, reads a counter, writes it one higher,
- * writes to the resource, and gives the lock back. Told to, it stops itself between read and write; when it goes on it does not look
- * whether it still holds the lock before it writes, as a program would not that was stopped after it had looked.
+ * A contender process of the `locks` scenario. In a loop it acquires a lock, reads a counter, writes it incremented,
+ * writes to the external resource, and releases the lock.
+ *
+ * On command, it pauses itself between read and write. After resuming it writes whether or not it still holds the lock,
+ * like a program that was paused just after checking.
  */
 import { writeSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -35,7 +37,7 @@ while (!ending.signal.aborted) {
 await client.close()
 process.exit(0)
 
-/** Written at once: what was told before a SIGKILL has been told. */
+/** Writes synchronously, so that a later SIGKILL cannot lose the event. */
 function tell(told: Told): void {
   writeSync(1, `${JSON.stringify(told)}\n`)
 }
@@ -53,7 +55,7 @@ async function connected(): Promise<Client> {
 }
 
 async function round({ sync, store }: Client, name: string): Promise<void> {
-  // Most wait for as long as it takes; some have no patience, so that queues have those in them who leave.
+  // Most attempts wait indefinitely. Some time out, so that waiters also leave the queues.
   const wait = random.chance(0.7) ? undefined : random.chance(0.5) ? 0 : Math.round(random.between(20, 1_000))
   let lock: Lock
   try {

@@ -1,37 +1,37 @@
-/** What contenders told, and what it must amount to in the store and in the resource. */
+/** Records the events that lock contenders report, and checks them against the store and the external resource. */
 import type { Client } from '../../../src/client/index.ts'
 import { expect } from '../harness/index.ts'
 import type { Increment, Seen, Told, Written } from './messages.ts'
 
-/** What came of the counters of one round. */
+/** The totals of one round's counters. */
 export interface Counted {
   /** Increments that are in the store. */
   readonly written: number
   /** Sum of the counters: less than `written` if an increment overwrote another. */
   readonly counted: number
-  /** Increments of those that were told to have been written. */
+  /** Increments that contenders reported as acknowledged. */
   readonly acknowledged: number
-  /** Increments whose outcome nobody was told, and how many of them were written. */
+  /** Increments with an unknown outcome, and how many of them were written. */
   readonly unknown: number
   readonly unknownWritten: number
 }
 
-/** One round's account. */
+/** The record of one round. */
 export class Ledger {
   /** Which contender has which token. */
   private readonly grants = new Map<number, string>()
-  /** The outcome of each increment; `writing` for those that nobody was told of. */
+  /** The outcome of each increment, or `writing` if none was reported. */
   private readonly outcomes = new Map<string, Increment & { readonly kind: Told['kind'] }>()
-  /** States that stopped holders saw when they went on. */
+  /** The lock states that paused holders saw when they resumed. */
   readonly woke: string[] = []
-  /** Outcomes of the writes of holders that were stopped between read and write, by token. */
+  /** The tokens of holders that were paused between read and write. */
   private readonly stopped = new Set<number>()
   private readonly wrongs: string[] = []
   /** How often acquisitions and requests failed, by code. */
   readonly codes = new Map<string, number>()
   private readonly answers: Seen[] = []
 
-  /** Takes down what a contender told. */
+  /** Records a contender's event. */
   note(told: Told, who: string): void {
     switch (told.kind) {
       case 'granted': {
@@ -63,7 +63,7 @@ export class Ledger {
     return this.grants.size
   }
 
-  /** How many writes of stopped holders had which outcome. */
+  /** How many writes of paused holders had this outcome. */
   stoppedWith(kind: Told['kind']): number {
     return [...this.outcomes.values()].filter((one) => one.kind === kind && this.stopped.has(one.token)).length
   }
@@ -107,7 +107,10 @@ export class Ledger {
     return { written, counted, acknowledged, unknown, unknownWritten }
   }
 
-  /** Compares what the resource has seen with what contenders were told. Resolves with how many it refused. */
+  /**
+   * Compares the resource's log with the responses that contenders reported. Returns how many writes it accepted and
+   * refused.
+   */
   checkResource(seen: readonly Seen[]): { readonly accepted: number; readonly refused: number } {
     const highest = new Map<string, number>()
     for (const { lock, token, accepted } of seen) {
@@ -129,7 +132,7 @@ export class Ledger {
   }
 }
 
-/** Each increment was made on what the one before it had left, and by a later grant. */
+/** Checks that each increment built on the previous value, under a later grant. */
 function checkExact(lock: string, counter: number, found: ReadonlyMap<string, Written>): void {
   expect(counter === found.size, `${lock} counts ${counter} of ${found.size} increments`)
   const inOrder = [...found].toSorted(([, a], [, b]) => a.value - b.value)

@@ -1,13 +1,15 @@
-/** What a contender is started with, and what it tells the script, one JSON document a line. */
+/**
+ * The protocol between the `locks` scenario and its contender processes: options, commands, and events as JSON lines.
+ */
 
 /** Options of a contender, as JSON in its first argument. */
 export interface ContenderOptions {
   readonly endpoints: readonly string[]
   /** Where the resource listens. */
   readonly resource: string
-  /** Names the contender and its start: two starts never use an id twice. */
+  /** Identifies the contender and this start of it, so that ids stay unique across restarts. */
   readonly label: string
-  /** Seeds what it draws. */
+  /** Seeds its random choices. */
   readonly seed: string
   readonly locks: readonly string[]
   readonly ttlMs: number
@@ -17,45 +19,45 @@ export interface ContenderOptions {
   readonly guarded: boolean
 }
 
-/** What a contender is told, one word a line on its standard input. Its end asks the contender to end. */
+/** A command to a contender: one word per line on its standard input. Closing the input asks it to exit. */
 export type Order = 'stop'
 
-/** One increment of a counter: which, under which grant, and its own id. */
+/** One increment of a counter: its lock, the token of the grant, and a unique id. */
 export interface Increment {
   readonly lock: string
   readonly token: number
   readonly id: string
 }
 
-/** What a contender tells. */
+/** An event that a contender reports. */
 export type Told =
   | { readonly kind: 'granted'; readonly lock: string; readonly token: number }
   /** It is about to stop itself between read and write. */
   | { readonly kind: 'stopping'; readonly lock: string; readonly token: number }
-  /** It goes on, and the first thing it looks at is the state of its lock. */
+  /** It has resumed, and reports the first state of its lock that it sees. */
   | { readonly kind: 'woke'; readonly lock: string; readonly token: number; readonly state: string }
-  /** It is about to write: from here on the outcome is unknown until it is told. */
+  /** It is about to write. The outcome is unknown until a later event reports it. */
   | ({ readonly kind: 'writing' } & Increment)
   | ({ readonly kind: 'acknowledged' } & Increment)
   /** The guard did not hold: nothing was written. */
   | ({ readonly kind: 'refused' } & Increment)
   /** The error says that nothing was written. */
   | ({ readonly kind: 'failed'; readonly code: string } & Increment)
-  /** Nobody knows. */
+  /** The write may or may not have happened. */
   | ({ readonly kind: 'unknown'; readonly code: string } & Increment)
-  /** What the resource answered. */
+  /** The response of the resource. */
   | { readonly kind: 'resource'; readonly lock: string; readonly token: number; readonly accepted: boolean }
   /** An acquisition that ended without a grant. */
   | { readonly kind: 'without'; readonly lock: string; readonly code: string }
 
-/** The value of a key of an increment. */
+/** The value that is stored under an increment's key. */
 export interface Written {
-  /** What the counter was set to with it. */
+  /** The counter's value after this increment. */
   readonly value: number
   readonly token: number
 }
 
-/** What the resource has seen, in order. */
+/** One write that the resource has received. */
 export interface Seen {
   readonly lock: string
   readonly token: number

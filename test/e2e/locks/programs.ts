@@ -1,10 +1,10 @@
-/** Bundles of the programs that the script starts: a bundle starts in a tenth of the time that sources take. */
+/** Bundles the child programs of the `locks` scenario, because a bundle starts ten times faster than the sources. */
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { root } from '../harness/index.ts'
 import type { Programs } from './contender-process.ts'
 
-/** Makes them, below node_modules so that they find the packages they need. */
+/** Writes the bundles below node_modules, so that they can resolve their dependencies. */
 export async function bundlePrograms(): Promise<Programs> {
   const outdir = join(root, 'node_modules/.cache/nitrostate-e2e')
   await build({

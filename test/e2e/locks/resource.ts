@@ -1,11 +1,11 @@
 /**
- * A resource outside the cluster, as a process: it can't ask the cluster who holds a lock, but it can compare. A write is
- * accepted if its token is at least the highest seen for that lock.
+ * An external resource that checks fencing tokens, run as a process by the `locks` scenario. It cannot ask the cluster
+ * who holds a lock. It accepts a write if the token is at least the highest that it has seen for that lock.
  *
  *   POST /LOCK/TOKEN   200 accepted, 409 refused
- *   GET /              what came, in order, as JSON
+ *   GET /              all writes, in order, as JSON
  *
- * Its first line of output is its address. It ends with its standard input.
+ * Its first line of output is its address. It exits when its standard input closes.
  */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -27,7 +27,7 @@ const server = createServer((request, response) => {
   response.writeHead(accepted ? 200 : 409)
   response.end()
 })
-// Those who write are stopped for seconds; their connections are to be there when they go on.
+// Writers are paused for seconds, and their connections must still be open when they resume.
 server.keepAliveTimeout = 60_000
 server.listen(0, '127.0.0.1', () => {
   process.stdout.write(`127.0.0.1:${(server.address() as AddressInfo).port}\n`)

@@ -1,4 +1,6 @@
-/** One round: contenders fight for locks amid trouble, and all of them go on when it is over. */
+/**
+ * One round of the `locks` scenario: processes contend for locks under faults, and all must make progress afterwards.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -10,7 +12,6 @@ import { Ledger } from './ledger.ts'
 import type { Seen } from './messages.ts'
 import { Trouble } from './trouble.ts'
 
-/** What a round is like. */
 export interface RoundOptions {
   readonly cluster: Cluster
   readonly names: readonly string[]
@@ -24,10 +25,10 @@ export interface RoundOptions {
   readonly guarded: boolean
 }
 
-/** Grants that each has to get when all is well again. */
+/** The grants that each contender must get after the faults have ended. */
 const grantsAtEnd = 2
 const endTimeoutMs = 60_000
-/** Thirty processes start at once, on whatever machine this is. */
+/** Long enough for thirty processes to start at once on a slow machine. */
 const beginTimeoutMs = 180_000
 
 /** A round. Its steps are called in order. */
@@ -99,7 +100,7 @@ export class Round {
     return `within ${Math.round(performance.now() - startMs)} ms`
   }
 
-  /** Ends all contenders in order, and waits until nothing is held or waited for. */
+  /** Stops all contenders gracefully, and waits until no lock has a holder or a waiter. */
   async end(): Promise<string> {
     const ended = await Promise.all(this.contenders.map((one) => one.end(20_000)))
     const late = ended.filter((isInTime) => !isInTime).length
@@ -111,7 +112,7 @@ export class Round {
     return `after ${Math.round(performance.now() - startMs)} ms`
   }
 
-  /** What the resource has seen. */
+  /** The writes that the resource has received. */
   seen(): Promise<readonly Seen[]> {
     return this.resource.seen()
   }

@@ -1,4 +1,4 @@
-/** A command of the command line that goes on running, and what it has written so far. */
+/** Runs a long-lived CLI command for the tests of locks, and collects its output. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { atExit, mainPath, until } from '../harness/index.ts'

@@ -1,13 +1,13 @@
 /**
- * What befalls servers and contenders, drawn from a seed: the seed decides what is done to whom, not how it meets with what the
- * processes do.
+ * Injects the faults of the `locks` scenario: kills and pauses servers and contenders. A seed determines the faults and
+ * their targets, but not how they interleave with the processes' work.
  */
 import { SeededRandom } from '../../../src/testing/random.ts'
 import { sleep } from '../harness/index.ts'
 import type { Cluster } from '../harness/index.ts'
 import type { Contender } from './contender-process.ts'
 
-/** What was done. */
+/** Counts of the injected faults. */
 export interface Done {
   serverKills: number
   serverPauses: number
@@ -17,14 +17,14 @@ export interface Done {
   holderStops: number
 }
 
-/** Whom it befalls, and how. */
+/** The targets of the faults, and their extent. */
 export interface TroubleOptions {
   readonly cluster: Cluster
   readonly names: readonly string[]
   readonly contenders: readonly Contender[]
   readonly seed: string
   readonly ttlMs: number
-  /** It goes on until both are reached. */
+  /** Faults continue until both `seconds` and `holderStops` are reached. */
   readonly seconds: number
   readonly holderStops: number
 }
@@ -33,7 +33,7 @@ export interface TroubleOptions {
 const stoppedAtOnce = 3
 const grantTimeoutMs = 60_000
 
-/** Makes trouble, and ends with all servers serving and all contenders running. */
+/** Injects faults, and finishes with all servers serving and all contenders running. */
 export class Trouble {
   readonly done: Done = { serverKills: 0, serverPauses: 0, contenderKills: 0, contenderPauses: 0, holderStops: 0 }
   private readonly options: TroubleOptions
@@ -45,7 +45,6 @@ export class Trouble {
     this.random = new SeededRandom(options.seed)
   }
 
-  /** Runs it to its end. */
   async run(): Promise<void> {
     const { cluster, names } = this.options
     this.startedMs = performance.now()
@@ -120,7 +119,7 @@ export class Trouble {
     }
   }
 
-  /** Has one contender after another stop itself when it has read and not yet written, for twice the time to live. */
+  /** Asks one contender after another to pause between its read and its write, and resumes it after twice the TTL. */
   private async stopHolders(random: SeededRandom): Promise<void> {
     while (!this.isOver) {
       const victim = this.free(random)
@@ -137,7 +136,7 @@ export class Trouble {
         victim.signal('SIGCONT')
         if ((await woke) !== undefined) this.done.holderStops++
       } else {
-        // It may still do as it was told, and nobody would be there to have it go on.
+        // It may still pause itself later, when nothing would resume it.
         await victim.kill()
         victim.start()
       }

@@ -1,4 +1,7 @@
-/** A fourth node joins an empty disk under load, catches up by snapshot, is promoted; then the leader is taken out. */
+/**
+ * Tests growing and shrinking a cluster under load: a fourth node joins with an empty disk, catches up by snapshot and
+ * is promoted. Then the leader is removed.
+ */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, Load, Promises, expect, nitrostate, until, writeCounterProgram } from '../harness/index.ts'
@@ -10,7 +13,6 @@ const writersCount = 4
 const fillValues = 200
 const fillBytes = 120 * 1024
 
-/** Runs the part. */
 export async function growUnderLoad({ report, directory }: Scene): Promise<void> {
   report.section('a cluster of three grows and shrinks under load')
   mkdirSync(directory, { recursive: true })
@@ -65,7 +67,8 @@ export async function growUnderLoad({ report, directory }: Scene): Promise<void>
     })
     await report.check('started again it catches up by snapshot', async () => {
       cluster.start('n4')
-      // A state that was sent takes its place first, and the log begins after it a moment later; one that was replayed begins at 1.
+      // A received snapshot is installed first, and the log is reset to follow it a moment later. A replayed log would
+      // begin at 1.
       const status = await until('n4 serves, and its log does not begin at the founding', async () => {
         const one = await cluster.status('n4')
         return one?.ready === true && one.firstIndex > 2 ? one : undefined
@@ -105,7 +108,9 @@ export async function growUnderLoad({ report, directory }: Scene): Promise<void>
   }
 }
 
-/** A founder that comes back empty knows only the founding list, of which one member is gone: it must wait, not found. */
+/**
+ * A wiped founder knows only the founding list, of which one member is gone. It must wait, and not found a new cluster.
+ */
 async function wipedAfterGrowth(cluster: Cluster, promises: Promises, report: Scene['report']): Promise<void> {
   await report.check('a founder wiped later finds no quorum among strangers', async () => {
     await cluster.server('n4').kill()

@@ -1,8 +1,9 @@
 /**
- * Founders that die between the two durable steps of bootstrap.
+ * Tests founding members that crash between the two durable steps of bootstrap.
  *
- * A cluster forms only when all founders hold the founding list, so "n3 was never up before the write" means here: n3 died
- * holding the list, before it was a member. It never voted and has no log, yet it must know n1 from an empty twin.
+ * A cluster forms only when all founders have stored the founding list. So "n3 was never up before the write" means
+ * that n3 crashed after storing the list, but before it became a member. It has never voted and has no log, yet it must
+ * distinguish n1 from a wiped node of the same name.
  */
 import { join } from 'node:path'
 import { Cluster, Promises, expect, nitrostate, sleep } from '../harness/index.ts'
@@ -12,7 +13,6 @@ import { followAdvice, identityIsLost, nothingLost } from './replace.ts'
 const all = ['n1', 'n2', 'n3']
 const attempts = 5
 
-/** Runs the part. */
 export async function crashedFounder({ report, directory }: Scene): Promise<void> {
   report.section('a founder dies with the founding list on disk, before it is a member')
   await diesBeforeItTold(report, join(directory, 'untold'))
@@ -45,7 +45,7 @@ export async function crashedFounder({ report, directory }: Scene): Promise<void
   }
 }
 
-/** n3 dies right after the list is on its disk: the others never hear of it and must not form. */
+/** n3 crashes right after storing the list. The others never learn that it has, and must not form the cluster. */
 async function diesBeforeItTold(report: Scene['report'], directory: string): Promise<void> {
   const cluster = await Cluster.make({ directory, founders: all })
   try {
@@ -75,7 +75,10 @@ async function diesBeforeItTold(report: Scene['report'], directory: string): Pro
   }
 }
 
-/** n3 dies when it is about to become a member; whether the others had heard each other by then is a matter of luck. */
+/**
+ * n3 crashes just before it becomes a member. Whether the others have heard from each other by then depends on timing,
+ * so this retries.
+ */
 async function formedWithoutN3(report: Scene['report'], directory: string): Promise<Cluster> {
   for (let attempt = 1; ; attempt++) {
     const cluster = await Cluster.make({ directory: join(directory, `attempt-${attempt}`), founders: all })

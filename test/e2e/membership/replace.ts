@@ -1,8 +1,8 @@
-/** Following what a node prints when it has lost its identity. */
+/** Replaces a node that has lost its identity by running the commands that it prints, for the `membership` scenario. */
 import type { Cluster, Promises, Scene } from '../harness/index.ts'
 import { expect, nitrostate } from '../harness/index.ts'
 
-/** Checks that the named node has ended with IdentityLost and told what to run. */
+/** Checks that the named node has exited with IdentityLost and has printed recovery commands. */
 export async function identityIsLost(cluster: Cluster, name: string): Promise<string> {
   const { code } = await cluster.server(name).end()
   const { stderr } = cluster.server(name)
@@ -37,7 +37,7 @@ export async function followAdvice(cluster: Cluster, name: string, healthy: read
   return 'replaced as printed'
 }
 
-/** Checks that nodes hold what was promised and agree. */
+/** Checks that the nodes hold all acknowledged writes, and agree with each other. */
 export async function nothingLost(
   report: Scene['report'],
   cluster: Cluster,

@@ -1,4 +1,4 @@
-/** The members of a BFT cluster change by their operator's signature, while clients write. */
+/** Tests operator-signed membership changes of a BFT cluster while clients write. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, Load, Promises, expect, nitrostate, until, writeCounterProgram } from '../harness/index.ts'
@@ -7,7 +7,6 @@ import type { Scene } from '../harness/index.ts'
 const founders = ['n1', 'n2', 'n3', 'n4']
 const writersCount = 3
 
-/** Runs the part. */
 export async function signedChanges({ report, directory }: Scene): Promise<void> {
   report.section('a BFT cluster of four lets one in and takes one out under load')
   mkdirSync(directory, { recursive: true })

@@ -1,11 +1,13 @@
-/** A founder's disk is wiped while the only other node that holds some acknowledged writes is down. */
+/**
+ * Tests a founding member that restarts with a wiped disk while the only other node that holds some acknowledged writes
+ * is down.
+ */
 import { Cluster, Promises, expect, nitrostate } from '../harness/index.ts'
 import type { Scene } from '../harness/index.ts'
 import { followAdvice, identityIsLost, nothingLost } from './replace.ts'
 
 const all = ['n1', 'n2', 'n3']
 
-/** Runs the part. */
 export async function wipedFounder({ report, directory }: Scene): Promise<void> {
   report.section('a founder comes back with an empty disk while a quorum of old disks is not there')
   const cluster = await Cluster.make({ directory, founders: all })

@@ -1,4 +1,4 @@
-/** Devices as the script sees them. */
+/** Starts the device processes of the `mesh` scenario, sends them commands, and waits for their replies. */
 import { Program } from '../documents/program.ts'
 import { until } from '../harness/index.ts'
 import type { Order } from './orders.ts'
@@ -9,7 +9,7 @@ export interface Device {
 
 export const startDevice = (): Program<Order> => new Program('mesh-device', {})
 
-/** Waits until each gives this answer. */
+/** Repeats a command until every device replies with `expected`. */
 export async function allSay(devices: readonly Device[], order: Order, expected: unknown): Promise<void> {
   let said: unknown[] = []
   const look = async (): Promise<boolean> =>
@@ -17,7 +17,7 @@ export async function allSay(devices: readonly Device[], order: Order, expected:
   await until(`${order[0]} to be ${JSON.stringify(expected)}`, look, { why: () => JSON.stringify(said) })
 }
 
-/** Closes what the processes have open, and waits until they end by themselves. */
+/** Closes each process's mesh or client, and waits until the processes exit by themselves. */
 export async function allEnd(devices: readonly Program<Order>[]): Promise<string> {
   const sinceMs = performance.now()
   await Promise.all(devices.map((one) => one.ask(['close'])))

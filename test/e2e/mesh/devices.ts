@@ -1,4 +1,4 @@
-/** Processes that share a document without a cluster, and with one that has no majority. */
+/** Tests processes that share a document without a cluster, and through a cluster that has no majority. */
 import { join } from 'node:path'
 import { fromLatin1, latin1 } from '../../../base/index.ts'
 import { Doc } from '../../../crdt/index.ts'
@@ -97,8 +97,8 @@ export async function devices(report: Report, cluster: Cluster, directory: strin
 }
 
 /**
- * The text that the updates of a log give. Each must add to it. The log keeps such an update as it came, so the bytes of a change may
- * be there again if two devices have sent it at the same time.
+ * Applies the updates of a log and returns the text. Each update must add something. The log stores such an update
+ * unmodified, so a change may appear twice if two devices sent it at the same time.
  */
 function replay(log: readonly Uint8Array[]): string {
   const doc = new Doc({ replica: 1 })

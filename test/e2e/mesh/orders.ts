@@ -1,4 +1,4 @@
-/** What a device does on order, the same in a process and in a page. */
+/** The commands that the `mesh` scenario can send to a device. They run the same way in a process and in a web page. */
 import { connect } from 'nitrostate'
 import type { Client, ConnectOptions, LiveDocument, Receipt } from 'nitrostate'
 import type { Anchor } from 'nitrostate/crdt'

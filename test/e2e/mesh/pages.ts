@@ -1,4 +1,7 @@
-/** Web pages: through a server, as tabs without one, and as guests of a mesh. */
+/**
+ * Tests documents and presence between web pages: through a server, between tabs without a server, and as relay clients
+ * of a mesh.
+ */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { Site } from '../browser/site.ts'

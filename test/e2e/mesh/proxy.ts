@@ -1,11 +1,11 @@
-/** A way to a port of this machine that can be cut. */
+/** A TCP proxy to a local port, which tests can cut to emulate a network outage. */
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 
 export interface Way {
   readonly address: string
-  /** Ends all connections; with `isCut`, later ones too. */
+  /** Closes all connections. With `isCut`, later connections are closed too. */
   set(isCut: boolean): void
 }
 

@@ -1,4 +1,4 @@
-/** Who gets into a mesh whose members have identities. */
+/** Tests which devices are admitted to a mesh whose members authenticate with identities. */
 import { join } from 'node:path'
 import { enter } from '../../../src/client/index.ts'
 import { decodeInvite, nodeCertificates, writeIdentityFile } from '../../../src/identity/index.ts'
@@ -7,7 +7,7 @@ import type { Report } from '../harness/index.ts'
 import { Machine } from '../trust/machine.ts'
 import { allEnd, startDevice } from './asking.ts'
 
-/** Identity files of a new cluster, which is gone afterwards. */
+/** Issues identity files from a temporary cluster. */
 async function identities(directory: string, users: readonly string[]): Promise<string[]> {
   const cluster = await Cluster.make({ directory, founders: ['n1'], args: ['--tls', 'on'] })
   const owner = new Machine(directory, 'owner')

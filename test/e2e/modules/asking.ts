@@ -1,4 +1,4 @@
-/** What the parts ask of a cluster with deployed programs. */
+/** Cluster setup and assertions that the end-to-end tests of deployed programs share. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, expect } from '../harness/index.ts'
@@ -6,7 +6,7 @@ import type { ClusterOptions } from '../harness/index.ts'
 
 export const founders = ['n1', 'n2', 'n3']
 
-/** Runs `work` with three places, where nothing is started yet. */
+/** Runs `work` with a three-member cluster whose servers are not started yet. */
 export async function withCluster(
   options: Omit<ClusterOptions, 'founders'>,
   work: (cluster: Cluster) => Promise<void>,
@@ -19,7 +19,7 @@ export async function withCluster(
   }
 }
 
-/** Gives the path of a new file with this module. */
+/** Writes a module to a file, and returns its path. */
 export function saved(directory: string, name: string, module: Uint8Array): string {
   const path = join(directory, `${name}.wasm`)
   writeFileSync(path, module)
@@ -34,7 +34,7 @@ export async function allCount(cluster: Cluster, count: number): Promise<void> {
   }
 }
 
-/** The sum of the lines of a server's metrics that begin so. */
+/** Sums the lines of a server's metrics that start with `beginning`. */
 export async function metric(cluster: Cluster, name: string, beginning: string): Promise<number> {
   const lines = (await (await fetch(`http://${cluster.at(name).address}/metrics`)).text()).split('\n')
   return lines.reduce((sum, line) => sum + (line.startsWith(beginning) ? Number(line.split(' ').at(-1)) : 0), 0)

@@ -1,4 +1,7 @@
-/** A module that does its worst is called without pause, while others put keys and call a counter. */
+/**
+ * Tests that a hostile WebAssembly module, called continuously, does not starve clients that put keys and call a
+ * counter.
+ */
 import { setMaxListeners } from 'node:events'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import { hostileModule } from '../../../bench/budgets/limits.ts'
@@ -16,7 +19,7 @@ const puts = (bytes: number): string => `(local $i i32)
     (call $put (i32.const 0) (i32.const 4) (i32.const 0) (i32.const ${bytes}) (i64.const 0))
     (br_if 0 (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const 128))))`
 
-/** The body of each method, the code with which its calls end, and that of its queries if it is another. */
+/** For each method: its body, the result code of its calls, and that of its queries if it differs. */
 const methods = {
   nothing: ['', 'ok'],
   spin: ['(loop (br 0))', 'OutOfFuel'],
@@ -43,13 +46,17 @@ const module = guestModule(
     .join('\n'),
 )
 
-/** Each kind by itself, all at once, and cheap calls that win the leader's trust for a burst of costly ones. */
+/**
+ * One method, all methods at once, or cheap calls that lower the leader's cost estimate before a burst of costly ones.
+ */
 type Attack = Method | 'all' | 'burst'
 const callersEach = 8
 
 /** Callers on every member. */
 class Attackers {
-  /** Calls and queries that have ended with the code of their method, and those that had no turn before their deadline. */
+  /**
+   * Calls and queries that ended with their method's expected code, and those that were still queued at their deadline.
+   */
   ended = 0
   overloaded = 0
   readonly wrong = new Set<string>()
@@ -98,7 +105,7 @@ function codeOf(error: unknown): string {
   return String(error.details[error.code === 'ProgramError' ? 'code' : 'last'] ?? error.code)
 }
 
-/** Runs the part. Other work on the machine comes and goes, so stretches with and without an attack alternate. */
+/** The machine's other load varies, so periods with and without an attack alternate. */
 export function hostile({ report, directory }: Scene, isShort: boolean): Promise<void> {
   report.section('a hostile module')
   return withCluster({ directory }, async (cluster) => {
@@ -138,7 +145,7 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
   })
 }
 
-/** Each attack for so long, between two calm times. */
+/** Runs each attack between two calm periods. */
 async function alternating(
   others: Client,
   attackers: Attackers,

@@ -1,4 +1,7 @@
-/** Clusters whose members differ: by their Node, by their release, or by what their process may do. */
+/**
+ * Tests deployed programs in clusters whose members differ in Node version, in release, or in their ability to run
+ * WebAssembly.
+ */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { isNitroError, messageOf } from '../../../base/index.ts'
@@ -11,7 +14,10 @@ import { allCount, founders, saved, withCluster } from './asking.ts'
 
 const nodes = (process.env['NODES'] ?? process.execPath).split(':')
 
-/** Stores what engines might disagree on: the bits of a NaN, chance, how deep a recursion gets, and what the last call has left behind. */
+/**
+ * A module that stores values on which engines might disagree: the bits of a NaN, random numbers, recursion depth, and
+ * leftovers of the previous call.
+ */
 const mixer = (step: number): Uint8Array =>
   guestModule(`
     (global $left (mut i64) (i64.const ${step}))
@@ -27,12 +33,11 @@ const mixer = (step: number): Uint8Array =>
         (i64.add (i64.rotl (call $get_int (call $key)) (i64.const 7)) (i64.xor (global.get $left) (i64.load (i32.const 100)))))
       (call $return_int (i64.const ${step})))`)
 
-/** Runs the part. */
 export function versions({ report, directory }: Scene, isShort: boolean): Promise<void> {
   const total = isShort ? 5_000 : 100_000
   report.section('members on different versions of Node')
   return withCluster({ directory }, async (cluster) => {
-    // The wrapper drops the Node that the harness names.
+    // The wrapper replaces the Node binary that the harness passes.
     for (const [at, name] of founders.entries())
       cluster.start(name, { wrapper: ['sh', '-c', 'shift; exec "$0" "$@"', nodes[at % nodes.length] as string] })
     await cluster.whole(founders)
@@ -80,7 +85,7 @@ async function nodeOf(cluster: Cluster, name: string): Promise<string | undefine
   return /^nodejs_version_info.*major="(\d+)"/m.exec(metrics)?.[1]
 }
 
-/** Checks that each member, asked by itself, refuses a deploy for the lacking flag. */
+/** Checks that each member rejects a deploy because the flag (feature gate) is not active. */
 async function allRefuse(cluster: Cluster): Promise<void> {
   for (const name of founders) {
     const { admin } = await cluster.only(name)
@@ -108,7 +113,6 @@ async function deploysAndCounts(cluster: Cluster): Promise<void> {
   await allCount(cluster, 3)
 }
 
-/** Runs the part. */
 export async function upgrade({ report, directory }: Scene): Promise<void> {
   report.section('members of release 0.1.0 and of this one')
   const released = await installed(join(directory, 'released'), packedRelease('0.1.0'), [])
@@ -149,7 +153,10 @@ export async function upgrade({ report, directory }: Scene): Promise<void> {
 
 type Hindrance = readonly [name: string, how: string, start: StartOptions, cause: RegExp]
 
-/** Later releases of Node do without reserved addresses if there are too few, so the limit hinders only some. */
+/**
+ * Ways to keep a process from running WebAssembly. The limit on address space works only on some Node versions, since
+ * newer ones fall back to not reserving it.
+ */
 function hindrances(): readonly Hindrance[] {
   const limited = (node: string): string[] => ['-c', 'ulimit -v 6000000; shift; exec "$0" "$@"', node]
   const probe = ['', '-e', 'new WebAssembly.Memory({ initial: 1 })']
@@ -164,7 +171,6 @@ function hindrances(): readonly Hindrance[] {
   return [jitless, ['n3', 'under ulimit -v', { wrapper: ['sh', ...limited(node)] }, /could not allocate memory/]]
 }
 
-/** Runs the part. */
 export function unable({ report, directory }: Scene): Promise<void> {
   report.section("members that can't run WebAssembly")
   return withCluster({ directory }, async (cluster) => {

@@ -1,21 +1,25 @@
-/** Those who share a cluster with a hostile module: writers of keys, and callers of a counter. */
+/**
+ * Measures the well-behaved clients that share a cluster with a hostile WebAssembly module: writers of keys, and
+ * callers of a counter.
+ */
 import { hostileModule } from '../../../bench/budgets/limits.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { expect, measured, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { founders, metric } from './asking.ts'
 
-/** Puts in a second, of one writer and of many. */
+/** Puts per second, of one writer and of many. */
 type Rates = Readonly<Record<'one' | 'many', number>>
 /** The rates around an attack. */
 export type Stretch = Readonly<Record<'before' | 'during' | 'after', Rates>>
 
-/** A list of so many things. */
 export function times<T>(count: number, make: (at: number) => T): T[] {
   return Array.from({ length: count }, (_, at) => make(at))
 }
 
-/** Takes turns between kinds of requests, so that all meet every phase of what else goes on. Gives the rate of each in a second. */
+/**
+ * Alternates between kinds of request, so that all see the same background load. Returns the rate of each, per second.
+ */
 async function byTurns(
   ms: number,
   kinds: readonly (readonly [callers: number, request: (at: number) => Promise<unknown>])[],
@@ -34,7 +38,7 @@ async function byTurns(
   return sums.map((sum) => (1000 * sum.count) / sum.ms)
 }
 
-/** Measures for so long. */
+/** Measures the put rates for `ms`. */
 export async function rates({ store }: Client, ms: number): Promise<Rates> {
   const put = (at: number): Promise<unknown> => store.put(`others/${at}`, 'value')
   const [one = 0, many = 0] = await byTurns(ms, [
@@ -44,7 +48,10 @@ export async function rates({ store }: Client, ms: number): Promise<Rates> {
   return { one, many }
 }
 
-/** The smaller of the parts of their puts that the two kinds of writers have kept, and both in words. */
+/**
+ * Computes the fraction of their throughput that both kinds of writer retained under attack. Returns the smaller one,
+ * and a description of both.
+ */
 export function kept(stretches: readonly Stretch[]): { readonly part: number; readonly told: string } {
   const found = (['one', 'many'] as const).map((kind) => {
     const mean = (when: keyof Stretch): number =>
@@ -56,7 +63,7 @@ export function kept(stretches: readonly Stretch[]): { readonly part: number; re
   return { part: Math.min(...found.map(({ part }) => part)), told: found.map(({ told }) => told).join(', ') }
 }
 
-/** Records the smaller part, and returns both in words. */
+/** Records the smaller fraction for its budget, and returns a description of both. */
 export function recordKept(stretches: readonly Stretch[]): string {
   const { part, told } = kept(stretches)
   measured(hostileModule.puts, 100 * part, told)
@@ -91,11 +98,11 @@ export class Counter {
   }
 }
 
-/** Puts come in between, so the share is the small one. */
+/** Puts are interleaved, so deployed programs get the smaller share of time. */
 export async function fullSpeed(report: Report, cluster: Cluster, { programs, store }: Client): Promise<void> {
   await report.check('a counter is called at full speed', async () => {
     const add = (): Promise<unknown> => programs.call('counter', 'add', { key: 'visits', by: 1 })
-    // Until a member has seen what a call takes, calls go one at a time.
+    // Calls run one at a time until a member has measured their cost.
     await add()
     const [calls = 0, puts = 0] = await byTurns(1500, [
       [500, add],

@@ -1,4 +1,7 @@
-/** A counter in C through the life of three servers: the commands of the manual, a crash of all, a new member, and a backup. */
+/**
+ * Tests a deployed counter program, written in C, on three servers: the manual's commands, a crash of all servers, a
+ * new member, and a backup.
+ */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../compat/builds.ts'
@@ -25,7 +28,7 @@ METHOD(count) {
 }
 `
 
-/** Builds `counter.wasm` anew, and gives its path. */
+/** Compiles `counter.wasm`, and returns its path. */
 async function built(directory: string, source: string): Promise<string> {
   writeFileSync(join(directory, 'counter.c'), source)
   const flags = ['--target=wasm32', '-Os', '-nostdlib', '-Wl,--no-entry', '-I', join(root, 'guest')]
@@ -40,7 +43,6 @@ async function prints(cluster: Cluster, line: string, wanted: string | RegExp, e
   expect(code === exitCode && fits, `nitrostate ${line}: exit code ${code}\n${out}${err}`)
 }
 
-/** Runs the part. */
 export async function three({ report, directory }: Scene): Promise<void> {
   report.section('a counter in C on three servers')
   const backup = join(directory, 'backup.snap')

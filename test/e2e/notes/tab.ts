@@ -1,4 +1,6 @@
-/** A tab of a headless Chromium that is used as a person does: by keys, and by looking. It speaks the protocol of its developer tools. */
+/**
+ * Drives tabs of a headless Chromium over the DevTools protocol for end-to-end tests: presses keys and reads the page.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -15,7 +17,7 @@ interface Answer {
   readonly params?: { readonly message?: string }
 }
 
-/** Starts a browser of its own profile, that is a person with a device. */
+/** A browser with its own profile, which represents one user's device. */
 export class Browser {
   private readonly address: string
   private readonly end: () => void
@@ -37,7 +39,7 @@ export class Browser {
     const end = atExit(() => {
       if (browser.pid !== undefined && browser.exitCode === null) process.kill(-browser.pid, 'SIGKILL')
     })
-    // Chromium writes there which free port it took.
+    // Chromium writes the port that it has chosen into this file.
     const file = join(profile, 'DevToolsActivePort')
     const port = (): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8').split('\n')[0] : undefined)
     await until('the browser to listen', () => port() !== undefined && port() !== '')
@@ -56,7 +58,7 @@ export class Browser {
 }
 
 export class Tab {
-  /** What the page has said in dialogs. Each is closed at once, since a page with an open one answers nothing. */
+  /** The messages of the page's dialogs. Each is closed at once, since an open dialog blocks the page. */
   readonly dialogs: string[] = []
   private readonly socket: WebSocket
   private readonly waiting = new Map<number, (answer: Answer) => void>()
@@ -101,7 +103,7 @@ export class Tab {
     await this.ask('Input.dispatchKeyEvent', { type: 'keyUp', ...event })
   }
 
-  /** Saves what can be seen as a PNG file. */
+  /** Saves a screenshot as a PNG file. */
   async picture(path: string): Promise<void> {
     const { data } = (await this.ask('Page.captureScreenshot')) as { readonly data: string }
     writeFileSync(path, data, 'base64')

@@ -1,6 +1,6 @@
-/** What a web page can do to reach another server. It runs in the browser, as text. */
+/** Page scripts, as text, that try the ways in which a web page can send a request to another origin. */
 
-/** Tries everything at each of `servers`, and then tells the page's own server which attempts there were. */
+/** Makes every attempt at each of `servers`, and then reports the list of attempts to the page's own server. */
 export const attempts = `
 const all = []
 const hidden = (name, more = {}) => {
@@ -50,7 +50,7 @@ for (const server of servers) {
 setTimeout(() => fetch('/result', { method: 'POST', body: JSON.stringify(all) }), 4000)
 `
 
-/** What a listed page does: it calls, and reads the answer. */
+/** The script of a page with a listed origin: it makes a call and reads the response. */
 export const listedCall = `
 const headers = { 'content-type': 'application/json', 'x-own': '1' }
 fetch(servers[0] + '/victim/write', { method: 'POST', body: '{"name":"Ada"}', headers })

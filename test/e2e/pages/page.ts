@@ -1,11 +1,11 @@
-/** Pages of somebody else, opened in the browser. */
+/** Serves a third-party page and opens it in the browser, for the tests of cross-origin protection. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { until } from '../harness/index.ts'
 import { open } from './browser.ts'
 
-/** A server of somebody else, with one page, which reports to it. */
+/** A third-party web server with one page, which posts its results back. */
 export class Page {
   private readonly server = createServer((request, response) => {
     if (request.url !== '/result') {

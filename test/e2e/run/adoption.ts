@@ -1,4 +1,7 @@
-/** A runner is killed while its services answer calls and write logs. */
+/**
+ * Tests that services keep answering calls and writing logs while their runner is killed, and that the next runner
+ * adopts them.
+ */
 import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import type { IncomingMessage } from 'node:http'
@@ -15,7 +18,6 @@ import type { RunStage } from './stage.ts'
 
 const callsPerSecond = 500
 
-/** Runs the part. */
 export function adoption(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('kill -9 of a runner')
   return onStage(cluster, directory, 'adoption', (stage) => check(report, stage, isShort))

@@ -1,4 +1,7 @@
-/** Micro's README, step by step, in an empty folder; and the first programs of the other ancestors under `run`. */
+/**
+ * Follows the steps of Micro's README in an empty folder, and runs the introductory programs of this project's other
+ * predecessors with `nitrostate run`.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { transformSync } from 'esbuild'
@@ -13,7 +16,6 @@ import type { RunStage } from './stage.ts'
 const project = 'empty/helloworld'
 const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
 
-/** Runs the part. */
 export function ancestors(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section("Micro's hello world, and those of the other ancestors")
   return onStage(cluster, directory, 'ancestors', async (stage) => {
@@ -31,7 +33,7 @@ async function expectCurl(line: string, expected: string): Promise<void> {
   expect(out.trim() === expected, `curl ${line} prints ${out}`)
 }
 
-/** Runs a command in a folder of the stage, and gives what it prints, which must match. */
+/** Runs a command in a folder of the fixture, and returns its output, which must match. */
 async function printed(stage: RunStage, line: string, pattern: RegExp, folder = 'empty'): Promise<string> {
   const out = await stage.ok(line, { cwd: join(stage.directory, folder) })
   expect(pattern.test(out), `nitrostate ${line} prints\n${out}`)
@@ -75,7 +77,7 @@ function microAgain(report: Report, stage: RunStage, gateway: string): Promise<b
   })
 }
 
-/** The programs as they stand in the part of services that run by themselves, with other addresses. */
+/** Returns the source of an app of the `service` scenario, with its addresses replaced. */
 function programOf(name: string, texts: Readonly<Record<string, string>>): string {
   const written = readFileSync(join(root, `test/e2e/service/apps/${name}.ts`), 'utf8')
   const text = Object.entries(texts).reduce((all, [from, to]) => all.replaceAll(from, to), written)

@@ -1,11 +1,11 @@
-/** What the parts for `dev` and `server --services` share. */
+/** Shared code for the tests of `dev` and `server --services`, which start a runner and a gateway as sidecars. */
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { expect, freePortsInRow, until } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'
 import type { RunStage } from './stage.ts'
 
-/** A port on which somebody else listens. */
+/** Occupies a port until it is released. */
 export async function takenPort(): Promise<{ readonly port: number; release(): void }> {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -13,7 +13,10 @@ export async function takenPort(): Promise<{ readonly port: number; release(): v
   return { port: (server.address() as AddressInfo).port, release: () => void server.close() }
 }
 
-/** Starts `dev` with its data on the stage, and does what it says to do first: the stage's commands then go to this cluster. */
+/**
+ * Starts `dev` in the fixture's directory and follows its first instruction, so that the fixture's commands use this
+ * cluster.
+ */
 export async function startDev(
   stage: RunStage,
   args: readonly string[],
@@ -36,7 +39,7 @@ export async function startDev(
   return { dev, port: first }
 }
 
-/** The ids of the processes that a log says were started for runner or gateway, oldest first. */
+/** The pids of the runner or gateway processes whose start a log records, oldest first. */
 export function startedIn(log: string, process?: string): readonly number[] {
   const records = log
     .split('\n')

@@ -1,4 +1,4 @@
-/** The gateway of an encrypted cluster: how it gets in, and in whose name it calls. */
+/** Tests the HTTP gateway of an encrypted cluster: how it authenticates, and on whose behalf it calls services. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from '../../../src/client/environment/index.ts'
@@ -16,7 +16,7 @@ import type { RunStage } from './stage.ts'
 const code = `import { createApp } from 'nitrostate/service'
 await createApp().handle({ call: (_input, { user }) => user, other: (_input, { user }) => user }).run()`
 
-/** Runs the part. It has a cluster of its own, because that of the others is open. */
+/** Starts its own cluster, because the shared one has no authentication. */
 export async function closedGateway(
   report: Report,
   _cluster: Cluster,
@@ -32,7 +32,7 @@ export async function closedGateway(
   }
 }
 
-/** Users with logins, and a certificate for `localhost`. Resolves with the words by which `curl` calls as each. */
+/** Creates users with logins, and a certificate for `localhost`. Resolves with the `curl` arguments for each user. */
 async function prepare({
   client: { auth, trust },
   cluster,

@@ -1,4 +1,4 @@
-/** A runner of an encrypted cluster: how it gets in, and who may read the logs of its services. */
+/** Tests a runner of an encrypted cluster: how it authenticates, and which users may read the logs of its services. */
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -7,7 +7,7 @@ import { runProgram } from './programs.ts'
 import { onStage } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
-/** Runs the part, in the long form alone. It has a cluster of its own, because that of the others is open. */
+/** Skipped with `--short`. Starts its own cluster, because the shared one has no authentication. */
 export async function closedRunner(
   report: Report,
   _cluster: Cluster,

@@ -1,4 +1,7 @@
-/** Services, nodes and runners are killed, alone and all at once. Afterwards what is wanted runs once, and nothing else does. */
+/**
+ * Kills services, nodes and runners, singly and all at once. Afterwards each desired instance must run exactly once,
+ * and nothing else may run.
+ */
 import { spawn } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,13 +15,12 @@ import type { RunStage } from './stage.ts'
 
 const wanted = { greeter: 2, job: 1 }
 
-/** Runs the part. */
 export function crashes(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('kill -9 of services, nodes and runners')
   return onStage(cluster, directory, 'crashes', (stage) => check(report, stage, isShort))
 }
 
-/** Waits until all is ready in processes that live, and fails if there are others. */
+/** Waits until all instances are ready in live processes, and fails if there are other processes. */
 async function whole(stage: RunStage): Promise<void> {
   await until('the reports are of processes that run', async () => {
     const reports = await Promise.all(Object.entries(wanted).map(([name, count]) => stage.ready(name, count)))
@@ -98,7 +100,8 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
         const path = recordPath('greeter', first.instance)
         const isUnrecorded = (JSON.parse(readFileSync(path, 'utf8')) as InstanceRecord).mark.pid !== first.pid
         caught += Number(isUnrecorded)
-        // The instant between a start and its record is rarely hit, so every second round is made to look like it.
+        // A kill rarely falls between starting a process and recording it, so every second round emulates that by
+        // removing the record.
         if (kill % 2 === 1) rmSync(path)
         runner = await stage.runner('m1')
         await stage.ready('greeter', 2)
@@ -110,7 +113,8 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   )
 
   await report.check('a process that has the pid of a dead service is left alone', async () => {
-    // The system can't be made to give a certain pid, so the record is given that of a process which leads a group, as services do.
+    // Pid reuse cannot be forced, so the record gets the pid of an unrelated process that leads a group, as services
+    // do.
     const stranger = spawn('sleep', ['3600'], { detached: true, stdio: 'ignore' })
     const endStranger = atExit(() => void stranger.kill('SIGKILL'))
     try {

@@ -1,4 +1,7 @@
-/** A command of the product that runs until it is stopped: a runner, a gateway, `logs --follow`. It is never left behind. */
+/**
+ * Runs a long-lived `nitrostate` command for end-to-end tests, such as a runner, a gateway or `logs --follow`. The
+ * process never outlives the script.
+ */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
@@ -7,7 +10,7 @@ import type { Exit } from '../harness/index.ts'
 
 export interface DaemonStart {
   readonly args: readonly string[]
-  /** All of it. */
+  /** The complete environment. Nothing is inherited. */
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly cwd: string
   /** Its standard error is appended here. */
@@ -49,7 +52,7 @@ export class Daemon {
     this.child.kill(signal)
   }
 
-  /** Ends it in order, also if it was paused. */
+  /** Shuts the process down gracefully, even if it is paused. */
   stop(): Promise<Exit> {
     this.signal('SIGTERM')
     this.signal('SIGCONT')
@@ -61,17 +64,17 @@ export class Daemon {
     return this.ended
   }
 
-  /** Gives it its whole standard input. */
+  /** Writes `text` to standard input, and closes it. */
   input(text: string): void {
     this.child.stdin?.end(text)
   }
 
-  /** As the end of its parent would. */
+  /** Closes standard input, as the exit of the parent would. */
   closeInput(): void {
     this.child.stdin?.end()
   }
 
-  /** Waits until it has written something that matches, to either stream. Fails at once when it ends without that. */
+  /** Waits for output that matches, on either stream. Fails at once if the process exits first. */
   async wrote(pattern: RegExp, timeoutMs = 60_000): Promise<RegExpExecArray> {
     const look = (): RegExpExecArray | null | undefined =>
       pattern.exec(this.err) ?? pattern.exec(this.out) ?? (this.exited === undefined ? undefined : null)

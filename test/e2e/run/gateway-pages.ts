@@ -1,4 +1,7 @@
-/** Web pages in Debian's Chromium, at a gateway whose service `victim` counts its calls. */
+/**
+ * Tests the HTTP gateway's cross-origin protection with pages in Debian's Chromium. The service `victim` counts the
+ * calls that get through.
+ */
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { attempts } from '../pages/attempts.ts'
@@ -9,7 +12,7 @@ import type { StagedGateway } from './gateways.ts'
 
 const refusedMin = 52
 
-/** Calls in the three ways that pages have, and tells what it got. */
+/** A page script that calls by `fetch`, `EventSource` and WebSocket, and reports the results. */
 const ways = `
 const [server] = servers
 const json = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":"Jane"}' }
@@ -34,7 +37,7 @@ const got = {
 fetch('/result', { method: 'POST', body: JSON.stringify(got) })
 `
 
-/** The gateway has metrics, and lists the origin of `listed` by the name localhost. */
+/** The gateway must serve metrics, and must allow the origin of `listed` under the name localhost. */
 export async function checkPages(
   report: Report,
   gateway: StagedGateway,

@@ -1,4 +1,4 @@
-/** Apps through the gateway: for `curl`, for tools that read OpenAPI, and while things fail. */
+/** Tests calling apps through the HTTP gateway: with `curl`, with OpenAPI tools, and during failures. */
 import { existsSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -17,7 +17,9 @@ import type { RunStage } from './stage.ts'
 const require = createRequire(import.meta.url)
 const hello = '200 {"msg":"Hello Jane"}'
 
-/** It exits while the file of `BROKEN` exists. `seen` tells how often `read` and `write` were called. */
+/**
+ * An app that exits at start while the file `BROKEN` exists. `seen` returns how often `read` and `write` were called.
+ */
 const code = `import { existsSync } from 'node:fs'
 import { createApp, many, service, type } from 'nitrostate/service'
 if (existsSync(process.env.BROKEN)) process.exit(1)
@@ -46,7 +48,6 @@ await createApp()
   .handle(service('unused', { call: {} }), { call: () => 'first' })
   .run()`
 
-/** Runs the part. */
 export async function gateway(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('apps through the gateway')
   await onStage(cluster, directory, 'gateway', async (stage) => {
@@ -114,7 +115,7 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
       const stopCalling = keepCalling(`http://${gateway.address}/victim/call`, 'POST', 100)
       try {
         await Promise.all(stopped.map((name) => cluster.server(name).kill()))
-        // Longer than an answer about rights counts, and in the long form than leases last.
+        // Longer than a permission decision is cached and, without `--short`, longer than leases last.
         await sleep(isShort ? 1_000 : 20_000)
         await expectTold(`-X POST ${gateway.address}/unused`, '200 "first"')
         await expectTold(`${gateway.address}/readyz`, /^200 /)

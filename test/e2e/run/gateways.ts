@@ -1,4 +1,4 @@
-/** Gateways on a stage, and callers of them. */
+/** Starts HTTP gateways and sends requests to them, for the `run` scenario. */
 import { Agent, request } from 'node:http'
 import { expect, sleep } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
@@ -29,20 +29,23 @@ export async function gatewayOn(stage: RunStage, args: readonly string[] = []): 
   return { daemon, address, metrics }
 }
 
-/** What `curl` gets, as `STATUS BODY`. */
+/** Runs `curl`, and returns the response as `STATUS BODY`. */
 export async function told(line: string): Promise<string> {
   const { out } = await curl(`-w '%{http_code}' ${line}`)
   return `${out.slice(-3)} ${out.slice(0, -3).trim()}`
 }
 
-/** Fails unless `curl` gets that. */
+/** Fails unless the response to `curl` matches. */
 export async function expectTold(line: string, wanted: string | RegExp): Promise<string> {
   const got = await told(line)
   expect(typeof wanted === 'string' ? got === wanted : wanted.test(got), `curl ${line}: ${got}`)
   return got
 }
 
-/** Calls at a steady rate. The function that is returned stops that, and tells how many were made. It fails if one has. */
+/**
+ * Calls at a steady rate. The returned function stops, and resolves with the number of calls. It rejects if any call
+ * failed.
+ */
 export function keepCalling(url: string, method: 'GET' | 'POST', perSecond: number): () => Promise<number> {
   const agent = new Agent({ keepAlive: true, maxSockets: 100 })
   const failures: string[] = []

@@ -1,4 +1,4 @@
-/** From an empty folder to an answered call, by the lines that `dev` prints. */
+/** Tests the way from an empty folder to a first answered call, using the commands that `nitrostate dev` prints. */
 import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -75,7 +75,7 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
               'env use l': 'env use local',
             }),
       }
-      // A lookup that takes more than its second gives nothing, as on a busy machine.
+      // A completion lookup returns nothing after one second, which can happen on a busy machine.
       let got: readonly string[] = []
       const look = async (): Promise<boolean> =>
         (got = await completed(stage, shell, Object.keys(wanted))).join() === Object.values(wanted).join()

@@ -1,4 +1,7 @@
-/** What a runner keeps apart and within bounds: its directory, its name, its variables, the memory of services, and single ones. */
+/**
+ * Tests a runner's isolation and limits: its directory, name and environment variables, the memory of services, and
+ * `--single` services.
+ */
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, freePorts, measured, until } from '../harness/index.ts'
@@ -7,7 +10,7 @@ import { runProgram } from './programs.ts'
 import { onStage, signal } from './stage.ts'
 import type { RunStage } from './stage.ts'
 
-/** Runs the part. It has no short form. */
+/** Skipped with `--short`. */
 export async function keeping(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   if (isShort) return
   report.section('what a runner keeps apart')

@@ -1,4 +1,7 @@
-/** Of three hosts one is stopped, and a single service loses its runner and the process of its lock. */
+/**
+ * Tests rescheduling when one of three hosts stops, and when a `--single` service loses its runner and the process that
+ * holds its lock.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
@@ -13,7 +16,7 @@ import type { RunStage } from './stage.ts'
 /** Longer than other waits, because the lease of the lost host has to end first. */
 const movedTimeoutMs = 120_000
 
-/** Each copy listens on the same port, so the system itself tells if there are two, however briefly. */
+/** Each copy listens on the same port, so the operating system detects any overlap, however brief. */
 const ledgerCode = (port: number, file: string): string => `import { appendFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 const note = (what) => appendFileSync(${JSON.stringify(file)}, what + ' ' + process.env.NITROSTATE_TOKEN + '\\n')
@@ -25,7 +28,6 @@ interface Scene {
   readonly runners: Map<string, Daemon>
 }
 
-/** Runs the part. */
 export function lostHost(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('a host is lost')
   return onStage(cluster, directory, 'lost-host', (stage) => check({ report, stage, runners: new Map() }, isShort))
@@ -34,7 +36,7 @@ export function lostHost(report: Report, cluster: Cluster, directory: string, is
 async function check(scene: Scene, isShort: boolean): Promise<void> {
   const { report, stage, runners } = scene
   const start = async (host: string): Promise<void> => void runners.set(host, await stage.runner(host))
-  // The first one plans, and gets the single service.
+  // The first runner becomes the planner, and gets the `--single` service.
   await start('m1')
   await Promise.all(['m2', 'm3'].map(start))
   const [port = 0] = await freePorts(1)
@@ -61,7 +63,7 @@ async function check(scene: Scene, isShort: boolean): Promise<void> {
   })
 }
 
-/** Kills the runner, then the process of the lock, then all else. */
+/** Kills the runner, then the process that holds the lock, then the host's other processes. */
 async function stopHost({ report, stage, runners }: Scene, host: string): Promise<void> {
   const [ledger] = await stage.ready('ledger')
   const { holders } = await stage.client.sync.inspect(plannerElection, { kind: 'leader' })
@@ -90,7 +92,7 @@ async function stopHost({ report, stage, runners }: Scene, host: string): Promis
   })
 }
 
-/** The runner alone is gone, for so long that its host is given up. */
+/** Only the runner is down, but for so long that its host counts as lost. */
 async function loseRunner({ report, stage, runners }: Scene, start: (host: string) => Promise<void>): Promise<void> {
   const [before] = await stage.ready('ledger')
   const { host = '', pid = 0 } = before ?? {}

@@ -1,4 +1,4 @@
-/** Much output, and output that is no tidy text, while the runner that copies it is killed. */
+/** Tests the logs of services with large and malformed output, while the runner that copies it is killed. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, sleep, until } from '../harness/index.ts'
@@ -28,7 +28,7 @@ writeSync(1, Buffer.from([0x61, 0xff, 0xc3, 0x62, 0x0a]))
 writeSync(1, '€'.repeat(100000) + '\n')
 setInterval(() => {}, 1000)`
 
-/** Runs the part. It has no short form. */
+/** Skipped with `--short`. */
 export async function output(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   if (isShort) return
   report.section('the output of services')

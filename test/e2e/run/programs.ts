@@ -1,4 +1,4 @@
-/** Small programs that runners are tried with, and checks of what runs. */
+/** Small services for the end-to-end tests of runners, and assertions about their output and processes. */
 import { expect } from '../harness/index.ts'
 import type { RunStage } from './stage.ts'
 
@@ -22,7 +22,7 @@ ${counting}
 spawn('sleep', ['3600'], { stdio: 'ignore' })`,
 }
 
-/** Runs the program of a kind, or other code, as a service. Resolves when the command has. */
+/** Deploys the program of a kind, or other code, as a service. Resolves when the command has finished. */
 export function runProgram(
   stage: RunStage,
   name: string,
@@ -33,7 +33,7 @@ export function runProgram(
   return stage.ok(['run', folder, '--name', name, '--kind', kind, ...args])
 }
 
-/** Fails unless lines of those programs count from 1 on for each process, without gap or double. Returns how many there are. */
+/** Fails unless each process's lines count up from 1 without gaps or duplicates. Returns the number of lines. */
 export function expectCounted(lines: readonly string[]): number {
   const counts = new Map<string, number[]>()
   for (const line of lines) {
@@ -55,7 +55,7 @@ export function expectCounted(lines: readonly string[]): number {
   return lines.length
 }
 
-/** Fails unless the processes that run are those of the reports, and what these have started. */
+/** Fails unless exactly the processes that runners report are running, apart from their children. */
 export async function expectOnlyReported(stage: RunStage): Promise<void> {
   const reported = (await stage.reports()).map(({ pid }) => pid).sort((a, b) => a - b)
   const running = stage.processes()

@@ -1,4 +1,4 @@
-/** A registry for npm on this machine, with the packages that a part gives it. */
+/** A local npm registry for the tests of runners. It serves only the packages that a test publishes. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createServer } from 'node:http'
@@ -23,7 +23,7 @@ export class Registry {
     response.writeHead(answer === undefined ? 404 : 200, { 'cache-control': 'no-store' }).end(answer ?? '{}')
   })
 
-  /** All commands of the stage use it from now on, with settings and a cache of their own. */
+  /** Starts a registry. All later commands of the fixture use it, with their own npm settings and cache. */
   static async on(stage: RunStage): Promise<Registry> {
     const registry = new Registry(stage)
     const { server } = registry
@@ -44,7 +44,7 @@ export class Registry {
     return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}`
   }
 
-  /** Takes the place of whatever has this name. Gives what a lockfile says of it. */
+  /** Publishes a package, replacing any of the same name. Returns its lockfile entry. */
   publish(
     manifest: Manifest,
     files: Readonly<Record<string, string>>,

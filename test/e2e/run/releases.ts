@@ -1,4 +1,7 @@
-/** Updates that fail and updates that hold, under calls; and what `run` says when nothing can run. */
+/**
+ * Tests successful and failing updates of a service under load, and the errors of `nitrostate run` when nothing can
+ * run.
+ */
 import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -14,7 +17,6 @@ const saying = (word: string): Record<string, string> => ({
 await createApp().handle({ say: () => '${word}' + (process.env.MARK ?? '') }).run()`,
 })
 
-/** Runs the part. */
 export function releases(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('releases')
   return onStage(cluster, directory, 'releases', async (stage) => {
@@ -35,14 +37,17 @@ export function releases(report: Report, cluster: Cluster, directory: string, is
   })
 }
 
-/** Gives the line of the error. */
+/** Runs a command that must fail, and returns its error line. */
 export async function refused(stage: RunStage, line: string | readonly string[], pattern: RegExp): Promise<string> {
   const { code, out, err } = await stage.run(line)
   expect(code === 1 && pattern.test(err), `nitrostate ${String(line)}: exit code ${code}\n${out}${err}`)
   return /^error: (.*)/m.exec(err)?.[1] ?? ''
 }
 
-/** Calls from before `change` begins until after it has ended; fails if one call does. Gives each answer once, in order. */
+/**
+ * Calls the service continuously while `change` runs, and fails if any call fails. Returns the distinct answers, in
+ * order.
+ */
 async function underCalls(
   stage: RunStage,
   change: () => Promise<unknown>,

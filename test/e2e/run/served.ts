@@ -1,4 +1,4 @@
-/** `server --services` on an encrypted node, and a person who reaches it by an environment. */
+/** Tests `server --services` on an encrypted node, with a user who connects through a saved CLI environment. */
 import { existsSync } from 'node:fs'
 import { expect, freePorts, until, type Cluster, type Report } from '../harness/index.ts'
 import { startedIn, takenPort, whoAmI } from './beside.ts'

@@ -1,4 +1,4 @@
-/** Completion as people meet it: each shell on a terminal of its own, a line, and the tab key. */
+/** Tests shell completion as users meet it: starts each shell on its own terminal, types a line and presses Tab. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs'
@@ -6,14 +6,17 @@ import { join } from 'node:path'
 import { atExit, mainPath, until } from '../harness/index.ts'
 import type { RunStage } from './stage.ts'
 
-/** How a shell is started without anybody's settings, and the line of the manual. */
+/** For each shell, the command that starts it without user settings, and the manual's line that enables completion. */
 export const shells = {
   bash: ['bash --norc -i', 'source <(nitrostate completion bash)'],
   zsh: ['zsh -f -i', 'source <(nitrostate completion zsh)'],
   fish: ['fish --no-config -i', 'nitrostate completion fish | source'],
 } as const
 
-/** What each line has become after a tab at its end. The program notes lines that are run in a file, and does not run them. */
+/**
+ * Returns each line as completed by a Tab at its end. A stub writes the entered lines to a file instead of running
+ * them.
+ */
 export async function completed(
   stage: RunStage,
   shell: keyof typeof shells,

@@ -1,4 +1,4 @@
-/** Code from git and from npm, and how its packages are installed. */
+/** Tests deploying services from git and from npm, and installing their dependencies. */
 import { execFileSync } from 'node:child_process'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -11,7 +11,6 @@ const saying = (word: string): string => `import { createApp } from 'nitrostate/
 import { shout } from 'shout'
 await createApp().handle({ say: () => shout('${word}') }).run()`
 
-/** Runs the part. */
 export function sources(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('code from git and npm')
   return onStage(cluster, directory, 'sources', async (stage) => {
@@ -44,7 +43,7 @@ async function expectSaid(stage: RunStage, name: string, word: string): Promise<
 }
 
 async function fromGit(report: Report, stage: RunStage, shout: { readonly resolved: string }): Promise<void> {
-  // The registry has neither of the other two.
+  // The registry has `shout`, but neither `nitrostate` nor `linter`.
   const wants = { dependencies: { nitrostate: '^0.2.0', shout: '^1.0.0' }, devDependencies: { linter: '1.0.0' } }
   const missing = (name: string, version: string): object => ({
     version,

@@ -1,7 +1,9 @@
 /**
- * Where the services of one part run: a cluster, the command line with a home of its own, runners, and folders of code.
+ * The fixture of the end-to-end tests of runners: a cluster, the CLI with its own home directory, runners, and folders
+ * of code.
  *
- * Services outlive their runners, so the stage finds them as `ps` would and ends them, also when the script fails or is interrupted.
+ * Services outlive their runners, so the fixture finds their processes in /proc and kills them, even if the script
+ * fails or is interrupted.
  */
 import { mkdirSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -25,7 +27,7 @@ export interface ServiceProcess {
 }
 
 export interface CommandOptions {
-  /** Default: the stage's directory. */
+  /** Default: the fixture's directory. */
   readonly cwd?: string
   readonly environment?: Readonly<Record<string, string>>
 }
@@ -36,10 +38,10 @@ const wordsOf = (line: Line): readonly string[] => (typeof line === 'string' ? l
 
 export class RunStage {
   readonly cluster: Cluster
-  /** With all rights. */
+  /** A client with all permissions. */
   readonly client: Client
   readonly directory: string
-  /** Of all commands. */
+  /** The environment of all commands. */
   readonly environment: Record<string, string | undefined>
   /** The executable that commands and runners are started with. */
   main: string = mainPath
@@ -86,7 +88,7 @@ export class RunStage {
     return daemon
   }
 
-  /** Runs `nitrostate ...` to its end, which must come within three minutes. */
+  /** Runs `nitrostate ...`, which must exit within three minutes. */
   async run(line: Line, options?: CommandOptions): Promise<CliRun> {
     const command = this.start('commands', line, options)
     command.closeInput()
@@ -96,7 +98,7 @@ export class RunStage {
     return { code, out: command.out, err: command.err }
   }
 
-  /** What a command prints that must succeed. */
+  /** Runs a command that must succeed, and returns its output. */
   async ok(line: Line, options?: CommandOptions): Promise<string> {
     const { code, out, err } = await this.run(line, options)
     expect(code === 0, () => `nitrostate ${wordsOf(line).join(' ')}: exit code ${code}\n${out}${err}`)
@@ -109,14 +111,14 @@ export class RunStage {
     return this.start(host, ['service', 'runner', ...place, '--exit-with-parent', ...args])
   }
 
-  /** The same, and waits until the cluster knows it. */
+  /** Like `startRunner`, and waits until the runner has registered. */
   async runner(host: string, args: readonly string[] = []): Promise<Daemon> {
     const runner = this.startRunner(host, args)
     await runner.wrote(/the runner is ready/)
     return runner
   }
 
-  /** What runners say of a service, or of all services of a namespace. */
+  /** The instance reports of one service, or of all services of a namespace. */
   async reports(name?: string, namespace = 'default'): Promise<readonly (InstancePlace & InstanceReport)[]> {
     const { entries } = await this.client.store.range({ prefix: reportsPrefix(namespace, name) })
     return entries.flatMap((entry) => {
@@ -125,7 +127,7 @@ export class RunStage {
     })
   }
 
-  /** Waits until a service has exactly so many instances, all of them ready. */
+  /** Waits until a service has exactly `count` instances, all of them ready. */
   ready(name: string, count = 1, namespace = 'default'): ReturnType<RunStage['reports']> {
     let last = ''
     const look = async (): Promise<Awaited<ReturnType<RunStage['reports']>> | false> => {
@@ -136,7 +138,7 @@ export class RunStage {
     return until(`${count} of ${name} are ready`, look, { timeoutMs: 60_000, why: () => last })
   }
 
-  /** The living processes that runners below the stage's directory have started, of one service or of all. */
+  /** The live processes, of one service or of all, that runners below the fixture's directory have started. */
   processes(of?: string): readonly ServiceProcess[] {
     return readdirSync('/proc').flatMap((pid) => {
       if (!/^\d+$/.test(pid)) return []
@@ -156,7 +158,7 @@ export class RunStage {
     })
   }
 
-  /** Ends what still runs, and leaves the cluster without services, hosts and leases. */
+  /** Stops all remaining processes, and removes services, hosts and leases from the cluster. */
   async close(): Promise<void> {
     await Promise.race([Promise.all(this.daemons.map((daemon) => daemon.stop())), sleep(5_000)])
     await Promise.all(this.daemons.map((daemon) => daemon.kill()))
@@ -167,7 +169,7 @@ export class RunStage {
   }
 }
 
-/** For a process that the stage has found, and that may have ended since. */
+/** Signals a process that the fixture has found, and that may have exited since. */
 export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     if (pid > 1) process.kill(pid, name)
@@ -176,7 +178,7 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** Runs a part on a stage of its own. The part leaves a majority of the servers running. */
+/** Runs a part with its own fixture. The part must leave a majority of the servers running. */
 export async function onStage(
   cluster: Cluster,
   directory: string,

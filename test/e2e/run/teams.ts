@@ -1,4 +1,4 @@
-/** A developer runs a service with an identity and a secret, on a cluster that is encrypted and closed to strangers. */
+/** Tests that a developer can run a service with an identity and a secret, on a cluster with TLS and authentication. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
@@ -21,7 +21,7 @@ await app.handle({
 }).run()`,
 }
 
-/** Runs the part. It has a cluster of its own, because that of the others is open. */
+/** Starts its own cluster, because the shared one has no authentication. */
 export async function teams(report: Report, _cluster: Cluster, directory: string): Promise<void> {
   report.section('a team on an encrypted cluster')
   const place = join(directory, 'teams')

@@ -1,4 +1,7 @@
-/** Each template, as TypeScript and as JavaScript: `new` writes it, its types are checked, and its own test is run. */
+/**
+ * Tests each template of `nitrostate new`, as TypeScript and as JavaScript: generates it, checks its types, and runs
+ * its own test.
+ */
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'

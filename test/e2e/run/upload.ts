@@ -1,4 +1,4 @@
-/** The largest folder there may be goes into a cluster that is busy. */
+/** Tests uploading a service's code folder of the maximum size to a busy cluster. */
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,10 +11,9 @@ import { refused } from './releases.ts'
 import { onStage } from './stage.ts'
 
 const writers = 100
-/** For the other files, and what gzip adds to bytes that it can't compress. */
+/** Headroom for the other files, and for gzip's overhead on incompressible data. */
 const roomBytes = 16 << 10
 
-/** Runs the part. */
 export function upload(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('a folder of 8 MiB')
   return onStage(cluster, directory, 'upload', async (stage) => {

@@ -1,4 +1,7 @@
-/** Programs that listen on `PORT`, through a gateway on their host and through one elsewhere, which needs their runner. */
+/**
+ * Tests websites (programs that listen on `PORT`) through a gateway on the same host, and through a remote gateway that
+ * reaches them through their runner.
+ */
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { expect, sleep, until } from '../harness/index.ts'
@@ -9,7 +12,7 @@ import { onStage } from './stage.ts'
 
 const callsPerSecond = 500
 
-/** Tells what it got. Its WebSockets say one text. */
+/** A website that echoes each request. Its WebSockets send one message. */
 const code = `import { createHash } from 'node:crypto'
 import { createServer } from 'node:http'
 const server = createServer(async (request, response) => {
@@ -23,7 +26,6 @@ server.on('upgrade', ({ headers }, socket) => {
 })
 server.listen(process.env.PORT, process.env.HOST)`
 
-/** Runs the part. */
 export async function websites(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('websites through the gateway')
   await onStage(cluster, directory, 'websites', async (stage) => {
@@ -94,7 +96,7 @@ export async function websites(report: Report, cluster: Cluster, directory: stri
 type Method = 'GET' | 'POST'
 type Callers = readonly (readonly [gateway: string, Method])[]
 
-/** Fails if a request does, from before something is done until after it. */
+/** Sends requests before, during and after `act`, and fails if any of them fails. */
 async function during(callers: Callers, act: () => Promise<unknown>): Promise<string> {
   const stops = callers.map(([address, method]) => keepCalling(`http://${address}/site/`, method, callsPerSecond))
   const acted = sleep(500)

@@ -1,4 +1,4 @@
-/** The programs in `apps/`, compiled as users compile theirs, and run as processes. */
+/** Compiles the test apps in `apps/` as users would, and runs them as child processes. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,12 +8,12 @@ import { build } from 'esbuild'
 import { atExit, expect, Failed, root, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
-/** Within the project, so that `nitrostate/service` is the build of it. */
+/** Inside the project, so that `nitrostate/service` resolves to its build. */
 const compiled = join(root, 'build/e2e-service')
-/** What no user writes: a program ends with this script, however that ends, and is not kept alive by listening for it. */
+/** Added to each app, so that it exits however this script does. The IPC channel does not keep the app alive. */
 const endWithScript = "process.once('disconnect', () => process.exit(1)); process.channel?.unref()"
 
-/** Compiles all programs of a folder; names differ among all folders. What they import from packages stays where it is. */
+/** Compiles all programs of a folder. Names must be unique across folders. Imported packages are not bundled. */
 export async function compileApps(folder = new URL('apps', import.meta.url)): Promise<void> {
   const sources = fileURLToPath(folder)
   const entryPoints = readdirSync(sources).map((name) => join(sources, name))
@@ -29,7 +29,7 @@ export interface AppStart {
   readonly environment?: Readonly<Record<string, string>>
   /** The directory it runs in, which is its home, too. */
   readonly directory: string
-  /** What the program has in place of texts that stand there, such as a port. */
+  /** Strings to replace in the program's code, such as a port. */
   readonly texts?: Readonly<Record<string, string>>
 }
 
@@ -74,7 +74,7 @@ export class AppProcess {
     return this.exit === undefined
   }
 
-  /** Waits until it has printed something that matches. Fails at once when it ends without that. */
+  /** Waits for output that matches. Fails at once if the app exits first. */
   async prints(pattern: RegExp, timeoutMs = patienceMs): Promise<string> {
     const found = await until(
       `${this.name} prints ${pattern}`,
@@ -94,19 +94,19 @@ export class AppProcess {
     )
   }
 
-  /** Ends it as operators do. */
+  /** Shuts the app down gracefully. */
   async stop(): Promise<void> {
     this.child.kill('SIGTERM')
     await this.ends()
   }
 
-  /** Ends it as the loss of power would. */
+  /** Kills the app without letting it clean up. */
   kill(): Promise<Exit> {
     this.child.kill('SIGKILL')
     return this.ended
   }
 
-  /** Asks a program that answers questions. */
+  /** Requests a report over IPC, from an app that supports it. */
   ask<T>(): Promise<T> {
     return new Promise((resolve, reject) => {
       this.child.once('message', (answer) => resolve(answer as T))
@@ -115,7 +115,7 @@ export class AppProcess {
     })
   }
 
-  /** The last it wrote. */
+  /** The end of the app's output. */
   get told(): string {
     return `${this.out}${this.err}`.slice(-4_000)
   }

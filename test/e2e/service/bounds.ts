@@ -15,7 +15,6 @@ const attempts = 5
 /** How long memory is watched. */
 const settleMs = 2_000
 
-/** Runs the part. */
 export async function bounds(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('time and memory of apps')
   await onStage(cluster, directory, 'bounds', async (stage) => {
@@ -61,14 +60,14 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
   })
 }
 
-/** The beginning of an answer, of which nothing more is read. */
+/** Resolves when the response headers arrive. The body is left unread. */
 function answerOf(url: string): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request(url, { method: 'POST' }, resolve).once('error', reject).end()
   })
 }
 
-/** Memory that a process has written to, also where the kernel has put it aside. Not the program of Node, which processes share. */
+/** A process's anonymous memory, resident or swapped. It excludes Node's executable, which processes share. */
 function ownBytes(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/status`, 'latin1').matchAll(/^(?:RssAnon|VmSwap):\s+(\d+) kB$/gm)
   return [...fields].reduce((sum, [, kilobytes]) => sum + Number(kilobytes) * 1024, 0)

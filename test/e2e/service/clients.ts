@@ -1,4 +1,7 @@
-/** Clients that were made from a `.proto` file, all as they are: those of Connect, of `@grpc/grpc-js`, and Debian's for Python. */
+/**
+ * Tests a service with unmodified clients generated from a `.proto` file: Connect, `@grpc/grpc-js`, and Debian's gRPC
+ * for Python.
+ */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -37,10 +40,9 @@ type Guide = GenService<{
   refuse: { methodKind: 'unary'; input: GenMessage<HelloRequest>; output: GenMessage<HelloReply> }
 }>
 
-/** What every client hears: an answer, a stream, a stream both ways, an error. */
+/** The results that every client must get from a unary call, a server stream and a bidirectional stream. */
 const expected = ['Hello Ada', '1 2 3', 'Hello Ada, Hello Bob']
 
-/** Runs the part. */
 export async function clients(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('clients made from a .proto file')
   const { forConnect, forGrpc } = protoService<Guide>(proto, 'greet.v1.Guide')
@@ -54,7 +56,7 @@ export async function clients(report: Report, cluster: Cluster, directory: strin
       "gRPC by Connect's client": createGrpcTransport({ baseUrl }),
     }
     for (const [name, transport] of Object.entries(transports)) {
-      // A stream both ways needs HTTP/2.
+      // A bidirectional stream needs HTTP/2.
       await report.check(name, () => byConnect(createClient(forConnect, transport), !name.includes('1.1')))
     }
     await report.check('@grpc/grpc-js', () => byGrpc(new forGrpc(address, credentials.createInsecure())))
@@ -91,7 +93,7 @@ async function* people(): AsyncGenerator<{ name: string }> {
   yield { name: 'Bob' }
 }
 
-/** What `@grpc/grpc-js` makes of the file. */
+/** The client that `@grpc/grpc-js` generates from the file. */
 interface GrpcGuide {
   Hello(request: object, done: (error: ServiceError | null, reply: { readonly message: string }) => void): void
   Refuse(request: object, done: (error: ServiceError | null, reply: { readonly message: string }) => void): void

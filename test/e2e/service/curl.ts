@@ -1,4 +1,4 @@
-/** `curl`, as people type it. */
+/** Runs `curl` through a shell for end-to-end tests, so that command lines look as users type them. */
 import { spawn } from 'node:child_process'
 import type { CliRun } from '../harness/index.ts'
 

@@ -1,4 +1,4 @@
-/** Frames between apps are damaged on their way, a million of them. */
+/** Fuzzes the wire protocol between apps with a million corrupted frames. */
 import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { memory } from '../../../bench/budgets/limits.ts'
@@ -8,7 +8,6 @@ import type { Report } from '../harness/index.ts'
 const program = fileURLToPath(new URL('../../service/wire/damage.ts', import.meta.url))
 const frames = 1_000_000
 
-/** Runs the part. */
 export async function damage(report: Report): Promise<void> {
   report.section('damaged frames')
   const seed = Math.floor(Math.random() * 2 ** 31)

@@ -1,4 +1,4 @@
-/** The first programs of the systems that this one follows, as people write them here. */
+/** Runs ports of the introductory examples of Nitro and Go Micro, on which the service API is modelled. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts, freePortsInRow, until } from '../harness/index.ts'
@@ -7,10 +7,9 @@ import { curl } from './curl.ts'
 import { onStage } from './stage.ts'
 import type { Stage } from './stage.ts'
 
-/** Where Nitro's service listens, as its program says it. */
+/** The socket address in the source of Nitro's example. */
 const socket = 'unix:run/hw.sock'
 
-/** Runs the part. */
 export async function greetings(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('the first programs of others')
   await onStage(cluster, directory, 'greetings', async (stage) => {

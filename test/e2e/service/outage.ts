@@ -1,4 +1,4 @@
-/** All servers stop while apps call each other. */
+/** Tests that apps keep calling each other while all servers of the cluster are down. */
 import { served } from '../../../bench/budgets/limits.ts'
 import { expect, measured, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -6,10 +6,9 @@ import type { LoadReport } from './apps/load.ts'
 import { onStage } from './stage.ts'
 
 const perSecond = 500
-/** Longer than entries of instances last without their app. */
+/** Longer than an instance's registry entry lasts without renewal. */
 const outageMs = 12_000
 
-/** Runs the part. */
 export async function outage(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('all servers stop')
   const names = [...cluster.places.keys()]

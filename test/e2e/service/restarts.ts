@@ -1,4 +1,4 @@
-/** Instances of a service restart, and one dies, while others call them. */
+/** Tests calls to a service under load while its instances restart, and while one is killed. */
 import { reactions, served } from '../../../bench/budgets/limits.ts'
 import { expect, measured, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -12,7 +12,6 @@ const perSecond = 2_000
 /** A killed instance counts as given up when calls have gone elsewhere for this long. */
 const avoidedMs = 2_000
 
-/** Runs the part. */
 export async function restarts(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section(`${instances} instances under ${perSecond} calls a second`)
   await onStage(cluster, directory, 'restarts', async (stage) => {
@@ -42,7 +41,7 @@ async function killed(load: AppProcess, [victim]: readonly AppProcess[]): Promis
   expect(victim !== undefined, 'there is no instance')
   const { failures: before } = await load.ask<LoadReport>()
   await until('calls go to it', async () => (await load.ask<LoadReport>()).offeredMs[victim.pid] !== undefined)
-  // Calls pile up at a stopped instance, so that some are certainly under way when it dies.
+  // Calls pile up at a paused instance, so some are certainly in flight when it is killed.
   process.kill(victim.pid, 'SIGSTOP')
   const { begun } = await load.ask<LoadReport>()
   await until('more calls have begun', async () => (await load.ask<LoadReport>()).begun > begun + 400)

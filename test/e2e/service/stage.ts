@@ -1,4 +1,7 @@
-/** Where apps of one part run: their directory, and the cluster that they find by their environment. */
+/**
+ * The fixture of the end-to-end tests of apps: starts app processes in one directory, with the cluster's endpoints in
+ * their environment.
+ */
 import { join } from 'node:path'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { App } from '../../../src/platform/service/index.ts'
@@ -19,20 +22,20 @@ export class Stage {
     this.observer = createApp({ name: 'observer', cluster: this.endpoints })
   }
 
-  /** Starts a program; its environment says where the cluster is. */
+  /** Starts a program with the cluster's endpoints in its environment. */
   start(name: string, { environment = {}, ...others }: Partial<AppStart> = {}): AppProcess {
     const found = { NITROSTATE_APP_ENDPOINTS: this.endpoints.join(','), ...environment }
     return this.startAlone(name, { ...others, environment: found })
   }
 
-  /** Starts a program that has to know by itself. */
+  /** Starts a program without giving it the endpoints. */
   startAlone(name: string, options: Partial<AppStart> = {}): AppProcess {
     const app = new AppProcess(name, { directory: this.directory, ...options })
     this.apps.push(app)
     return app
   }
 
-  /** Starts a program that says when it is ready. */
+  /** Starts a program, and waits until it prints `ready`. */
   async ready(name: string, options: Partial<AppStart> = {}): Promise<AppProcess> {
     const app = this.start(name, options)
     await app.prints(/^ready$/m)
@@ -44,14 +47,14 @@ export class Stage {
     await until(`${service} can be found`, async () => (await this.observer.instances(service)).instances.length > 0)
   }
 
-  /** Ends what still runs. */
+  /** Kills the remaining apps. */
   async close(): Promise<void> {
     await Promise.all(this.apps.map((app) => app.kill()))
     await this.observer.close()
   }
 }
 
-/** Runs a part on a stage of its own. */
+/** Runs a part with its own fixture. */
 export async function onStage(
   cluster: Cluster,
   directory: string,

@@ -1,4 +1,4 @@
-/** Apps find each other without a cluster, by broadcasts on the loopback network. */
+/** Tests that apps discover each other without a cluster, by UDP broadcasts on the loopback network. */
 import { createSocket } from 'node:dgram'
 import type { Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -13,17 +13,16 @@ import type { Stage } from './stage.ts'
 
 const broadcast = '127.255.255.255'
 const randomPackets = 2_000
-/** Larger than what apps read. */
+/** Larger than the largest packet that apps read. */
 const packetBytesMax = 12_000
 /** Without a goodbye, an app is listed for a minute. */
 const goodbyeMs = 1_000
 
-/** Runs the part. */
 export async function subnet(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('apps in one subnet')
   const socket = createSocket({ type: 'udp4', reuseAddr: true })
   try {
-    // The port is free, and stays so: only those who share it can have it, too.
+    // Reserves a free port. Only sockets that also set `reuseAddr` can bind it.
     socket.bind(0, broadcast)
     await once(socket, 'listening')
     socket.setBroadcast(true)
@@ -67,7 +66,7 @@ async function neighbours(report: Report, stage: Stage, socket: Socket): Promise
   })
 }
 
-/** Waits until each of these apps lists and reaches these and nobody else. */
+/** Waits until each app lists and reaches exactly these apps. */
 async function know(apps: readonly AppProcess[], timeoutMs?: number): Promise<void> {
   const pids = apps.map(({ pid }) => pid).sort((one, other) => one - other)
   const wanted = JSON.stringify({ listed: pids, answered: pids } satisfies Neighbours)
@@ -78,7 +77,7 @@ async function know(apps: readonly AppProcess[], timeoutMs?: number): Promise<vo
   }
 }
 
-/** The first packet in which an app tells of itself. */
+/** Resolves with the first announcement packet of an app. */
 function announcement(socket: Socket): Promise<Buffer> {
   return new Promise((resolve) => {
     socket.on('message', (packet) => {
@@ -87,7 +86,7 @@ function announcement(socket: Socket): Promise<Buffer> {
   })
 }
 
-/** An announcement that breaks off at each of its bytes, and random bytes. */
+/** Yields every truncation of an announcement, then random packets. */
 function* strangePackets(whole: Buffer, seed: number): Generator<Uint8Array> {
   for (let end = 0; end < whole.length; end++) yield whole.subarray(0, end)
   const random = seededRandom(seed)

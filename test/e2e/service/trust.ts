@@ -1,4 +1,7 @@
-/** Apps of an encrypted cluster: who reads their calls, who answers them, and who may make them. */
+/**
+ * Tests calls between apps of an encrypted cluster: confidentiality, authentication of the service, and authorisation
+ * of the caller.
+ */
 import { copyFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts, until } from '../harness/index.ts'
@@ -11,13 +14,13 @@ import { AppProcess } from './app-process.ts'
 import type { AppStart } from './app-process.ts'
 import { curl } from './curl.ts'
 
-/** What Ada sends, in place of the name that stands in her program. */
+/** Ada sends this in place of the name in her program. */
 const secret = 'the-salary-of-ada-is-forty-two-thousand'
 const denied = /PermissionDenied/
-/** What the instance itself says, because Eve may only call another endpoint. */
+/** This error comes from the instance itself, because Eve may call only another endpoint. */
 const refused = /eve may not call default\/helloworld\/call/
 
-/** Runs the part. It has a cluster of its own, because that of the others is open. */
+/** Starts its own cluster, because the shared one has no authentication. */
 export async function trust(report: Report, _cluster: Cluster, directory: string): Promise<void> {
   report.section('apps of an encrypted cluster')
   const place = join(directory, 'trust')
@@ -48,7 +51,7 @@ class Apps {
     return this.run(name, { ...others, environment: { NITROSTATE_INVITE: invite, ...environment } })
   }
 
-  /** Starts the call of Micro on somebody's laptop. */
+  /** Starts Micro's example call on a user's laptop. */
   call(laptop: Machine, name = 'Alice'): AppProcess {
     copyFileSync(laptop.identityFile, join(laptop.home, 'ada.pem'))
     return this.run('micro', { directory: laptop.home, texts: { Alice: name } })
@@ -137,7 +140,7 @@ async function check(report: Report, closed: Closed, apps: Apps): Promise<void> 
   relay.stop()
 }
 
-/** The body and status that somebody gets who calls with a certificate. */
+/** Calls over HTTPS with the laptop's certificate, and returns the body and status. */
 async function byHttp(laptop: Machine, address: string): Promise<string> {
   const { authority, certificate, key } = (await EtcdFiles.write(laptop)).paths
   const shown = `--cacert ${authority} --cert ${certificate} --key ${key} --insecure`

@@ -1,8 +1,7 @@
-/** The commands over transactions, history and leases, one after the other as a person would type them. */
+/** Tests the CLI commands for transactions, history and leases against real servers. */
 import { expect, nitrostate } from '../harness/index.ts'
 import type { CliRun, Cluster, Report } from '../harness/index.ts'
 
-/** Runs the part. */
 export async function commands(report: Report, cluster: Cluster): Promise<void> {
   report.section('commands')
   const at = ['--endpoints', cluster.endpoints().join(',')]

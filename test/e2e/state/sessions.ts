@@ -1,10 +1,12 @@
-/** Sessions against real processes: they outlive a leader, and tell before the cluster ends what it can't renew. */
+/**
+ * Tests client sessions against real servers: they survive the loss of a leader, and abort their signal before a lease
+ * that they cannot renew expires.
+ */
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
 const ttl = 4_000
 
-/** Runs the part. */
 export async function sessions(report: Report, cluster: Cluster): Promise<void> {
   report.section('sessions')
   const client = await cluster.client()

@@ -1,4 +1,7 @@
-/** `nitrostate watch` as a process: a command for each event, over the loss of a leader, and resumed after a kill. */
+/**
+ * Tests `nitrostate watch` as a process: it runs a command for each event, survives the loss of a leader, and resumes
+ * after it is killed.
+ */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +9,7 @@ import { atExit, expect, mainPath, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
 interface Watching {
-  /** What it said to people. */
+  /** Its standard error so far. */
   err(): string
   kill(signal: NodeJS.Signals): void
   readonly ended: Promise<number | null>
@@ -27,7 +30,6 @@ function startWatch(args: readonly string[]): Watching {
   return { err: () => err, kill: (signal) => void child.kill(signal), ended }
 }
 
-/** Runs the part. */
 export async function watching(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('watch -- command, resumed')
   const seen = join(directory, 'seen')

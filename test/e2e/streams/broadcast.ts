@@ -1,4 +1,7 @@
-/** Messages to many: Nitro's first program as a whole, and a queue that shares notices. */
+/**
+ * Tests broadcasts between apps: Nitro's complete introductory example, and a queue whose subscribers share the
+ * messages.
+ */
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from '../service/app-process.ts'
@@ -8,7 +11,6 @@ import type { Stage } from '../service/stage.ts'
 const notices = 3_000
 const share = { min: 800, max: 1_200 }
 
-/** Runs the part. */
 export async function broadcast(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('broadcasts')
   await onStage(cluster, directory, 'broadcast', async (stage) => {

@@ -1,4 +1,7 @@
-/** Configurations of apps that run: changed by etcdctl, in a file and by settings; and secrets, which no disk shows. */
+/**
+ * Tests that running apps follow configuration changes from etcdctl, a file and settings, and that secrets never reach
+ * a disk in plain text.
+ */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,7 +23,7 @@ const open = 'everybody-may-read-this-motto'
 /** The fields that an app prints. */
 type Values = Readonly<Record<string, unknown>>
 
-/** Runs the part. Secrets get a cluster of their own, because that of the others has no authority. */
+/** The test of secrets starts its own cluster, because the shared one has no certificate authority. */
 export async function config(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('configurations')
   const operator = createApp({ name: 'shop', cluster: cluster.endpoints() })
@@ -41,7 +44,7 @@ class Shops {
     this.apps = apps
   }
 
-  /** Waits until all have the values, and tells when the last one has got them. */
+  /** Waits until all apps have the values, and returns the time at which the last one received them. */
   async have(changed: Values = {}): Promise<number> {
     const wanted = (this.values = { ...this.values, ...changed })
     const since = (app: AppProcess): number | undefined => {
@@ -53,7 +56,7 @@ class Shops {
     return Math.max(...(await Promise.all(times)))
   }
 
-  /** The time counts from the end of the change. */
+  /** Makes a change, and measures from its completion until all apps have it. */
   async follow(change: () => unknown, changed: Values): Promise<string> {
     await change()
     const doneMs = Date.now()
@@ -61,7 +64,7 @@ class Shops {
     return measured(reactions.settings, ms)
   }
 
-  /** All say why they refuse a change, and none has another value because of it. */
+  /** Makes an invalid change. Every app must report why it rejects it, and keep its values. */
   async refuse(change: () => unknown, reason: RegExp): Promise<void> {
     const before = this.apps.map(({ out }) => out)
     await change()

@@ -1,4 +1,4 @@
-/** Events whose handler throws, or ends its process. */
+/** Tests that stream events become dead letters when their handler keeps throwing or crashing its process. */
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { App } from '../../../src/platform/service/index.ts'
 import { expect, until } from '../harness/index.ts'
@@ -7,7 +7,6 @@ import { onStage } from '../service/stage.ts'
 
 const attempts = 5
 
-/** Runs the part. */
 export async function deadLetters(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('dead letters')
   const app = createApp({ cluster: cluster.endpoints() })

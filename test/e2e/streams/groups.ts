@@ -1,4 +1,7 @@
-/** Four consumers, of which one is killed again and again: what goes through `txn()` is done once, and little else is done twice. */
+/**
+ * Tests consumer groups with four consumers that are killed repeatedly, one at a time. Writes through `txn()` must take
+ * effect exactly once, and other handlers may repeat only their latest events.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
@@ -14,7 +17,7 @@ interface Plan {
   readonly events: number
   /** The events are appended evenly within this time. */
   readonly appendMs: number
-  /** Consumers are killed until all events are handled, or so often. */
+  /** Consumers are killed until all events are handled, at most this often. */
   readonly killsMax: number
   readonly everyMs: number
   readonly ttlMs: number
@@ -24,14 +27,13 @@ const long: Plan = { events: 100_000, appendMs: 100_000, killsMax: 60, everyMs: 
 const short: Plan = { events: 3_000, appendMs: 9_000, killsMax: 3, everyMs: 3_000, ttlMs: 2_500 }
 const keys = 200
 
-/** One life of a consumer. */
+/** One process of a consumer, from its start to its exit. */
 interface Life {
   readonly process: AppProcess
   readonly diary: string
   isKilled: boolean
 }
 
-/** Runs the part. */
 export async function groups(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   const plan = isShort ? short : long
   report.section(`${plan.events} events, four consumers, one killed every ${plan.everyMs / 1000} s`)
@@ -82,7 +84,7 @@ async function run(stage: Stage, amounts: Stream, plan: Plan, lives: Life[]): Pr
     }
   }
   await Promise.all([produce(amounts, plan), finish()])
-  // One that has only just been started does not know yet how to end in order.
+  // A consumer that has only just started cannot shut down gracefully yet.
   for (const { process } of consumers) await process.prints(/^ready$/m)
   await Promise.all(consumers.map(({ process }) => process.stop()))
   return `${kills} kills, ${((performance.now() - fromMs) / 1000).toFixed(0)} s`
@@ -119,8 +121,8 @@ interface Handling {
 }
 
 /**
- * Measures how far back the repeated events of a life reach: from the end of the first one to the last beginning of anything in that
- * life, by the clock of that life.
+ * Measures how far back redelivery reaches for each killed process: from the end of its first repeated event to the
+ * start of its last event, by its own clock.
  */
 function checkRepeats(lives: readonly Life[], { events }: Plan): string {
   const handlings = new Map<number, Handling[]>()
@@ -136,7 +138,7 @@ function checkRepeats(lives: readonly Life[], { events }: Plan): string {
     }
   }
   expect(handlings.size === events, `${handlings.size} of ${events} events were handled`)
-  // Of the handlings of one event, all but one must be what a killed process did last.
+  // If an event was handled several times, all but one of those must be among the last actions of a killed process.
   const ageOf = ({ life, endedMs }: Handling): number => (life.isKilled ? (lastMs.get(life) ?? 0) - endedMs : Infinity)
   const agesMs = [...handlings.values()].flatMap((all) =>
     all

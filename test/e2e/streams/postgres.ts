@@ -1,4 +1,4 @@
-/** A real PostgreSQL of a script's own: in an empty folder, on a free port of this machine. */
+/** Starts a temporary PostgreSQL server for tests, in an empty folder and on a free local port. */
 import { spawn, spawnSync } from 'node:child_process'
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -12,7 +12,7 @@ const superuser = 'nitro'
 
 const require = createRequire(import.meta.url)
 
-/** What is used of the package `pg`, which has no types of its own. */
+/** The part of the package `pg` that is used here. It ships no types. */
 interface Pool extends PostgresPool {
   on(event: 'error', listener: () => void): Pool
   end(): Promise<void>
@@ -20,7 +20,7 @@ interface Pool extends PostgresPool {
 
 interface PoolConfig {
   readonly user?: string
-  /** Connections at most. */
+  /** The maximum number of connections. */
   readonly max?: number
   /** As on the command line of the server. */
   readonly options?: string
@@ -32,7 +32,7 @@ export interface Postgres {
   pool(config?: PoolConfig): Pool
   /** The connection string of a database, for other processes. */
   urlOf(database: string): string
-  /** Ends the server at once, and leaves the pools. */
+  /** Stops the server at once, and leaves the pools open. */
   stop(): Promise<void>
   close(): Promise<void>
 }
@@ -60,7 +60,7 @@ function account(): { readonly uid: number; readonly gid: number } | undefined {
   return { uid: numberOf('-u'), gid: numberOf('-g') }
 }
 
-/** Resolves when it answers. */
+/** Starts a server, and resolves when it answers. */
 export async function startPostgres(): Promise<Postgres> {
   const { Pool } = require('pg') as { readonly Pool: new (config: object) => Pool }
   const folder = findPostgres()
@@ -81,7 +81,7 @@ export async function startPostgres(): Promise<Postgres> {
   let log = ''
   server.stderr.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-4_000)))
   const ended = new Promise((resolve) => server.once('close', resolve))
-  // After this signal it ends its own processes, too.
+  // On SIGQUIT, PostgreSQL also stops its child processes.
   const end = atExit(() => void server.kill('SIGQUIT'))
   const pools: Pool[] = []
   const postgres: Postgres = {

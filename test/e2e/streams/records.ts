@@ -1,4 +1,7 @@
-/** The suite of records on three servers and on PostgreSQL, and what only a real database shows. */
+/**
+ * Runs the compliance suite for records on three servers and on PostgreSQL, and tests locking, timeouts and
+ * permissions, which need a real database.
+ */
 import { deepStrictEqual, rejects } from 'node:assert'
 import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
 import type { App, PostgresPool } from '../../../src/platform/service/index.ts'
@@ -11,7 +14,6 @@ import type { Cluster, Report } from '../harness/index.ts'
 import { startPostgres } from './postgres.ts'
 import type { Postgres } from './postgres.ts'
 
-/** Runs the part. */
 export async function records(report: Report, cluster: Cluster): Promise<void> {
   report.section('records, on three servers and on PostgreSQL')
   const postgres = await startPostgres()
@@ -75,7 +77,7 @@ async function begin(postgres: Postgres): Promise<void> {
   expect(found.length === apps.length, `found are ${found.join(', ')}`)
 }
 
-/** The writers' locks overlap all the time, and they go on until the index is whole. */
+/** Builds an index while writers hold overlapping locks. They keep writing until the index is complete. */
 async function crowd(postgres: Postgres): Promise<string> {
   const [old, young] = [appOn(postgres.pool({ max: 20 })), appOn(postgres.pool())]
   const indexed = young.records<{ n: number }>('crowd', { indexes: ['n'] })

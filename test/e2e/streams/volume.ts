@@ -1,4 +1,6 @@
-/** What many events cost those who have nothing to do with them: the memory of a node, and the history of watches. */
+/**
+ * Tests the side effects of many stream events: on a node's memory, and on the history from which key watches resume.
+ */
 import { memory } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, measured } from '../harness/index.ts'
@@ -8,9 +10,8 @@ import type { Stage } from '../service/stage.ts'
 
 const underWay = 2_000
 
-/** Runs the part. */
 export async function volume(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
-  // Even the short form has more events than watches have revisions to resume from.
+  // Even with `--short`, there are more events than revisions in the watch history.
   const [each, away] = isShort ? [2_000, 120_000] : [100_000, 1_000_000]
   report.section('many events')
   await onStage(cluster, directory, 'volume', async (stage) => {

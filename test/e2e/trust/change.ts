@@ -1,4 +1,4 @@
-/** A cluster goes from plain text to TLS and back, one member after the other, and its clients notice nothing. */
+/** Tests switching a cluster from plain text to TLS and back, one member at a time, without errors for its clients. */
 import { join } from 'node:path'
 import { ownerOf } from '../../../src/index.ts'
 import { Cluster, expect, until } from '../harness/index.ts'
@@ -7,13 +7,12 @@ import { names } from './closed.ts'
 import { Crowd } from './crowd.ts'
 import { Machine } from './machine.ts'
 
-/** Runs the part. */
 export async function change(report: Report, directory: string, isShort: boolean): Promise<void> {
   const clients = isShort ? 10 : 50
   report.section(`from plain text to TLS and back, while ${clients} clients write`)
   const args: string[] = []
   const dataDir = (name: string): string => join(directory, 'change', name)
-  // On this machine the owner may speak plain text, and tries TLS first.
+  // A local owner may connect without TLS, but tries TLS first.
   const entering = async (): Promise<{ owner: Awaited<ReturnType<typeof ownerOf>> }> => ({
     owner: await ownerOf(dataDir(names[0] ?? '')),
   })

@@ -1,4 +1,7 @@
-/** A cluster that is encrypted and closed to strangers, made by the lines that people type: one machine begins, the others are invited. */
+/**
+ * Sets up a test cluster with TLS and authentication, using the commands that operators type: one machine founds it,
+ * and the others join by invite.
+ */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
@@ -12,7 +15,7 @@ export interface ClosedOptions {
   readonly directory: string
   /** Further arguments of every server. */
   readonly args?: readonly string[]
-  /** Addresses that members tell others in place of their own. */
+  /** Addresses that members advertise in place of their listen addresses. */
   readonly advertised?: Readonly<Record<string, (cluster: Cluster) => Promise<string>>>
 }
 

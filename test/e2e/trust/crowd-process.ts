@@ -1,6 +1,6 @@
 /**
- * Many clients as a process: ours, or those of npm etcd3. They connect as they are told to, write without a pause worth mentioning, and
- * tell every request that failed.
+ * A load process for the TLS tests. It runs many NitroState or npm `etcd3` clients, which connect on command, write
+ * continuously, and report every failed request.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
@@ -9,34 +9,34 @@ import { connect } from '../../../src/client/index.ts'
 import type { Identity } from '../../../src/client/index.ts'
 import { identityBy } from './identity.ts'
 
-/** What the process is given, as JSON. */
+/** The process's argument, as JSON. */
 export interface CrowdOptions {
   readonly kind: 'ours' | 'etcd3'
   readonly clients: number
   readonly endpoints: readonly string[]
-  /** The keys that they write begin so. */
+  /** The prefix of the keys that the clients write. */
   readonly prefix: string
   /** Between two writes of one client. */
   readonly pauseMs: number
 }
 
-/** What the process is told to do. */
+/** A command to the process. */
 export type Order =
   /** Connect, by an invite or in plain text; clients that write go on with the new connection. */
   | { readonly kind: 'connect'; readonly invite?: string; readonly identities: 'one' | 'each' }
   | { readonly kind: 'write' }
-  /** Make one request with each client, and tell when all are served. */
+  /** Make one request with each client, and report when all are answered. */
   | { readonly kind: 'ask' }
   | { readonly kind: 'stop' }
 
-/** What the process tells: what went wrong, or that it has done what it was told. */
+/** A message from the process: a failure, or the completion of a command. */
 export type Told =
   | { readonly kind: 'wrong'; readonly what: string }
   | {
       readonly kind: Order['kind']
       readonly requests: number
       readonly worstMs: number
-      /** The time that the processor has spent on this process meanwhile. */
+      /** The CPU time that this process has used meanwhile. */
       readonly processorMs: number
     }
 
@@ -96,7 +96,7 @@ async function connectAll({ invite, identities }: Extract<Order, { kind: 'connec
       await writer.put(`${prefix}${at}`, 'connected')
       const before = writers[at]
       writers[at] = writer
-      // Requests that are under way get their answers first.
+      // Delay the close, so that requests in flight get their responses.
       if (before !== undefined) setTimeout(() => void before.close(), connectTimeoutMs / 3).unref()
     }
   }
@@ -119,7 +119,7 @@ async function write(at: number): Promise<void> {
   }
 }
 
-/** A client of etcd hears of errors while there is no leader, and repeats its request. */
+/** Retries a request until it succeeds, since etcd clients get errors while there is no leader. */
 async function served(at: number): Promise<void> {
   const startedMs = performance.now()
   while (!isStopping) {
@@ -156,5 +156,5 @@ process.on('message', (order: Order) => {
     process.exit(1)
   })
 })
-// The script is gone, however it ended.
+// Exit with the parent script.
 process.once('disconnect', () => process.exit(0))

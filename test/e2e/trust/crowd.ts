@@ -1,4 +1,4 @@
-/** A process of many clients, as the script sees it. */
+/** Starts and controls a child process with many clients, as load for the TLS tests. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -26,7 +26,7 @@ export class Crowd {
     })
   }
 
-  /** Gives an order, and waits until it has been followed. */
+  /** Sends a command, and waits until it is done. */
   async order(order: Order, timeoutMs = 120_000): Promise<Done> {
     const before = this.done.length
     this.child.send(order)

@@ -1,4 +1,7 @@
-/** Clients of etcd over TLS, as they are, with the files that `login --etcd` has written, and without a certificate. */
+/**
+ * Tests unmodified etcd clients over TLS, with the certificate files from `login --etcd` and without a client
+ * certificate.
+ */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { Etcd3 } from 'etcd3'
@@ -13,7 +16,6 @@ import type { Scenery } from './lines.ts'
 const emptyName = 'user name is empty'
 const program = fileURLToPath(new URL('python_tls.py', import.meta.url))
 
-/** Runs the part. */
 export async function etcdClients(report: Report, { laptop }: Scenery): Promise<void> {
   report.section('clients of etcd over TLS')
   const files = await EtcdFiles.write(laptop)
@@ -22,7 +24,7 @@ export async function etcdClients(report: Report, { laptop }: Scenery): Promise<
   await report.check('etcdctl puts, gets and watches', async () => {
     const watch = files.start(['watch', 'app/ctl'])
     try {
-      // A watch tells nothing when it begins, so there is a write until it sees one.
+      // `etcdctl watch` prints nothing when it opens, so write until it sees an event.
       await until('the watch sees a write', async () => {
         await files.ok('put', 'app/ctl', 'x')
         return watch.out().startsWith('PUT\napp/ctl\nx\n')

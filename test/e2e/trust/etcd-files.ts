@@ -1,4 +1,4 @@
-/** The files that `login --etcd` writes, for etcd's clients. */
+/** Exports certificate files with `login --etcd`, and runs `etcdctl` with them, for the TLS tests. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import type { Machine } from './machine.ts'
 const variable = /(ETCDCTL_\w+)=('[^']*'|\S+)/g
 const patience = ['--dial-timeout=10s', '--command-timeout=10s']
 
-/** A command of etcdctl that goes on. */
+/** A running `etcdctl` command. */
 export interface Running {
   readonly out: () => string
   readonly ended: Promise<CliRun>
@@ -19,7 +19,7 @@ export interface Running {
 export class EtcdFiles {
   private readonly variables: Readonly<Record<string, string>>
 
-  /** Writes the files of whoever is logged in on this machine. */
+  /** Writes the files of the user who is logged in on `machine`. */
   static async write(machine: Machine): Promise<EtcdFiles> {
     const printed = await machine.ok(['login', '--etcd', join(machine.home, 'certs')])
     const found = [...printed.matchAll(variable)].map(([, name = '', value = '']) => [name, value.replaceAll("'", '')])
@@ -42,7 +42,7 @@ export class EtcdFiles {
     return { authority, certificate, key }
   }
 
-  /** What is in them. */
+  /** The contents of the files. */
   get contents(): { readonly authority: Buffer; readonly certificate: Buffer; readonly key: Buffer } {
     const { authority, certificate, key } = this.paths
     return { authority: readFileSync(authority), certificate: readFileSync(certificate), key: readFileSync(key) }
@@ -52,7 +52,7 @@ export class EtcdFiles {
     return new EtcdFiles({ ...this.variables, ETCDCTL_ENDPOINTS: endpoints.join(',') })
   }
 
-  /** The authority's file alone, for those who have no certificate. */
+  /** Only the authority's file, for a client without a certificate. */
   get nobody(): EtcdFiles {
     const { ETCDCTL_CERT: _certificate, ETCDCTL_KEY: _key, ...others } = this.variables
     return new EtcdFiles(others)

@@ -1,4 +1,4 @@
-/** All members are down until every certificate has ended. */
+/** Tests restarting a cluster whose certificates all expired while its members were down. */
 import { join } from 'node:path'
 import { expect, sleep } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
@@ -6,7 +6,6 @@ import { Closed, names } from './closed.ts'
 
 const certificateMs = 5_000
 
-/** Runs the part. */
 export async function expired(report: Report, directory: string): Promise<void> {
   report.section('all certificates have ended while all members were down')
   const { cluster, owner, asOwner } = await Closed.start({

@@ -1,4 +1,4 @@
-/** The leader dies with a thousand encrypted clients, who all come to the survivors at once. */
+/** Tests failover with a thousand TLS clients, which all reconnect to the surviving members at once. */
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, measured, sleep, until } from '../harness/index.ts'
@@ -12,7 +12,6 @@ const watchedMs = 8_000
 /** How many clients one process has. */
 const processClients = 450
 
-/** Runs the part. */
 export async function failover(report: Report, directory: string, isShort: boolean): Promise<void> {
   const [count, grpcCount] = isShort ? [200, 20] : [1_000, 100]
   report.section(`the leader is killed with ${count} clients, ${grpcCount} of them gRPC's`)
@@ -76,7 +75,7 @@ export async function failover(report: Report, directory: string, isShort: boole
   }
 }
 
-/** When one of these leads. */
+/** Resolves with the time at which one of these servers leads. */
 async function leaderAmong(cluster: Cluster, rest: readonly string[]): Promise<number> {
   const leads = async (): Promise<boolean> => {
     const all = await Promise.all(rest.map((name) => cluster.status(name)))

@@ -1,4 +1,7 @@
-/** A client of gRPC made by hand, which offers what those of Java and Swift offer: `grpc-exp` and `h2`. */
+/**
+ * A minimal gRPC client for the TLS tests. It offers the same ALPN protocols as the Java and Swift clients: `grpc-exp`
+ * and `h2`.
+ */
 import { connect } from 'node:http2'
 import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2'
 import { connect as connectTls } from 'node:tls'
@@ -7,14 +10,14 @@ import { parseAddress } from '../../../net/index.ts'
 
 const prefixBytes = 5
 
-/** What a client shows. */
+/** A client's TLS credentials. */
 export interface Shown {
   readonly authority: Buffer
   readonly certificate?: Buffer
   readonly key?: Buffer
 }
 
-/** A field of bytes in a message of Protocol Buffers; they may have at most 127. */
+/** Encodes a Protocol Buffers field of at most 127 bytes. */
 export function field(number: number, content: string | Uint8Array): Buffer {
   const bytes = Buffer.from(content as string)
   return Buffer.concat([Buffer.from([number * 8 + 2, bytes.length]), bytes])
@@ -36,7 +39,7 @@ export class GrpcClient {
     this.session.on('error', () => undefined)
   }
 
-  /** The protocol that was agreed. */
+  /** The negotiated ALPN protocol. */
   get agreed(): string | false | null {
     return this.socket.alpnProtocol
   }
@@ -55,7 +58,7 @@ export class GrpcClient {
     return stream
   }
 
-  /** The bytes of an answer. Throws the message with which the server ends a call that failed. */
+  /** Makes a call and resolves with the response bytes. Rejects with the server's message if it fails. */
   call(method: string, message: Uint8Array): Promise<Buffer> {
     const stream = this.begin(method, message)
     stream.end()

@@ -1,4 +1,4 @@
-/** Identities for clients of these scripts. */
+/** Obtains a client identity from an invite, for the TLS tests. */
 import { Identity, enter } from '../../../src/client/index.ts'
 import { decodeInvite, nodeCertificates } from '../../../src/identity/index.ts'
 

@@ -1,4 +1,7 @@
-/** The lines that people type, from the first machine to a service, and what others can read meanwhile. */
+/**
+ * Tests the commands that set up an encrypted cluster, from the first machine to a service, and checks that recorded
+ * traffic reveals no secrets.
+ */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,16 +18,16 @@ import { Relay } from './relay.ts'
 const [key, value, password] = ['app/salary-of-ada', 'forty-two thousand', 'correct-horse-battery']
 const written = { 'a key': key, 'a value': value, 'a password': password }
 
-/** What the other parts go on with. */
+/** The setup that later parts reuse. */
 export interface Scenery {
   readonly closed: Closed
-  /** Ada's, who may do everything below `app/`. */
+  /** Ada's laptop. She may read and write below `app/`. */
   readonly laptop: Machine
-  /** Stands before the third member. */
+  /** A relay in front of the third member. */
   readonly memberRelay: Relay
 }
 
-/** Runs the part; the cluster goes on for the others. */
+/** Leaves the cluster running for later parts. */
 export async function lines(report: Report, directory: string): Promise<Scenery> {
   report.section('the lines that people type, on three machines, a laptop and for a service')
   const [memberPort = 0, clientPort = 0] = await freePorts(2)

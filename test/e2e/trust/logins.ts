@@ -1,4 +1,7 @@
-/** Logins as others see them: of a company's service, of pages in a browser, and by the public keys alone. */
+/**
+ * Tests logins with third parties: through an OIDC provider, from a page in a browser, and by verifying a token with
+ * the published keys alone.
+ */
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { request } from 'node:https'
@@ -11,7 +14,7 @@ import type { TokenWish } from '../../support/issuer.ts'
 import { expect, freePorts, nitrostate, root, ServerProcess } from '../harness/index.ts'
 import { Page } from './page.ts'
 
-/** Whoever checks a login with nothing but the address of the keys. */
+/** A script that verifies a login token, knowing only the URL of the public keys. */
 const checker = `
 import { createRemoteJWKSet, jwtVerify } from 'jose'
 const [url, token] = process.argv.slice(-2)
@@ -20,8 +23,9 @@ console.log(payload.sub)
 `
 
 /**
- * Lets another server into the cluster of a running one, since it must know the login service and the page, and logs in there. `dataDir` is
- * that of the running server; `directory` is for files. Throws if something is not as it should be.
+ * Adds a server to a running cluster and tests logins there. A new server is needed because it must be configured with
+ * the OIDC provider and the page's origin. `dataDir` belongs to the running server; `directory` is for temporary files.
+ * Throws if a check fails.
  */
 export async function logins(address: string, dataDir: string, directory: string): Promise<void> {
   const files = join(directory, 'logins')

@@ -1,10 +1,13 @@
-/** Machines of people and services: each has a home of its own, and knows nothing but what was pasted there. */
+/**
+ * Emulates the machine of a user or service for the TLS tests: runs the CLI with a separate home directory, so that no
+ * credentials are shared.
+ */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, mainPath, nitrostate } from '../harness/index.ts'
 import type { CliRun } from '../harness/index.ts'
 
-/** What an invite looks like in the line that uses it. */
+/** Matches an invite in a printed command line. */
 const inviteForm = /nsi1\.[\w-]+/
 
 /** A machine on which somebody types commands. */
@@ -30,14 +33,14 @@ export class Machine {
     return nitrostate(typeof line === 'string' ? line.split(' ') : line, input, this.main, this.environment)
   }
 
-  /** What a command prints that must succeed. */
+  /** Runs a command that must succeed, and returns its output. */
   async ok(line: string | readonly string[], input = ''): Promise<string> {
     const { code, out, err } = await this.run(line, input)
     expect(code === 0, `nitrostate ${String(line)}: exit code ${code}\n${out}${err}`)
     return out.trimEnd()
   }
 
-  /** What a command says that must be refused with this error code. */
+  /** Runs a command that must fail with this error code, and returns its message. */
   async refused(code: string, line: string | readonly string[]): Promise<string> {
     const run = await this.run(line)
     expect(run.code !== 0, `nitrostate ${String(line)} was not refused:\n${run.out}`)

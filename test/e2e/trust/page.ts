@@ -1,4 +1,4 @@
-/** A web page in headless Chromium: makes a key that can't be read out, and logs in with it. */
+/** Tests device login from a page in headless Chromium, which generates a non-extractable key and logs in with it. */
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { atExit, expect } from '../harness/index.ts'
 
-/** What a page found out: the user and its login, or why there is none. */
+/** The page's result: the user and the login token, or an error. */
 export interface PageResult {
   readonly user?: string
   readonly token?: string
@@ -17,7 +17,7 @@ export interface PageResult {
 
 const browserMs = 60_000
 
-/** What the page runs; `server` is the URL of a server, `invite` one for a person. */
+/** The page script. `server` is the URL of a server, and `invite` is a user's invite. */
 const script = `
 const post = async (path, body, token) => {
   const headers = token === undefined ? {} : { authorization: 'Bearer ' + token }

@@ -1,4 +1,7 @@
-/** Whoever has to stay out is refused with a code, and hears what to do. */
+/**
+ * Tests that an encrypted cluster rejects clients and members without valid credentials, with an error code and advice
+ * on what to do.
+ */
 import { cpSync, readFileSync, rmSync } from 'node:fs'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
@@ -17,11 +20,10 @@ import type { Scenery } from './lines.ts'
 import { Machine } from './machine.ts'
 import { Relay } from './relay.ts'
 
-/** How long certificates of the brief server count. */
+/** The certificate lifetime on the server that tests expiry. */
 const briefMs = 3_000
 const invited = /nitrostate invite --user/
 
-/** Runs the part. */
 export async function refusals(report: Report, scenery: Scenery): Promise<void> {
   report.section('those who have to stay out')
   const { closed, laptop, memberRelay } = scenery
@@ -43,7 +45,7 @@ export async function refusals(report: Report, scenery: Scenery): Promise<void> 
       const there = `--endpoints ${cluster.at('n1').address}`
       const told = await other.guest.refused('CertificateInvalid', `get app/x ${there}`)
       expect(invited.test(told), told)
-      // The command line looks for itself who answers; etcdctl is told not to.
+      // Our CLI would reject the server's certificate first. `etcdctl` can skip that verification.
       const files = await EtcdFiles.write(other.guest)
       const stranger = files.at(cluster.at('n1').address)
       const { code, err } = await stranger.ctl(['--insecure-skip-tls-verify', 'get', 'app/x'])
@@ -133,7 +135,7 @@ export async function refusals(report: Report, scenery: Scenery): Promise<void> 
   })
 }
 
-/** What happens when one end calls the other; "welcome" if each takes the other. */
+/** Attempts a TLS connection and returns the outcome: "welcome" if both ends accept each other. */
 async function answerOf(server: TlsOptions, client: ConnectionOptions): Promise<string> {
   const listener = createServer(server, (socket) => socket.on('error', () => undefined).end('welcome'))
   listener.listen(0, '127.0.0.1')
@@ -151,7 +153,7 @@ async function answerOf(server: TlsOptions, client: ConnectionOptions): Promise<
   }
 }
 
-/** A server with an authority of its own, and somebody whom it knows. */
+/** A server with a different certificate authority, and one of its users. */
 class Other {
   readonly server: ServerProcess
   readonly guest: Machine

@@ -1,6 +1,6 @@
 /**
- * Listens on a port and connects whoever comes with another one. It writes down all that passes. With credentials it speaks TLS with both
- * ends by itself, as somebody does who stands in the middle and has stolen a certificate.
+ * A TCP proxy process for tests, which records all traffic. Given credentials, it terminates TLS towards both ends,
+ * like a man in the middle with a stolen certificate.
  */
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
@@ -8,7 +8,7 @@ import type { Socket } from 'node:net'
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls'
 import type { Credentials } from '../../../net/index.ts'
 
-/** What the process is given, as JSON. */
+/** The process's argument, as JSON. */
 export interface RelayOptions {
   readonly port: number
   /** The port of this machine to connect with. */
@@ -50,5 +50,5 @@ const listener =
         },
       )
 listener.listen({ host, port }, () => process.send?.('listening'))
-// The script is gone, however it ended.
+// Exit with the parent script.
 process.once('disconnect', () => process.exit(0))

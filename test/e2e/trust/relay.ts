@@ -1,4 +1,4 @@
-/** A process between two others, which passes on what they send. */
+/** Starts a recording TCP proxy in a child process, so that tests can search the traffic for plain text. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -31,12 +31,12 @@ export class Relay {
     this.stop = stop
   }
 
-  /** All that has passed so far, in both directions. */
+  /** The traffic so far, in both directions. */
   recorded(): Buffer {
     return readFileSync(this.options.record)
   }
 
-  /** Names of the texts that can be read in what has passed. */
+  /** Returns the names of the texts that appear in the traffic. */
   finds(texts: Readonly<Record<string, string | Uint8Array>>): string[] {
     const bytes = this.recorded()
     return Object.keys(texts).filter((name) => bytes.includes(Buffer.from(texts[name] as string)))

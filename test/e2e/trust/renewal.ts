@@ -1,4 +1,4 @@
-/** Clients go on for longer than their certificates count. */
+/** Tests certificate renewal: clients keep writing for longer than their certificates are valid. */
 import { join } from 'node:path'
 import { served } from '../../../bench/budgets/limits.ts'
 import { expect, measured, sleep } from '../harness/index.ts'
@@ -8,7 +8,6 @@ import { Crowd } from './crowd.ts'
 
 const certificateMs = 10_000
 
-/** Runs the part. */
 export async function renewal(report: Report, directory: string, isShort: boolean): Promise<void> {
   const [clients, seconds] = isShort ? [40, 15] : [200, 60]
   report.section(`${clients} clients write for ${seconds} s with certificates that count for ${certificateMs / 1000} s`)

@@ -1,10 +1,9 @@
-/** A backup of an encrypted cluster becomes another cluster, with and without the keys of an old member. */
+/** Tests restoring the backup of an encrypted cluster as a new cluster, with and without the keys of an old member. */
 import { join } from 'node:path'
 import { expect, freePorts, ServerProcess, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Scenery } from './lines.ts'
 
-/** Runs the part. */
 export async function restored(report: Report, { closed, laptop }: Scenery): Promise<void> {
   const { cluster, directory, owner, asOwner } = closed
   report.section('a backup becomes another cluster')

@@ -1,4 +1,4 @@
-/** A revocation ends what is open, on every member and for every kind of client. */
+/** Tests that a revocation closes open watches, on every member and for every kind of client. */
 import type { ClientHttp2Stream } from 'node:http2'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
@@ -9,7 +9,6 @@ import { identityBy } from './identity.ts'
 import { GrpcClient, field } from './grpc-client.ts'
 import type { Scenery } from './lines.ts'
 
-/** Runs the part. */
 export async function revocation(report: Report, { closed }: Scenery): Promise<void> {
   report.section('a revocation while watches are open')
   const { cluster } = closed
@@ -70,7 +69,7 @@ async function ours(client: Client, address: string): Promise<Open> {
   const read = async (): Promise<void> => {
     for await (const { events } of watch) seen += events.length
   }
-  // A client tries again after a loss, so the end of the connection is what counts.
+  // The client retries after a disconnect, so the end of the connection counts as the end of the watch.
   const end = (): void => void (endedMs ??= performance.now())
   read().then(end, end)
   const look = setInterval(() => {
@@ -94,7 +93,7 @@ async function etcds(client: GrpcClient, address: string): Promise<Open> {
   await until(`the watch at ${address} is open`, () => messages > 0, { everyMs: 20 })
   return {
     name: `etcd's at ${address}`,
-    // The first message says that it is open.
+    // The first message only confirms that the watch is open.
     seen: () => messages - 1,
     endedMs: () => endedMs,
     close: () => Promise.resolve(client.close()),

@@ -1,4 +1,7 @@
-/** The rolling upgrade of a BFT cluster under load. While one of its four members is away, a quorum needs the votes of both releases. */
+/**
+ * Tests the rolling upgrade of a BFT cluster under load. While one of its four members is down, a quorum needs votes
+ * from both versions.
+ */
 import { join } from 'node:path'
 import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
@@ -11,7 +14,6 @@ const names = ['n1', 'n2', 'n3', 'n4']
 const writes = 20
 const timeoutMs = 60_000
 
-/** Runs the part. */
 export async function upgradeBft(report: Report, builds: Builds, directory: string): Promise<void> {
   const args: string[] = []
   const cluster = await Cluster.make({ directory, founders: names, args })

@@ -1,6 +1,7 @@
 /**
- * Many clients of one release, as a process. Each writes rising numbers under keys of its own and reads them, watches those of a client of
- * the other release, and takes locks that all of them want. It uses what the package that it is started beside exports, as programs do.
+ * A load process of the `upgrade` scenario, with many clients of one release. Each client writes increasing numbers to
+ * its own keys and reads them back, watches the keys of a client of the other release, and contends for shared locks.
+ * Like a user's program, it uses the exports of the package that is installed beside it.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, isNitroError } from 'nitrostate/client'
@@ -9,15 +10,15 @@ import { hold } from './holder.ts'
 import type { Order, Told, Wrong } from './messages.ts'
 import { Numbers } from './numbers.ts'
 
-/** What the process is given, as JSON. */
+/** The process's argument, as JSON. */
 export interface CrowdOptions {
   readonly endpoints: readonly string[]
-  /** The first part of the keys that these clients write. */
+  /** The prefix of the keys that these clients write. */
   readonly own: string
-  /** The same of the clients whose keys these watch, each those of one. */
+  /** The key prefix of the other release's clients. Each client here watches one of them. */
   readonly watched: string
   readonly clients: number
-  /** A folder in which whoever holds a lock has a file of the lock's name. */
+  /** A folder in which the holder of a lock creates a file named after the lock. */
   readonly holders: string
 }
 
@@ -38,7 +39,7 @@ function tell(told: Told): void {
 
 const wrong: Wrong = (about, what) => tell({ kind: 'wrong', about, what })
 
-/** Makes a request until it succeeds. The client itself repeats what it can, so that a failure is wrong. */
+/** Retries a request until it succeeds. Each failure is a violation, since the client already retries by itself. */
 async function ask<T>(what: string, request: () => Promise<T>, isTimed = true): Promise<T> {
   for (;;) {
     const startedMs = performance.now()
@@ -89,7 +90,7 @@ class Member {
     await Promise.all(this.lanes)
   }
 
-  /** Reads a number back: the last that was written to its key. */
+  /** Reads back a number, which must be the last one written to its key. */
   async read(number: number): Promise<void> {
     if (number < 1) return
     const key = this.keyOf(number)
@@ -163,6 +164,6 @@ async function obey(order: Order): Promise<void> {
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
 process.on('message', (order: Order) => void obey(order))
-// The script is gone, however it ended.
+// Exit with the parent script.
 process.once('disconnect', () => process.exit(0))
 tell({ kind: 'open' })

@@ -1,4 +1,4 @@
-/** A process of clients, as the script sees it. */
+/** Starts and controls a child process with many clients of one release, for the `upgrade` scenario. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ export class Crowd {
     this.child.send(order)
   }
 
-  /** Waits until it has told this. */
+  /** Waits for a message of this kind from the process. */
   next<K extends Told['kind']>(kind: K, timeoutMs = 90_000): Promise<Extract<Told, { kind: K }>> {
     return until(
       `the clients ${this.name} are ${kind}`,

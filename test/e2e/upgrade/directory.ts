@@ -1,4 +1,7 @@
-/** What a data directory holds: files by their bytes, databases by their records, since opening one rewrites its files. */
+/**
+ * Hashes the contents of a data directory, to check that a rejected server changed nothing. Files are hashed by their
+ * bytes, and databases by their records, since opening a database rewrites its files.
+ */
 import { createHash } from 'node:crypto'
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -28,7 +31,10 @@ export async function contentsOf(directory: string, copies: string): Promise<Con
   return { files, databases }
 }
 
-/** What differs: files outside of databases, and databases whose records do; and the databases that were only opened. */
+/**
+ * Returns the changed files outside databases, the databases whose records changed, and separately the databases that
+ * were only opened.
+ */
 export function differences(
   before: Contents,
   after: Contents,

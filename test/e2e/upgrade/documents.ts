@@ -1,4 +1,7 @@
-/** Documents in a cluster that is upgraded: refused until every member knows them, in use from then on. */
+/**
+ * Tests documents during an upgrade from a release without them: they are rejected until every member supports them,
+ * and work from then on.
+ */
 import { join } from 'node:path'
 import { isNitroError } from '../../../base/index.ts'
 import type { LiveDocument } from '../../../src/api/index.ts'
@@ -14,7 +17,7 @@ export class Documents {
   private readonly cluster: Cluster
   private readonly names: readonly string[]
   private readonly directory: string
-  /** A device that has written before the cluster takes documents. */
+  /** A device that has made changes before the cluster supports documents. */
   private device: Client | undefined
   private note: LiveDocument | undefined
   private changes = 0
@@ -25,7 +28,7 @@ export class Documents {
     this.directory = directory
   }
 
-  /** Whoever wants one is told why there is none; a device writes into one all the same. */
+  /** Checks that opening a document fails with an explanation, and that a device can still edit one locally. */
   async refused(): Promise<string> {
     const client = await this.cluster.client(this.names)
     const error: unknown = await client.store.doc(key).then(
@@ -43,7 +46,7 @@ export class Documents {
     return error.message
   }
 
-  /** The cluster takes documents, and gets what the device has written. */
+  /** Checks that the cluster now accepts documents, and receives the device's changes. */
   async used(): Promise<string> {
     const client = await this.cluster.client(this.names)
     const note = await until('there is a document', () => client.store.doc(key), { timeoutMs: patienceMs })
@@ -52,7 +55,7 @@ export class Documents {
     return this.compare()
   }
 
-  /** Each member has every change. Members may have been replaced since. */
+  /** Checks that each member has every change, also after members were replaced. */
   async compare(): Promise<string> {
     const client = await this.cluster.client(this.names)
     const note = await client.store.doc(key)

@@ -1,4 +1,7 @@
-/** Clients of etcd, each at one member: `etcdctl` and the npm package `etcd3` write, read, watch and take locks. */
+/**
+ * The etcd load of the `upgrade` scenario: at each member, `etcdctl` and the npm package `etcd3` write, read, watch and
+ * take locks.
+ */
 import { EtcdLockFailedError, Etcd3 } from 'etcd3'
 import { sleep, until } from '../harness/index.ts'
 import { Etcdctl } from './etcdctl.ts'
@@ -50,7 +53,7 @@ export class EtcdClients {
     this.lanes = [this.useNpm(), this.useShell()]
   }
 
-  /** No new requests; then all keys are read, and both watches come to the last numbers. */
+  /** Stops sending requests, reads all keys back, and waits until both watches have seen the last numbers. */
   async stop(): Promise<void> {
     this.isStopping = true
     await Promise.all(this.lanes)
@@ -62,7 +65,7 @@ export class EtcdClients {
     this.shell.compare(Number(await this.type('get', `etcdctl/${name}`, '--print-value-only')))
     const ofShell = (): number[] =>
       [...(this.watch?.out ?? '').matchAll(/^PUT\n.*\n(\d+)$/gm)].map(([, number]) => Number(number))
-    // What is missing is told below, with the numbers.
+    // A timeout is ignored here, because the missing numbers are reported below.
     await until('the watches come to the end', () => this.seen.includes(npm) && ofShell().includes(shell)).catch(
       () => undefined,
     )
@@ -93,7 +96,7 @@ export class EtcdClients {
             await hold(`${holders}/etcd3-lock`, name, (about, what) => this.npm.wrong(about, what))
           })
         } catch (error) {
-          // It does not wait for a lock that somebody has.
+          // npm `etcd3` fails instead of waiting for a lock that is held.
           if (!(error instanceof EtcdLockFailedError)) throw error
         }
       })
@@ -129,7 +132,7 @@ export class EtcdClients {
 
   private async useWatch(revision: string): Promise<void> {
     while (!this.isClosed) {
-      // It tells all from the first write on, again if it has to be started again.
+      // The watch replays all events from the first write, also when it is restarted.
       this.watch = new Etcdctl(this.options.address, ['watch', `etcdctl/${this.options.name}`, '--rev', revision])
       await this.watch.ended
       if (this.isClosed) return
@@ -139,7 +142,7 @@ export class EtcdClients {
     }
   }
 
-  /** What a command of `etcdctl` prints; throws what it prints when it fails. */
+  /** Runs `etcdctl` and returns its output. Throws with its message if it fails. */
   private async type(...words: readonly string[]): Promise<string> {
     const command = new Etcdctl(this.options.address, words)
     const code = await command.ended

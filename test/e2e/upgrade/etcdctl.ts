@@ -1,12 +1,12 @@
-/** A command of `etcdctl` at one member, which ends with this script at the latest. */
+/** Runs one `etcdctl` command against one member for the `upgrade` scenario. The process never outlives the script. */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { atExit } from '../harness/index.ts'
 
-/** On a machine that is busy, and while a member starts, two seconds are soon over. */
+/** The default of two seconds is too short on a busy machine, and while a member starts. */
 const patience = ['--dial-timeout=20s', '--command-timeout=20s']
 
-/** It runs from the beginning. */
+/** A command that starts when it is constructed. */
 export class Etcdctl {
   out = ''
   err = ''

@@ -1,4 +1,7 @@
-/** What 0.2.0 added to the log, kept in use while members are replaced: a document of a device, a stream, draws and a module. */
+/**
+ * Keeps the features of 0.2.0 in use during a rolling upgrade: a device's document, a stream, draws and a deployed
+ * program.
+ */
 import type { LiveDocument } from '../../../src/api/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -30,7 +33,7 @@ export class Features {
   /** Sets everything up through this member, and uses it for the first time. */
   async begin(name: string): Promise<string> {
     const { admin, draws } = await this.cluster.only(name)
-    // The flags come into force a moment after the cluster has formed.
+    // The flags (feature gates) are activated shortly after the cluster has formed.
     this.drawKey = await until('there is a key for draws', () => draws.key(patient), patient)
     await admin.deployProgram('counter', counterModule(), patient)
     this.device = await connect({ endpoints: this.cluster.endpoints(this.cluster.running), storage: this.storage })

@@ -1,12 +1,15 @@
-/** Asks all members for their state hashes while clients write, and compares those of one index. */
+/**
+ * Polls all members for their state hashes during a rolling upgrade, and compares hashes that belong to the same log
+ * index.
+ */
 import type { Cluster } from '../harness/index.ts'
 import { expect, sleep } from '../harness/index.ts'
 
 const everyMs = 50
 
-/** Hashes as members told them. */
+/** Collects and compares the hashes that members report. */
 export class Hashes {
-  /** How often two members stood at one index. */
+  /** How often two members reported the same index. */
   compared = 0
   private readonly wrongs: string[] = []
   private readonly at = new Map<number, { readonly name: string; readonly hash: string }>()
@@ -17,7 +20,7 @@ export class Hashes {
     this.looks = names.map((name) => this.look(cluster, name))
   }
 
-  /** Ends it; fails if hashes differed, or if there was nothing to compare. */
+  /** Stops polling. Fails if hashes differed, or if there was nothing to compare. */
   async stop(): Promise<string> {
     this.isStopping = true
     await Promise.all(this.looks)
@@ -38,7 +41,7 @@ export class Hashes {
           if (before.hash !== hash) this.wrongs.push(`index ${index}: ${before.name} ${before.hash}, ${name} ${hash}`)
         }
       } catch {
-        // It is away.
+        // The member is down.
       }
       await sleep(everyMs)
     }

@@ -1,11 +1,14 @@
-/** Shows that two hold a lock at a time, whatever the cluster says: the holder has a file, which only one process can make. */
+/**
+ * Checks the mutual exclusion of a lock independently of the cluster: the holder creates a file, which fails if another
+ * holder has it.
+ */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Wrong } from './messages.ts'
 
 const holdMs = 5
 
-/** Has the file for a moment. */
+/** Creates the file, and removes it after a moment. */
 export async function hold(file: string, who: string, wrong: Wrong): Promise<void> {
   try {
     writeFileSync(file, who, { flag: 'wx' })

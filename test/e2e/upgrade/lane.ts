@@ -1,17 +1,20 @@
-/** What a client of etcd at one member was promised, and when it may be refused. */
+/**
+ * Tracks the acknowledged writes of one etcd client during a rolling upgrade, and checks its reads, watch events and
+ * errors.
+ */
 import { messageOf } from '../../../base/index.ts'
 import type { About, Wrong } from './messages.ts'
 
-/** Where they are, and whom they tell. */
+/** The member that the etcd clients use, and where they report violations. */
 export interface EtcdOptions {
   readonly name: string
   readonly address: string
-  /** A folder in which whoever holds a lock has a file. */
+  /** A folder in which the holder of a lock creates a file. */
   readonly holders: string
   readonly wrong: Wrong
   /** Whether the member was away at some time between two moments. */
   readonly wasAway: (fromMs: number, toMs: number) => boolean
-  /** Whether the member ran the old release before or after it was away last. */
+  /** Whether the member ran the old release before or after its latest downtime. */
   readonly wasOld: () => boolean
 }
 
@@ -40,12 +43,12 @@ export class Lane {
     await this.attempt('get', async () => this.compare(await get(), last))
   }
 
-  /** What a key holds when `last` was acknowledged: that, or something tried later whose answer was lost. */
+  /** Checks a value read after `last` was acknowledged. It must be `last`, or a later write whose response was lost. */
   compare(found: number, last = this.written.at(-1) ?? 0): void {
     if (found < last || found >= this.next) this.wrong('writes', `found ${found} after ${last} was acknowledged`)
   }
 
-  /** Fails only with `Unavailable`, and only while its member is away. */
+  /** Runs a request, which may fail only with `Unavailable`, and only while its member is down. */
   async attempt(what: string, run: () => Promise<void>): Promise<void> {
     const startedMs = performance.now()
     try {

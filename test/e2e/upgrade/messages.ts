@@ -1,12 +1,12 @@
-/** What the script and its processes of clients tell each other. */
+/** The IPC messages between the `upgrade` scenario and its client processes. */
 
-/** What can be wrong. */
+/** The categories of violation. */
 export type About = 'requests' | 'writes' | 'watches' | 'locks'
 
-/** Takes what must not be, as it was seen. */
+/** Reports a violation. */
 export type Wrong = (about: About, what: string) => void
 
-/** What a process is told to do. */
+/** A command to a client process. */
 export type Order =
   | { readonly kind: 'write' }
   /** No new requests. */
@@ -14,7 +14,7 @@ export type Order =
   /** Wait until each watch has come to the last number of its writer, and read all keys back. */
   | { readonly kind: 'check'; readonly lastWatched: readonly number[] }
 
-/** What a process tells. */
+/** A message from a client process. */
 export type Told =
   | { readonly kind: 'open' }
   | { readonly kind: 'wrong'; readonly about: About; readonly what: string }
@@ -24,7 +24,7 @@ export type Told =
       readonly last: readonly number[]
       readonly requests: number
       readonly grants: number
-      /** The longest that a request took, waiting for a lock apart. */
+      /** The longest duration of a request, not counting waits for locks. */
       readonly worstMs: number
     }
   | { readonly kind: 'checked'; readonly events: number; readonly repeated: number }

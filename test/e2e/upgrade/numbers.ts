@@ -1,10 +1,10 @@
-/** Rising numbers as a watch sees them. */
+/** Checks that a watch sees a writer's increasing numbers in order and without gaps, for the `upgrade` scenario. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Wrong } from './messages.ts'
 
 const patienceMs = 60_000
 
-/** Checks that numbers come in order and without a gap. A number may come twice, when its write was made twice. */
+/** The numbers that one watch has seen. A number may appear twice if its write was repeated. */
 export class Numbers {
   count = 0
   repeated = 0

@@ -1,4 +1,4 @@
-/** The rolling upgrade of a Raft cluster from one release, while clients work. */
+/** Tests the rolling upgrade of a Raft cluster from one release to this build, under client load. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { flagNumbers } from '../../../base/index.ts'
@@ -28,12 +28,11 @@ interface UpgradeOptions {
 
 const names = ['n1', 'n2', 'n3']
 const newcomer = 'n4'
-/** What the end takes, when the old release is refused. */
+/** The time reserved for the final phase, in which the old release is rejected. */
 const endSeconds = 20
 /** A client of gRPC waits before it tries again, and npm etcd3 leaves a member alone for 5 s after three failures. */
 const graceMs = 6_000
 
-/** Runs the part. */
 export async function upgradeRaft(report: Report, builds: Builds, options: UpgradeOptions): Promise<void> {
   const { version, released, current } = builds
   const { directory, seconds, clientsEach } = options
@@ -155,7 +154,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
   }
 }
 
-/** What is in force, by member, as the command line tells it. */
+/** The active flags of each member, as `nitrostate status` prints them. */
 async function activeOn(cluster: Cluster): Promise<readonly (readonly string[])[]> {
   const { code, out, err } = await nitrostate([
     'status',

@@ -1,17 +1,19 @@
-/** Servers of the old release in a cluster that has what they lack: they stop by themselves, and change no data. */
+/**
+ * Tests servers of an old release in a cluster that has activated a flag (feature gate) which they lack. They must exit
+ * by themselves, and change no data.
+ */
 import { join } from 'node:path'
 import type { Cluster, Report } from '../harness/index.ts'
 import { expect, until } from '../harness/index.ts'
 import { contentsOf, differences } from './directory.ts'
 import type { Replacement, Rolling } from './rolling.ts'
 
-/** What the part takes. */
 export interface RefusalOptions {
   readonly cluster: Cluster
   readonly rolling: Rolling
   /** All members. */
   readonly names: readonly string[]
-  /** A place that is no member yet. */
+  /** The name of a server that is not a member yet. */
   readonly newcomer: string
   readonly directory: string
   readonly old: Replacement
@@ -20,10 +22,9 @@ export interface RefusalOptions {
   readonly flag: string
 }
 
-/** A start notes here where the log ends. It says nothing of what the log holds. */
+/** Every start records the end of the log in this file, so it may change while the log's contents do not. */
 const marker = 'log/witness'
 
-/** Runs the part. */
 export async function refusal(report: Report, options: RefusalOptions): Promise<void> {
   const { cluster, rolling, names, newcomer, old, current, flag } = options
   const [, stopped = '', killed = ''] = names
@@ -37,7 +38,7 @@ export async function refusal(report: Report, options: RefusalOptions): Promise<
     await report.check(`${name} comes back with this build and catches up`, () => cluster.whole(names))
   }
 
-  // A member's own state tells the old release enough: it ends before it has a link. A newcomer has to ask.
+  // An existing member finds the flag in its own state, and exits before it connects. A new member has to ask a peer.
   await report.check(
     'a new member of the old release ends, and the log of a member that it asked names the flag',
     async () => {
@@ -53,7 +54,7 @@ export async function refusal(report: Report, options: RefusalOptions): Promise<
           .server(name)
           .stderr.slice(marks[at])
           .includes(`${newcomer} lacks what is in force in this cluster: ${flag}`)
-      // It ends at the first refusal, perhaps before it has asked all.
+      // The new member exits at the first rejection, perhaps before it has asked all members.
       await until('one names it', () => names.some(told), { why: () => cluster.tails(names) })
       await admin.removeMember(newcomer)
       return why

@@ -1,9 +1,12 @@
-/** Replaces members by those of another release, one at a time, and remembers when each was away. */
+/**
+ * Performs a rolling upgrade or downgrade for tests: restarts members with another build, one at a time, and records
+ * when each was down.
+ */
 import type { Build } from '../../compat/builds.ts'
 import type { Cluster } from '../harness/index.ts'
 import { until } from '../harness/index.ts'
 
-/** What members are replaced by. */
+/** The build and arguments with which a member is restarted. */
 export interface Replacement {
   readonly build: Build
   /** Further arguments of the servers. */
@@ -12,22 +15,22 @@ export interface Replacement {
 
 interface Absence {
   readonly name: string
-  /** Whether the old release ran before it, in it or after it. */
+  /** Whether the old release ran before, during or after this downtime. */
   readonly isOld: boolean
   readonly fromMs: number
   toMs: number
 }
 
-/** Members that come and go. */
+/** Restarts members, and keeps the history of their downtimes. */
 export class Rolling {
-  /** From SIGTERM to ready, of all replacements. */
+  /** The time from SIGTERM to ready, for each replacement. */
   readonly tookMs: number[] = []
   private readonly cluster: Cluster
-  /** The list that the cluster gives to each server it starts. */
+  /** The argument array that the cluster passes to each server. It is changed in place. */
   private readonly args: string[]
   private readonly old: Build
   private readonly absences: Absence[] = []
-  /** What members were replaced by. */
+  /** The build that each replaced member runs. */
   private readonly running = new Map<string, Build>()
 
   constructor(cluster: Cluster, args: string[], old: Build) {
@@ -36,13 +39,13 @@ export class Rolling {
     this.old = old
   }
 
-  /** What members are started with from now on. */
+  /** Sets the build and arguments for all later starts. */
   use({ build, args }: Replacement): void {
     this.cluster.main = build.main
     this.args.splice(0, this.args.length, ...args)
   }
 
-  /** Stops a member in order and starts it as it is to be; resolves with the time that this took until it was ready. */
+  /** Stops a member gracefully and restarts it with `by`. Resolves with the time until it was ready. */
   async replace(name: string, by: Replacement): Promise<number> {
     const startedMs = performance.now()
     const isOld = [this.running.get(name) ?? this.old, by.build].includes(this.old)
@@ -57,7 +60,7 @@ export class Rolling {
     return tookMs
   }
 
-  /** Does something to a member after which it serves again, and waits until it does. */
+  /** Runs an action that restarts a member, waits until the member serves again, and records the downtime. */
   async away(name: string, isOld: boolean, run: () => Promise<void>): Promise<void> {
     const absence: Absence = { name, isOld, fromMs: performance.now(), toMs: Infinity }
     this.absences.push(absence)
@@ -76,7 +79,7 @@ export class Rolling {
     return this.absences.some((one) => one.name === name && one.fromMs <= toMs && fromMs <= one.toMs + graceMs)
   }
 
-  /** Whether the old release had a part in the last absence of a member. */
+  /** Whether the old release was involved in a member's latest downtime. */
   wasOld(name: string): boolean {
     return this.absences.findLast((one) => one.name === name)?.isOld ?? true
   }

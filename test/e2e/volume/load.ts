@@ -1,4 +1,6 @@
-/** A great number of puts, of which the last value of each key is known. */
+/**
+ * The workload of the `volume` scenario: many concurrent puts, from which the last value of each key can be computed.
+ */
 import { randomBytes } from 'node:crypto'
 import { messageOf } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -6,7 +8,7 @@ import { Failed } from '../harness/index.ts'
 
 const patienceMs = 120_000
 const lanesPerClient = 256
-/** Values are cut out of this, so that no database makes them small. */
+/** Values are slices of this random text, so that the database cannot compress them much. */
 const noise = randomBytes(48 * 1024).toString('base64')
 
 /** Writes key after key, round after round, many at a time; the puts of one key come one after the other. */
@@ -23,7 +25,7 @@ export class VolumeLoad {
     this.rounds = new Uint32Array(keys)
   }
 
-  /** Writes on while `more` says so; it is asked before each put. Throws at the first put that fails. */
+  /** Writes while `more`, which is called before each put, returns true. Throws at the first failed put. */
   async run(more: () => boolean): Promise<void> {
     const count = this.clients.length * lanesPerClient
     const lanes = this.clients.flatMap((client, at) =>

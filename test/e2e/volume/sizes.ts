@@ -1,18 +1,18 @@
-/** What servers take: memory, and space on disk. */
+/** Measures the memory and disk use of a server process, for the `volume` scenario. */
 import { readFileSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster } from '../harness/index.ts'
 
-/** Of one server, in MiB. */
+/** The memory and disk use of one server, in MiB. */
 export interface Sizes {
-  /** Resident now, and at most so far. */
+  /** Resident memory: current and peak. */
   readonly rss: number
   readonly peakRss: number
   readonly log: number
   readonly state: number
 }
 
-/** Looks at one server and its directory. */
+/** Measures one server and its data directory. */
 export function sizesOf(cluster: Cluster, name: string): Sizes {
   const { dataDir, process } = cluster.at(name)
   const status = readFileSync(`/proc/${process?.pid}/status`, 'latin1')
@@ -32,7 +32,7 @@ function directoryBytes(path: string): number {
   let sum = 0
   for (const entry of readdirSync(path, { withFileTypes: true })) {
     const inner = join(path, entry.name)
-    // A file may go while we look.
+    // A file may be deleted during the scan.
     if (entry.isDirectory()) sum += directoryBytes(inner)
     else sum += statSync(inner, { throwIfNoEntry: false })?.size ?? 0
   }

@@ -1,6 +1,6 @@
 /**
- * Many watches over a few clients, and what each of them got: for all of them the revisions and a sum over the events of each,
- * for some every event.
+ * Opens the watches of the `watch` scenario, and checks what they receive. Every watch records the revision and a
+ * checksum of each batch, and some also record every event.
  */
 import type { Entry, Watch, WatchBatch, WatchEventType } from '../../../src/api/index.ts'
 import type { Client } from '../../../src/client/index.ts'
@@ -16,22 +16,25 @@ import type {
 import { expect, sleep } from '../harness/index.ts'
 import { prefixName } from './writes.ts'
 
-/** How many watches there are, and of what. */
+/** The number of watches of each kind. */
 export interface WatcherPlan {
   readonly prefixes: number
-  /** Over all prefixes, in turn. */
+  /** Watches of one prefix each, assigned round-robin. */
   readonly onPrefixes: number
   readonly onEverything: number
 }
 
-/** After so many batches a slow reader stops until so many more writes are acknowledged: more than its credit holds. */
+/**
+ * After `afterBatches`, a slow reader pauses until `writes` more writes are acknowledged, which exceeds its
+ * flow-control credit.
+ */
 const slow = { afterBatches: 2_500, writes: 8_000 }
 
 class Watcher {
   readonly record: WatchRecord & { from: number; batches: SeenBatch[] }
-  /** Revision and sum of each batch, one after the other. */
+  /** The revision and checksum of each batch, interleaved. */
   readonly got: number[] = []
-  /** The last revision it was told. */
+  /** The last revision that the watch has reported. */
   through = 0
   events = 0
   readonly keepsAll: boolean
@@ -67,7 +70,7 @@ export class Watchers {
     this.acknowledgedMs = acknowledgedMs
   }
 
-  /** Batches' events handed to readers, over all watches. */
+  /** The number of events delivered, over all watches. */
   get deliveries(): number {
     return this.watchers.reduce((sum, one) => sum + one.events, 0)
   }
@@ -120,7 +123,7 @@ export class Watchers {
     if (acknowledged !== undefined && !watcher.isSlow) this.delaysMs.push(performance.now() - acknowledged)
   }
 
-  /** Waits until every watch has everything up to a revision: by an event, or by being told. */
+  /** Waits until every watch has reached a revision, through an event or a progress notification. */
   async reach(revision: number, limitMs: number): Promise<void> {
     this.stopping = true
     const endMs = performance.now() + limitMs
@@ -140,7 +143,7 @@ export class Watchers {
     }
   }
 
-  /** Compares what each watch got with the history filtered by it. */
+  /** Compares each watch's batches with its part of the history. */
   compare(history: WatchHistory, until: number): string {
     const wrongs: string[] = []
     const expectedOf = new Map<string, number[]>()
@@ -173,7 +176,10 @@ export class Watchers {
   }
 }
 
-/** Revision and sum of each batch that a watch like this gets from the beginning; shared by watches that see the same. */
+/**
+ * The revision and checksum of each batch that such a watch must receive from the beginning. Equivalent watches share
+ * the result.
+ */
 function expectedSequence(
   record: WatchRecord,
   history: WatchHistory,
@@ -226,7 +232,7 @@ const recordOf = (entry: Entry | undefined): SeenRecord | undefined =>
     version: entry.version,
   }
 
-/** A number that differs when any part of any event does. */
+/** A checksum over all fields of the events. */
 function sumOf(events: readonly SeenEvent[]): number {
   let sum = 0x811c9dc5
   const add = (text: string): void => {

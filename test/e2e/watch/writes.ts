@@ -1,6 +1,6 @@
 /**
- * Writers whose every acknowledged write is remembered with its revision: together the whole history, known without asking
- * the cluster for it.
+ * The writers of the `watch` scenario. They record every acknowledged write with its revision, which gives the expected
+ * history independently of the cluster.
  */
 import { writeFileSync } from 'node:fs'
 import type { Client } from '../../../src/client/index.ts'
@@ -11,7 +11,7 @@ import { expect, sleep } from '../harness/index.ts'
 const timeoutMs = 120_000
 const keysPerPrefix = 20
 
-/** Writes several keys and tells something, all in one revision, which it answers. */
+/** A program that writes several keys and emits an event in one revision, and returns that revision. */
 const program = `
 export default [
   {
@@ -34,10 +34,10 @@ export function writeSeveralProgram(path: string): string {
   return path
 }
 
-/** What one write did, as far as its writer knows. */
+/** The effect of one write, as far as its writer knows it. */
 type Written =
   | { readonly kind: 'changes'; readonly changes: readonly Change[] }
-  /** Every key there was at that moment with this prefix. */
+  /** Deleted every key that had this prefix at that moment. */
   | { readonly kind: 'deleteAll'; readonly prefix: string; readonly count: number }
 
 /** Prefix number `at`. */
@@ -69,7 +69,7 @@ export class Writes {
     this.acknowledgedMs.set(revision, performance.now())
   }
 
-  /** A client whose puts are remembered, too. */
+  /** Wraps a client so that its puts are recorded too. */
   remembering(client: Client): { readonly store: Pick<Client['store'], 'put'> } {
     return {
       store: {
@@ -119,7 +119,7 @@ export class Writes {
     }
   }
 
-  /** Ends the writers and waits for the answers under way. */
+  /** Stops the writers, and waits for the requests in flight. */
   async stop(): Promise<void> {
     this.stopping = true
     await Promise.all(this.writers)

@@ -1,4 +1,7 @@
-/** A page as the manuals of the two bindings have it. It knows nothing of NitroState but an address and a token. */
+/**
+ * The page of the `yjs` scenario: CodeMirror and Quill, set up as their Yjs bindings document. Only an address and a
+ * token are specific to NitroState.
+ */
 import { EditorView } from '@codemirror/view'
 import Quill from 'quill'
 import QuillCursors from 'quill-cursors'

@@ -1,4 +1,7 @@
-/** Pages with both editors, each in a browser context of its own, so that they meet only through gateways. */
+/**
+ * Drives the editor pages of the `yjs` scenario. Each has its own browser context, so that they sync only through
+ * gateways.
+ */
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'

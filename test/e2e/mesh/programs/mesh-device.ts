@@ -1,4 +1,4 @@
-/** A device as a process. Once it has closed, the line to the script no longer keeps it alive. */
+/** A device process of the `mesh` scenario. After the command `close`, the IPC channel no longer keeps it alive. */
 import { answer } from '../../documents/answering.ts'
 import { obey, type Order } from '../orders.ts'
 

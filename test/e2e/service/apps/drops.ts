@@ -1,4 +1,7 @@
-/** Messages without end, and the contract of a service that sends them and one that never takes more than one. */
+/**
+ * Shared by the apps that test backpressure: an endless stream of messages, and the contract of a service that sends or
+ * receives it.
+ */
 import { many, service, type } from 'nitrostate/service'
 
 export const flood = service('flood', {
@@ -12,7 +15,7 @@ export async function* drops(): AsyncGenerator<string> {
   for (;;) yield drop
 }
 
-/** Takes one and stops, without saying so. */
+/** Reads one message, then stops reading without closing the stream. */
 export async function takeOne(all: AsyncIterable<string>): Promise<void> {
   for await (const one of all) {
     console.log(`took ${one.length}, and no more`)

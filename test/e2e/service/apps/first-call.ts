@@ -1,8 +1,8 @@
-/** How long the first call of an app takes, in milliseconds. */
+/** A test app that prints how long its first call takes, in milliseconds. */
 import { createApp } from 'nitrostate/service'
 
 await using app = createApp({ name: 'first' })
-// Only finding one of many services is measured, not the way to the cluster.
+// Connect first, so that only the discovery of one service among many is measured.
 await app.start()
 await app.state()
 const startMs = performance.now()

@@ -1,4 +1,4 @@
-/** Lets itself be sent messages without end, and stops reading. */
+/** A test app for backpressure: requests an endless stream, and stops reading it. */
 import { createApp } from 'nitrostate/service'
 import { flood, takeOne } from './drops.ts'
 

@@ -1,4 +1,4 @@
-/** Sends messages without end to a service that stops reading. */
+/** A test app for backpressure: sends an endless stream to a service that stops reading. */
 import { createApp } from 'nitrostate/service'
 import { drops, flood } from './drops.ts'
 

@@ -1,4 +1,4 @@
-/** Sends as much as the other side lets it, and takes next to nothing. */
+/** A test service for backpressure: sends as much as flow control allows, and reads only one message. */
 import { createApp } from 'nitrostate/service'
 import { drops, flood, takeOne } from './drops.ts'
 

@@ -1,4 +1,4 @@
-/** Go Micro's Function: it is over after one call. */
+/** A port of Go Micro's Function example: a service that exits after one call. */
 import { createApp } from 'nitrostate/service'
 
 const cluster = ['127.0.0.1:7401']

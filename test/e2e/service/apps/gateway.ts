@@ -1,4 +1,4 @@
-/** A gateway: it passes a call on for the user who is named on the command line. */
+/** A minimal gateway for tests: forwards a call on behalf of the user named on the command line. */
 import { createApp } from 'nitrostate/service'
 
 await using app = createApp({ name: 'gateway' })

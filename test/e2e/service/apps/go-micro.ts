@@ -1,4 +1,4 @@
-/** The service of Go Micro v5, which answers `curl`. */
+/** A port of Go Micro v5's introductory service, which the test calls with `curl`. */
 import { createApp } from 'nitrostate/service'
 
 await createApp({ name: 'helloworld', listen: 8080 })

@@ -1,4 +1,4 @@
-/** The client of Go Micro's first greeter, and both kinds of streams. */
+/** A port of the client of Go Micro's greeter example. It also uses both kinds of stream. */
 import { createApp } from 'nitrostate/service'
 import { greeter } from './greeter.ts'
 

@@ -1,4 +1,4 @@
-/** Go Micro's first greeter. */
+/** A port of the service of Go Micro's greeter example. */
 import { createApp } from 'nitrostate/service'
 import { greeter } from './greeter.ts'
 

@@ -1,4 +1,4 @@
-/** The contract of Go Micro's first greeter, which both sides import. */
+/** The service contract for our port of Go Micro's greeter example. Client and service both import it. */
 import { many, service } from 'nitrostate/service'
 import { z } from 'zod'
 

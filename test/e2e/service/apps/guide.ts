@@ -1,4 +1,4 @@
-/** A service for clients that are made from `guide.proto`. */
+/** A test service for the gRPC and Connect clients that are generated from `guide.proto`. */
 import { readFileSync } from 'node:fs'
 import { createApp, many, protobuf, service, ServiceError, type } from 'nitrostate/service'
 

@@ -1,4 +1,4 @@
-/** An app that waits to be called. Its node or client is open: without a cluster that is a node in memory. */
+/** An idle app whose memory is measured. It has opened its client or, without a cluster, its in-memory node. */
 import { createApp } from 'nitrostate/service'
 import type { App } from 'nitrostate/service'
 

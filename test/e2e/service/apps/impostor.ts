@@ -1,4 +1,4 @@
-/** Has the identity of one service, and waits for calls of another one. */
+/** A test app that holds the identity of one service and poses as another. */
 import { createApp, fixed } from 'nitrostate/service'
 
 await createApp({

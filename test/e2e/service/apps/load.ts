@@ -1,4 +1,7 @@
-/** Calls workers so many times a second, whatever comes of it, and tells what failed when it is asked. */
+/**
+ * A load generator: calls the `worker` service at a fixed rate regardless of the outcomes, and reports the failures on
+ * request.
+ */
 import { createApp } from 'nitrostate/service'
 import type { Balancer } from 'nitrostate/service'
 
@@ -15,7 +18,7 @@ export interface LoadReport {
   readonly begun: number
   readonly answered: number
   readonly failures: readonly Failure[]
-  /** When a worker was last one of those that a call could go to, by its process id. */
+  /** By process id, the last time that each worker was a candidate for a call. */
   readonly offeredMs: Readonly<Record<string, number>>
   readonly state: string
   readonly instances: number
@@ -28,7 +31,7 @@ const failures: Failure[] = []
 const offeredMs: Record<string, number> = {}
 let [begun, answered] = [0, 0]
 
-/** Chooses at random, and remembers between whom it could choose. */
+/** Picks an instance at random, and records the candidates. */
 const watching: Balancer = (instances) => {
   for (const { metadata } of instances) offeredMs[metadata['pid'] ?? ''] = Date.now()
   const chosen = instances[Math.floor(Math.random() * instances.length)]
@@ -36,7 +39,7 @@ const watching: Balancer = (instances) => {
   return chosen
 }
 
-/** Half of the calls take a moment, half of those may be repeated, and a few show who could have been called. */
+/** Half of the calls are slow, half of those are idempotent, and a few record the candidate instances. */
 async function call(number: number): Promise<void> {
   const [isSlow, idempotent] = [number % 2 === 0, number % 4 === 0]
   const startMs = Date.now()

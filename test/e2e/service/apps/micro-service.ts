@@ -1,4 +1,7 @@
-/** The service that `micro new helloworld` makes. Who it is, and where the cluster is, stand in its environment. */
+/**
+ * A port of the service that `micro new helloworld` generates. Its identity and the cluster's address come from the
+ * environment.
+ */
 import { createApp } from 'nitrostate/service'
 
 await createApp({ name: 'helloworld' })

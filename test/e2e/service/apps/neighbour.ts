@@ -1,4 +1,7 @@
-/** One of several apps that find each other by broadcasts on this machine. When it is asked, it tells whom it finds, and who answers it. */
+/**
+ * A test app that discovers its peers by UDP broadcast on this machine. On request it reports which instances it lists,
+ * and which answer its calls.
+ */
 import { createApp, mdns } from 'nitrostate/service'
 
 /** Process ids, in order. */
@@ -7,9 +10,9 @@ export interface Neighbours {
   readonly answered: readonly number[]
 }
 
-/** More than there are instances, so that each has its turn. */
+/** More calls than instances, so that each instance gets one. */
 const calls = 20
-/** By default the faster one may get them all. */
+/** The default balancer may send all calls to the fastest instance. */
 const options = { idempotent: true, balance: 'roundRobin' } as const
 
 const app = createApp({

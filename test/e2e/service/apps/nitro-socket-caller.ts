@@ -1,4 +1,4 @@
-/** Nitro's call to an address. */
+/** A port of Nitro's example that calls a service at the address of a Unix socket. */
 import { createApp } from 'nitrostate/service'
 
 const address = 'unix:run/hw.sock'

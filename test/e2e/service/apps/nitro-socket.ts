@@ -1,4 +1,4 @@
-/** Nitro's service on a socket. */
+/** A port of Nitro's example of a service that listens on a Unix socket. */
 import { createApp } from 'nitrostate/service'
 
 const app = createApp({ name: 'helloworld', listen: 'unix:run/hw.sock' })

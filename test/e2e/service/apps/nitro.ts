@@ -1,4 +1,4 @@
-/** Nitro's first program: a service and its caller in one process, with nothing beside it. */
+/** A port of Nitro's introductory example: a service and its caller in one process, without a cluster. */
 import { createApp } from 'nitrostate/service'
 
 const app = createApp().name('helloworld')

@@ -1,4 +1,4 @@
-/** A thousand services in one process. */
+/** A test app that registers a thousand services from one process. */
 import { createApp, service } from 'nitrostate/service'
 
 const app = createApp({ name: 'thousand', plugins: [{ name: 'tell', ready: () => console.log('ready') }] })

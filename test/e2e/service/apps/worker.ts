@@ -1,4 +1,4 @@
-/** One of several instances that are stopped, killed and started again. */
+/** A test service whose instances are stopped, killed and restarted under load. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createApp } from 'nitrostate/service'
 

@@ -1,4 +1,4 @@
-/** Follows its configuration, and prints each value with the time at which it has come. */
+/** A test app that watches its configuration, and prints each value with its time of arrival. */
 import { createApp, defaults, env, file, stored } from 'nitrostate/service'
 import { z } from 'zod'
 

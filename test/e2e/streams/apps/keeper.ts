@@ -1,6 +1,6 @@
 /**
- * A node on disk that gets 100 streams, each of as many events of 100 bytes as its argument says. Prints what they add to its memory
- * after full collections, in bytes.
+ * Measures the memory that streams cost a node on disk. It writes 100 streams of 100-byte events; the argument is the
+ * number of events in each. Prints the growth in bytes after full garbage collections.
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

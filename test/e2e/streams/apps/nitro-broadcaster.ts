@@ -1,4 +1,4 @@
-/** The half of Nitro's first program that calls and tells. */
+/** The calling and broadcasting half of our port of Nitro's introductory example. */
 import { createApp } from 'nitrostate/service'
 
 const app = createApp()

@@ -1,4 +1,4 @@
-/** The half of Nitro's first program that answers and listens. */
+/** The serving and subscribing half of our port of Nitro's introductory example. */
 import { createApp } from 'nitrostate/service'
 
 const app = createApp().name('helloworld')

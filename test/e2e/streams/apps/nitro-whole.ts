@@ -1,4 +1,4 @@
-/** Nitro's first program with all six verbs, in one process with nothing beside it. */
+/** A port of Nitro's introductory example with all six of its operations, in one process and without a cluster. */
 import { createApp } from 'nitrostate/service'
 
 const app = createApp().name('helloworld')

@@ -1,4 +1,7 @@
-/** Takes notices, by the queue that its argument names if it has one, and prints their numbers when it ends. */
+/**
+ * A test app that subscribes to broadcasts, in the queue that its optional argument names. It prints the received
+ * numbers when it exits.
+ */
 import { createApp } from 'nitrostate/service'
 
 const taken: number[] = []

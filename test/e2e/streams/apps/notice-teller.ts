@@ -1,4 +1,7 @@
-/** Broadcasts as many numbers as its argument says, ten at a time, and prints what became of them. */
+/**
+ * A test app that broadcasts numbers, ten at a time, and prints how many were delivered and failed. The argument is the
+ * count.
+ */
 import { createApp } from 'nitrostate/service'
 
 const count = Number(process.argv[2])

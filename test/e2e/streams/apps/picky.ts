@@ -1,4 +1,7 @@
-/** Prints each event that it begins. One makes its handler throw, and one ends its process. */
+/**
+ * A stream consumer for the test of dead letters. It prints each event that it begins. One event makes its handler
+ * throw, and one ends its process.
+ */
 import { writeSync } from 'node:fs'
 import { createApp } from 'nitrostate/service'
 

@@ -1,6 +1,7 @@
 /**
- * A member of two groups. `sums` keeps a sum for each key with `context.txn()`; `plain` has no transactions, and writes into the file of
- * its first argument when it has begun and ended each event. The second argument is its time to live.
+ * A test consumer in two consumer groups. `sums` keeps a sum for each key with `context.txn()`. `plain` uses no
+ * transactions, and logs the start and end of each event to the file in the first argument. The second argument is the
+ * TTL in milliseconds.
  */
 import { openSync, writeSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
