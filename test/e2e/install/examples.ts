@@ -6,7 +6,7 @@ import { expect, freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Project } from './project.ts'
 
-/** The first release that runs TypeScript and knows `await using`. */
+/** The first Node version that runs TypeScript and supports `await using`. */
 const modernNode = 24
 
 /** The section of each program, a part of its output, and whether it is also plain JavaScript for every Node. */
