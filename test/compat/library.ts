@@ -29,24 +29,24 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
   ],
   '0.2.0': [
     {
-      file: 'src/platform/service/api.d.ts',
+      file: 'src/service/api.d.ts',
       find: /readonly drainMs\?:.*\n/,
       reported: 'createApp() options.drainMs: is gone',
     },
     // An option of an anonymous type.
-    { file: 'src/platform/service/api.d.ts', find: /readonly once\?:.*\n/, reported: 'run() options.once: is gone' },
+    { file: 'src/service/api.d.ts', find: /readonly once\?:.*\n/, reported: 'run() options.once: is gone' },
     // An option of a type that is derived from another.
     {
-      file: 'src/platform/service/api.d.ts',
+      file: 'src/service/api.d.ts',
       find: / \| 'detached'/,
       reported: 'broadcast() options.detached: is gone',
     },
     {
-      file: 'src/platform/service/api.d.ts',
+      file: 'src/service/api.d.ts',
       find: /(?<=settings\()name\?: string/,
       reported: 'settings(): takes no name',
     },
-    { file: 'src/platform/service/api.d.ts', find: /describe\(service: .*\n/, reported: 'App.describe: is gone' },
+    { file: 'src/service/api.d.ts', find: /describe\(service: .*\n/, reported: 'App.describe: is gone' },
     { file: 'src/web.js', find: /export \{ connect \}.*\n/, reported: '. (browser) connect: is gone' },
     {
       file: 'src/draws/index.js',

@@ -4,11 +4,15 @@ import { EpochInstance } from '../../src/replica/simplex/course.ts'
 import type { EpochInstanceOptions } from '../../src/replica/simplex/course.ts'
 
 test('a member that starts again with a state from before it was let in asks for what is between', () => {
-  const jump: { landedAt?: number } = {}
-  const course = new EpochInstance({ committer: { index: 54 }, jump, sizes: {} } as unknown as EpochInstanceOptions)
+  const stateTransfer: { installedAt?: number } = {}
+  const course = new EpochInstance({
+    committer: { index: 54 },
+    stateTransfer,
+    sizes: {},
+  } as unknown as EpochInstanceOptions)
   const base = { epoch: 2, view: 150, hash: 'h', nextIndex: 295, logTime: 0, wallTime: 0, certificate: undefined }
   course.resume(base, [])
-  expect(jump.landedAt).toBe(54)
+  expect(stateTransfer.installedAt).toBe(54)
   expect(course.core).toBeUndefined()
 })
 
@@ -16,11 +20,11 @@ test('such a member still knows where it has voted', () => {
   const base = { epoch: 2, view: 150, hash: 'h', nextIndex: 295, logTime: 0, wallTime: 0, certificate: undefined }
   const course = new EpochInstance({
     committer: { index: 54, clear: () => undefined },
-    jump: { baseOf: () => base },
+    stateTransfer: { baseOf: () => base },
     hasVotes: () => false,
-    batches: { missed: () => undefined },
+    batches: { setUnknownUpTo: () => undefined },
     sizes: {},
-    electorate: { epochs: { clusterId: new Uint8Array(32) } },
+    voterSet: { epochs: { clusterId: new Uint8Array(32) } },
     nowMs: () => 0,
   } as unknown as EpochInstanceOptions)
   const reserve: Note = { type: 'reserve', view: 154 }
@@ -34,15 +38,15 @@ test('who goes on behind a state asks for what did not fit into the first answer
   const base = { epoch: 0, view: 20, hash: 'h', nextIndex: 55, logTime: 0, wallTime: 0, certificate: undefined }
   const course = new EpochInstance({
     committer: { clear: () => undefined },
-    jump: { baseOf: () => base },
+    stateTransfer: { baseOf: () => base },
     hasVotes: () => false,
     nowMs: () => 0,
-    batches: { missed: () => undefined },
+    batches: { setUnknownUpTo: () => undefined },
     sizes: {},
-    electorate: { epochs: { clusterId: new Uint8Array(32) } },
+    voterSet: { epochs: { clusterId: new Uint8Array(32) } },
   } as unknown as EpochInstanceOptions)
   const told: unknown[] = []
-  const core = { step: () => told.push('step'), greet: (to: number) => told.push(to) } as unknown as Simplex
+  const core = { step: () => told.push('step'), sendFinalization: (to: number) => told.push(to) } as unknown as Simplex
   vi.spyOn(course, 'begin').mockImplementation(() => (course.core = core))
   course.resumeAfterTransfer(2, { type: 'chain', blocks: [], certificate: undefined })
   expect(told).toEqual(['step', 0])

@@ -54,7 +54,7 @@ test('a member that finds the end of an epoch while a peer proves it writes both
     founders,
     verify,
     ports,
-    peers: { heard: () => undefined },
+    peers: { adoptTable: () => undefined },
     events: { configured: () => undefined, failed },
   } as unknown as VoterSetOptions)
   await electorate.open()

@@ -31,8 +31,8 @@ function member() {
   batches.setUnknownUpTo(50)
   batches.add(ordered)
   batches.add(fresh)
-  const electorate = { others: [2, 3, 4], epochs: { hashOf, clusterId } }
-  const past = new Backfill({ batches, electorate, post: { past: (to: number) => asked.push(to) } } as never)
+  const voterSet = { others: [2, 3, 4], epochs: { hashOf, clusterId } }
+  const past = new Backfill({ batches, voterSet, outbox: { past: (to: number) => asked.push(to) } } as never)
   const tick = (isBusy = true) => past.tick({ view: 51, isBusy, chain: { delivered: { hash: '50' } } } as never)
   const judged = () => [ordered, fresh].map(({ id }) => batches.judge(blockOf(51, '50', id), new Set()))
   return { asked, batches, judged, past, tick }

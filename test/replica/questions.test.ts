@@ -8,9 +8,9 @@ test('who has just taken a state tells nobody else what comes behind one, as it 
   const told: unknown[] = []
   const options = {
     clock: { monotonicMs: () => 0 },
-    batches: { blindUntil: 50 },
+    batches: { historyMissingUntil: 50 },
     finalLog: { historyFrom: () => undefined, firstBlock: 27 },
-    post: { gone: (to: number, index: number) => told.push([to, index]) },
+    outbox: { gone: (to: number, index: number) => told.push([to, index]) },
   } as unknown as BlockSyncOptions
   const questions = new BlockSync(options)
   const coreAt = (view: number): Simplex => ({ view, chain: { get: () => undefined } }) as unknown as Simplex
@@ -35,7 +35,7 @@ test.each<[string, (questions: BlockSync, from: number) => void]>([
     clock: { monotonicMs: () => nowMs },
     batches: { get: () => ({ bytes: new Uint8Array(512) }) },
     finalLog: { historyFrom: () => ({ blocks, tail: [], batches: [] }), blocksBefore: () => blocks },
-    post: { add: answer, batch: answer, behind: answer },
+    outbox: { add: answer, batch: answer, sendOnBulk: answer },
   } as unknown as BlockSyncOptions)
   for (const from of [3, 3, 3, 3, 4]) ask(questions, from)
   expect(answered.splice(0)).toEqual([3, 3, 4])

@@ -32,7 +32,7 @@ export class End {
   readonly unable: unknown[] = []
   readonly flusher: {
     durable: { index: number }
-    whole: boolean
+    isIntact: boolean
     flushAll(): Promise<boolean>
     snapshot(): Promise<unknown>
   }
@@ -92,8 +92,8 @@ export class End {
     const position = { index, term, revision, configuration: founded(3) }
     this.flusher = {
       durable: position,
-      whole: true,
-      flushAll: () => Promise.resolve(this.flusher.whole),
+      isIntact: true,
+      flushAll: () => Promise.resolve(this.flusher.isIntact),
       snapshot: () => Promise.resolve({ position, view: state.snapshot() }),
     }
     this.snapshots = this.begin(seed)

@@ -179,11 +179,11 @@ describe('a repair', () => {
 
   test('a node that lost its own state gives none away', async () => {
     const [from, to] = await two()
-    from.flusher.whole = false
+    from.flusher.isIntact = false
     from.snapshots.control(2, encodeControl({ type: 'request', minIndex: 1 }))
     await exchange([from, to])
     expect(from.out).toEqual([])
-    from.flusher.whole = true
+    from.flusher.isIntact = true
     from.snapshots.control(2, encodeControl({ type: 'request', minIndex: 1 }))
     await settled()
     expect(from.out.length).toBeGreaterThan(0)

@@ -72,7 +72,7 @@ test('the cursors of a room are gone through once for a message, however many it
     async () => onlooker as never,
     () => undefined,
   )
-  await cursors['onlooker']
+  await cursors['observer']
   const passes = vi.spyOn(cursors['shown'], 'values')
   await cursors.show({}, [cursor, cursor, cursor], true)
   expect(passes).toHaveBeenCalledTimes(1)

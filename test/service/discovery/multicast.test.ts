@@ -114,6 +114,6 @@ describe('options of mdns', () => {
   })
 
   test('name an interface or a broadcast address, not both', () => {
-    expect(() => mdns({ interface: '127.0.0.1', broadcast })).toThrow(/^interface is "127.0.0.1"; it must be absent/)
+    expect(() => mdns({ interface: '127.0.0.1', broadcast })).toThrow(/^interface is "127.0.0.1"; it must be omitted/)
   })
 })

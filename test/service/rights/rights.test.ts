@@ -188,7 +188,7 @@ describe('an answer', () => {
   })
 
   test('takes a bounded place in memory, and none for invented logins', async () => {
-    const kept = (): number => (rights as unknown as { questions: Map<string, unknown> }).questions.size
+    const kept = (): number => (rights as unknown as { decisions: Map<string, unknown> }).decisions.size
     for (let one = 0; one < 30; one++) await ask(login('forged'), `e${one}`)
     expect(kept()).toBe(0)
     for (let one = 0; one < 30; one++) await ask(by(`user${one}`))
