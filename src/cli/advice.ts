@@ -1,14 +1,17 @@
-/** For each error code, the command that helps. It stands here and not beside the codes, because browsers load those. */
+/**
+ * The hint that the CLI prints for each error code: usually a command that helps. The hints are kept apart from the
+ * error codes so that browser bundles do not include them.
+ */
 import type { ErrorCode } from '../../base/index.ts'
 
-/** `COMMAND` stands for the words of the command that has failed. */
+/** `COMMAND` is replaced with the name of the command that failed. */
 export const seeHelp = 'see "nitrostate COMMAND --help"'
-/** The advice if no node can be reached. */
+/** The hint when no node can be reached. */
 export const nobodyThere = 'is the cluster running at --endpoints? "nitrostate dev" starts one on this machine'
-/** The same, if the addresses are those of an identity file. */
+/** The hint when no node can be reached at the addresses in an identity file. */
 export const hasMoved =
   'these addresses are those of your identity, see "nitrostate env list"; if the cluster has moved, give --endpoints once'
-/** The same, if the address is that of the member whose directory is `--data-dir`. */
+/** The hint when the member that owns `--data-dir` cannot be reached. */
 export const ownNodeAway =
   'the node of --data-dir does not answer: start its server, or ask another member with --endpoints'
 export const restoredBackup =
@@ -30,7 +33,10 @@ const anotherIdentity =
 const replace = 'give its place to a member with an empty directory: "nitrostate member replace NAME"'
 const mayHaveHappened = 'the write may or may not have happened: find out with "nitrostate get KEY"'
 
-/** A command that knows more gives its error other advice, and so does a message that names a command. */
+/**
+ * The default hints. They are not used if a command attaches its own hint to the error, or if the error message already
+ * names a command.
+ */
 export const advice: Readonly<Record<ErrorCode, string>> = {
   InvalidArgument: seeHelp,
   KeyTooLarge: seeHelp,
@@ -144,7 +150,10 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   Internal: 'this is a defect: report it with the log of the node and "nitrostate --version"',
 }
 
-/** For `NotFound`: what lists the things that a command looks for, by the command's first words. The longest match counts. */
+/**
+ * Hints for `NotFound`: maps the first words of the failed command to the command that lists the existing items. The
+ * longest match wins.
+ */
 export const lists: Readonly<Record<string, string>> = {
   get: 'range --keys-only',
   history: 'range --keys-only',

@@ -1,4 +1,4 @@
-/** The command line as an app: for commands that call services, or use their settings and streams. */
+/** Creates a short-lived app for the CLI commands that call services or use their settings and streams. */
 import type { Command } from 'commander'
 import { silentLogger } from '../../base/index.ts'
 import type { Client } from '../client/index.ts'
@@ -7,20 +7,20 @@ import type { CliContext } from './context.ts'
 import { namespaceOf } from './namespace.ts'
 import { withClient, type SharedOptions } from './shared.ts'
 
-/** An app in the command's namespace, and what it stands on. */
+/** An app in the command's namespace, together with its client and the command's shared options. */
 export interface Guest extends SharedOptions {
   readonly app: App
   readonly client: Client
   readonly namespace: string
 }
 
-/** Connects, runs `run`, and closes app and connection in any case. */
+/** Connects and calls `run`. Closes the app and the connection afterwards, even on failure. */
 export async function withApp<T>(context: CliContext, command: Command, run: (guest: Guest) => Promise<T>): Promise<T> {
   const { createApp } = await import('../platform/service/index.ts')
   return withClient(context, command, async (client, shared) => {
     const namespace = namespaceOf(context, command)
     const { clock, scheduler, random } = context
-    // Variables of apps in this shell are meant for other programs.
+    // The environment is empty because any app variables in this shell are meant for other programs.
     const host = { environment: {}, logger: silentLogger, readFile: async () => undefined, onEnd: () => () => {} }
     const ports = { clock, scheduler, random, host }
     const app = createApp({ cluster: client, namespace, timeoutMs: shared.timeoutMs, ports })
@@ -32,7 +32,7 @@ export async function withApp<T>(context: CliContext, command: Command, run: (gu
   })
 }
 
-/** Runs until its end or Ctrl-C, which is no error. */
+/** Calls `run` with a signal that Ctrl-C aborts. An interruption is not reported as an error. */
 export async function untilInterrupted(
   context: CliContext,
   run: (signal: AbortSignal) => Promise<void>,

@@ -1,4 +1,7 @@
-/** Parsers of argument text for commander. Text that they refuse is a usage error. */
+/**
+ * Parsers for the CLI's argument values, such as durations, sizes and addresses. Commander reports a rejected value as
+ * a usage error.
+ */
 import { type Argument, InvalidArgumentError, type Option } from 'commander'
 import { NitroError, timerMsMax } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
@@ -6,7 +9,7 @@ import { parseAddress } from '../../net/index.ts'
 import type { CliContext } from './context.ts'
 import { bytesOf, millisecondsOf } from './measures.ts'
 
-/** Reads `500`, `500ms`, `10s`, `1.5m`, `1h` or `7d`. Gives at least one millisecond. */
+/** Parses `500`, `500ms`, `10s`, `1.5m`, `1h` or `7d` into milliseconds, at least one. */
 export function duration(value: string): number {
   // Nobody wants to wait for only 30 ms, so a small number without a unit probably means seconds, and is refused.
   return time(value, { bareMin: 100, max: timerMsMax })
@@ -25,9 +28,9 @@ export function timeWithUnit(value: string): number {
 }
 
 interface TimeLimits {
-  /** The least number that is accepted without a unit, as milliseconds. */
+  /** The smallest number that is accepted without a unit, as milliseconds. */
   readonly bareMin: number
-  /** The least time that the store keeps unchanged. The error message suggests no shorter time. */
+  /** The shortest time that the store does not round up. The error message suggests no shorter time. */
   readonly least?: number
   readonly max: number
 }
@@ -46,14 +49,14 @@ function time(value: string, { bareMin, least = 1, max }: TimeLimits): number {
   return ms
 }
 
-/** Reads how long something is kept. The unit must be given. */
+/** Parses a retention period into milliseconds. The unit is required. */
 export function age(value: string): number {
   const ms = millisecondsOf(value)
   if (ms >= 1 && Number.isSafeInteger(ms)) return ms
   throw new InvalidArgumentError('Expected a time such as 30m, 12h or 7d.')
 }
 
-/** Reads a size in bytes. The unit must be given: a small number without one was meant as more. */
+/** Parses a size into bytes. Sizes below 1 KiB are rejected, because the user probably forgot the unit. */
 export function size(value: string): number {
   const bytes = bytesOf(value)
   if (bytes >= 1024) return bytes
@@ -93,7 +96,7 @@ export function endpointList(value: string): readonly string[] {
   return list
 }
 
-/** One `host:port`. */
+/** Validates one `host:port`. */
 export function endpoint(value: string): string {
   const match = /^(?:\[[0-9a-fA-F:.]+\]|[^\s:/[\]]+):(\d{1,5})$/.exec(value)
   if (match === null || Number(match[1]) > 65_535 || Number(match[1]) === 0) {
@@ -104,7 +107,7 @@ export function endpoint(value: string): string {
   return value
 }
 
-/** Port 0 is any free one. */
+/** Validates an address to listen on. Port 0 means any free port. */
 export function listenAddress(value: string): string {
   try {
     parseAddress(value)
@@ -114,7 +117,7 @@ export function listenAddress(value: string): string {
   }
 }
 
-/** Splits `a,b`, and adds to what the same flag has given before. */
+/** Splits `a,b` and appends the items to those from earlier uses of the same flag. */
 export function wordList(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, ...value.split(',').map((one) => one.trim())]
 }
@@ -122,7 +125,7 @@ export function wordList(value: string, before: readonly string[] = []): readonl
 /** The addresses of a local cluster with three nodes. */
 export const defaultEndpoints: readonly string[] = ['127.0.0.1:7401', '127.0.0.1:7402', '127.0.0.1:7403']
 
-/** Those of NITROSTATE_ENDPOINTS. Throws `InvalidArgument`. */
+/** Returns the endpoints in NITROSTATE_ENDPOINTS, if it is set. Throws `InvalidArgument`. */
 export function environmentEndpoints(context: CliContext): readonly string[] | undefined {
   const value = context.environment['NITROSTATE_ENDPOINTS']
   if (value === undefined || value.trim() === '') return undefined

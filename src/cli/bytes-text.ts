@@ -1,4 +1,7 @@
-/** Shows keys and values on the screen and in JSON: as text where they are text, and never with control characters for the terminal. */
+/**
+ * Formats keys and values for the CLI's tables and JSON output. Valid UTF-8 is shown as text, and control characters
+ * never reach the terminal.
+ */
 import { escapeText, hex, strictText } from '../../base/index.ts'
 
 export { escapeText }
@@ -19,8 +22,8 @@ export function displayBytes(bytes: Uint8Array): string {
 }
 
 /**
- * A JSON member for bytes: `{"key": "text"}`, or `{"key64": "base64"}` if the bytes are not text. The name tells the form,
- * so that a reader never has to guess.
+ * A JSON member for bytes: `{"key": "text"}`, or `{"key64": "base64"}` if the bytes are not text. The name identifies
+ * the encoding, so that a reader never has to guess.
  */
 export function bytesMember(name: string, bytes: Uint8Array): Record<string, string> {
   const text = textOf(bytes)

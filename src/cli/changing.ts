@@ -1,8 +1,11 @@
-/** The commands for keys and clusters that change something, and so name their environment. Those for services do it by themselves. */
+/**
+ * Lists the CLI commands that modify keys or the cluster, and therefore print which environment they act on. Service
+ * commands print that themselves.
+ */
 import type { Command } from 'commander'
 import { wordsOf } from './help.ts'
 
-/** By their first words, the second ones that do; empty for all. */
+/** Maps a command to its mutating subcommands. An empty list means that the command always mutates. */
 const changing: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     ['put', 'del', 'txn', 'compact', 'import', 'lock', 'elect', 'invite', 'transfer', 'bench', 'draw'].map((name) => [

@@ -1,4 +1,7 @@
-/** For commands that run another command: the command line after `--`, and how the child process is run. */
+/**
+ * Supports CLI commands that run a child process, such as `lock` and `watch`: the options of the child, and splitting
+ * off its command line after `--`.
+ */
 import type { Command } from 'commander'
 
 /** How a child process is started. */

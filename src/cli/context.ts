@@ -1,4 +1,7 @@
-/** Everything outside that a command uses: streams, environment, time and connections. Tests provide their own. */
+/**
+ * `CliContext`, through which CLI commands reach the outside world: standard streams, environment, time and
+ * connections. Tests provide a fake one.
+ */
 import { decodeInput } from '../../base/index.ts'
 import type { Clock, Random, Scheduler } from '../../base/index.ts'
 import type { Transport } from '../../net/index.ts'
@@ -19,7 +22,10 @@ export interface OutputStream {
 export interface InputStream {
   readonly isTerminal: boolean
   chunks(): AsyncIterable<Uint8Array>
-  /** For a terminal: gives each key as it is pressed, even Ctrl-C. Typed keys are not shown from the call until the iteration ends. */
+  /**
+   * For a terminal: yields each key as it is pressed, including Ctrl-C. Echo is off from the call until the iteration
+   * ends.
+   */
   keys(): AsyncIterable<Uint8Array>
 }
 
@@ -37,22 +43,22 @@ export interface CliContext {
   readonly random: Random
   /** Path of the executable script, for commands that start servers. */
   readonly mainPath: string
-  /** The command that a person types to run this program. It is used in advice about next steps. */
+  /** How the user invokes this program, such as `npx nitrostate`. Used in hints and suggested commands. */
   readonly invocation: string
   /** The directory in which `invocation` works; undefined if it works everywhere. */
   readonly invokedFrom: string | undefined
   connect(options: ConnectOptions): Promise<Client>
-  /** For the links of a mesh, in place of sockets. */
+  /** Replaces real sockets for the links of a mesh. */
   readonly transport?: Transport
   /** The reason why a command can't be run; undefined if nothing seems to prevent it. */
   obstacleOf(command: string): Obstacle | undefined
   /** Runs another program to its end and resolves with its exit code. */
   runChild(run: ChildRun): Promise<number>
-  /** Calls `listener` on Ctrl-C or a request to end; returns a function that stops listening. */
+  /** Calls `listener` on Ctrl-C or a termination signal. Returns a function that removes the listener. */
   onInterrupt(listener: (signal: string) => void): () => void
 }
 
-/** Writes a note for people to standard error. */
+/** Writes a message for the user to standard error. */
 export async function note(context: CliContext, line: string): Promise<void> {
   await context.stderr.write(`${line}\n`)
 }

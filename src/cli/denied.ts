@@ -1,4 +1,4 @@
-/** Finds the command with which root can allow a refused request. */
+/** Builds the CLI's hint for `PermissionDenied`: the commands with which root can grant the missing permission. */
 import { latin1 } from '../../base/index.ts'
 import type { ErrorDetails } from '../../base/index.ts'
 import { isProductKey } from '../../execution/index.ts'
@@ -8,7 +8,10 @@ import { textOf } from './bytes-text.ts'
 /** Commands that read all keys with a given prefix. */
 const byPrefix: ReadonlySet<string | undefined> = new Set(['range', 'export', 'list'])
 
-/** The advice for a `PermissionDenied` about a key. It names the key only if the user typed it, so it reveals no other keys. */
+/**
+ * Returns the hint for a denied access to a key. It names the key only if the user typed it, so it reveals no other
+ * keys.
+ */
 export function permissionHint(args: readonly string[], { user, access, key }: ErrorDetails): string | undefined {
   if (typeof user !== 'string' || typeof access !== 'string') return undefined
   const namespace = key instanceof Uint8Array ? namespaceOf(latin1(key)) : undefined

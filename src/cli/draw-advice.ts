@@ -1,28 +1,28 @@
-/** What the command line says when a draw, or a dealing of its key, has failed. */
+/** The CLI's messages and hints for a failed draw (random beacon), or a failed generation of its shared key. */
 import type { NitroError } from '../../base/index.ts'
 
 const missingPackage = 'the package @noble/curves is not installed'
 const unfitPackage = 'the package @noble/curves is not 2.'
-/** The members are other processes, so nothing here knows how they were installed. */
+/** Covers both local and global installs, because the CLI cannot know how the members were installed. */
 const install =
   'on these members, run "npm install @noble/curves@2" in the project where you type npx, ' +
   'or "npm install -g @noble/curves@2" after a global install; no restart is needed'
 
 const keepOlder = '. If your own code needs 1.x, give that another name: "npm install curves1@npm:@noble/curves@1"'
 
-/** What to install for a member that gives this reason as `unable`. The log stores these reasons, so their wording is fixed. */
+/** Returns the install hint for a member's `unable` reason. The log stores these reasons, so their wording is fixed. */
 export function installHint(unable: string): string | undefined {
   if (unable.startsWith(unfitPackage)) return install + keepOlder
   return unable === missingPackage ? install : undefined
 }
 
-/** What to install, if an error lists members' reasons for which they cannot compute draws. */
+/** Returns the install hint if the error reports members that lack the package for computing draws. */
 export function packageHint({ details: { unable } }: NitroError): string | undefined {
   if (!Array.isArray(unable)) return undefined
   return unable.map((reason) => installHint(String(reason))).find((hint) => hint !== undefined)
 }
 
-/** The hint for an error of the command `draw`, where that of its code would mislead. */
+/** Returns a hint for an error of `nitrostate draw` where the default hint of its code would mislead. */
 export function drawHint({ code, details }: NitroError, [first]: readonly string[]): string | undefined {
   if (first !== 'draw') return undefined
   if (code === 'LimitExceeded')
@@ -33,7 +33,7 @@ export function drawHint({ code, details }: NitroError, [first]: readonly string
     : undefined
 }
 
-/** The message for a cluster that takes no more names. */
+/** The message for a cluster that has reached its limit of drawn names. */
 export function drawMessage({ code, details }: NitroError): string | undefined {
   if (code !== 'LimitExceeded' || details['name'] !== 'drawNames') return undefined
   return `this cluster has drawn for ${Number(details['limit']).toLocaleString('en')} names, and takes no more`

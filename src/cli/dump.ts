@@ -18,7 +18,10 @@ export interface DumpRecord {
   readonly value: Uint8Array
 }
 
-/** The members that are accepted. The second row has members that `range -o json` adds; they are ignored, as every write sets them anew. */
+/**
+ * The accepted JSON members. The last four come from `range -o json` and are ignored, because every write assigns them
+ * again.
+ */
 const known: ReadonlySet<string> = new Set([
   'key',
   'key64',
@@ -32,7 +35,10 @@ const known: ReadonlySet<string> = new Set([
 
 const sample = '{"key":"config/mode","value":"blue"}'
 
-/** Reads one record, which begins in this line. Throws `InvalidArgument`, which names the line, and the key if there is one. */
+/**
+ * Parses the record that begins at line number `line`. Throws `InvalidArgument`, which names the line, and the key if
+ * there is one.
+ */
 export function parseDump(text: string, line: number): DumpRecord {
   let record: unknown
   try {
@@ -57,7 +63,7 @@ export function parseDump(text: string, line: number): DumpRecord {
   return { key, value: bytesOf(members, 'value', where) }
 }
 
-/** The name of a record in messages. */
+/** Describes the location of a record for error messages. */
 export function placeOf(line: number, key: Uint8Array): string {
   return `line ${line}, key "${truncate(displayBytes(key), 60)}"`
 }

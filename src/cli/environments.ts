@@ -1,14 +1,17 @@
-/** Environments: names for an identity file and a namespace. They are kept in one file beside the identity of `local`. */
+/**
+ * Stores the CLI's environments, each a name for an identity file and a namespace. They are kept in
+ * `environments.json`, next to the default identity file.
+ */
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { NitroError, messageOf } from '../../base/index.ts'
 import { identityPath, writeOwn } from '../identity/index.ts'
 import type { CliContext } from './context.ts'
 
-/** The environment that is always there. Its identity, if it has one, is the file that `login` makes by default. */
+/** The built-in environment. Its identity, if it has one, is the file that `login` writes by default. */
 export const localName = 'local'
 
-/** An environment that somebody has added. */
+/** An environment that the user has added. */
 export interface Environment {
   readonly name: string
   /** An absolute path. The file is missing until somebody logs in. */
@@ -16,7 +19,7 @@ export interface Environment {
   readonly namespace?: string | undefined
 }
 
-/** What the file holds. */
+/** The content of `environments.json`: the name of the selected environment, and the added ones. */
 export interface Environments {
   readonly use: string
   readonly added: readonly Environment[]
@@ -24,7 +27,7 @@ export interface Environments {
 
 type Variables = Pick<CliContext, 'environment'>
 
-/** Throws `InvalidArgument` where nobody has a home. */
+/** Returns the path of `environments.json`. Throws `InvalidArgument` if there is no home directory. */
 export function environmentsPath({ environment }: Variables): string {
   const identity = identityPath(environment)
   if (identity !== undefined) return resolve(dirname(identity), 'environments.json')

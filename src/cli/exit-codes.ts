@@ -1,4 +1,4 @@
-/** The exit codes of commands. */
+/** The CLI's exit codes, and the mapping from error codes to them. */
 import { isNitroError, type ErrorCode } from '../../base/index.ts'
 
 /** Exit codes of every command. */

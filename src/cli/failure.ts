@@ -1,4 +1,7 @@
-/** The one form of a failure: `error: CODE: what happened`, and below it `hint: what to do next`, which names a command. */
+/**
+ * Formats the CLI's errors. Each has a line `error: CODE: what happened`, followed by `hint: what to do next`, which
+ * names a command.
+ */
 import { isNitroError, messageOf, type NitroError } from '../../base/index.ts'
 import { documentKinds } from '../../execution/index.ts'
 import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
@@ -11,38 +14,41 @@ import { shortMessage } from './unreachable.ts'
 
 const ownHints = new WeakMap<Error, string>()
 
-/** Gives an error another hint than that of its code, for a command that knows more. */
+/** Attaches a hint to an error, which overrides the default hint of its code. */
 export function withHint<T extends Error>(error: T, hint: string): T {
   ownHints.set(error, hint)
   return error
 }
 
-/** The line with advice. Command lines in it begin with `"nitrostate `, and are shown as the person types them. */
+/**
+ * Formats the hint line. Commands in the hint begin with `"nitrostate `, which is replaced with the user's actual
+ * invocation.
+ */
 export function hintLine(hint: string, invocation: string): string {
   return `hint: ${asTyped(hint, invocation)}\n`
 }
 
-/** Gives the commands about services in a hint the namespace that was typed. */
+/** Adds the user's `--namespace` to the service commands in a hint. */
 export function inNamespace(hint: string, namespace: string | undefined): string {
   const aboutServices = /"nitrostate (?=(?:services|logs|call|service (?!host|namespace|runner))(?![^"]*--namespace))/g
   return namespace === undefined ? hint : hint.replaceAll(aboutServices, `"nitrostate --namespace ${namespace} `)
 }
 
-/** For a command that words its failure itself: tells it, and gives what ends the command. */
+/** Prints a custom error message and hint. Returns the error to throw, which ends the command. */
 export async function failed(context: CliContext, exitCode: number, message: string, hint: string): Promise<ExitWith> {
   await note(context, `error: ${escapeText(message)}\n${hintLine(escapeText(hint), context.invocation).trimEnd()}`)
   return new ExitWith(exitCode)
 }
 
-/** What is known of the command line that has failed. */
+/** Describes the command line that failed. */
 export interface Occasion {
   /** The words of its command, such as `member add`. */
   readonly words?: readonly string[]
-  /** Advice that follows from what was typed. It comes before that of the error's code. */
+  /** A hint derived from the command line. It takes precedence over the default hint of the error's code. */
   readonly hint?: string | undefined
-  /** What was typed as `--namespace`. */
+  /** The value of `--namespace`, if given. */
   readonly namespace?: string | undefined
-  /** The whole command line. Messages repeat its words, which must not pass for advice. */
+  /** The whole command line. Messages may quote its words, which must not be mistaken for a suggested command. */
   readonly args?: readonly string[]
 }
 
@@ -63,37 +69,46 @@ export function errorText(
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
   const lines = error.code === 'BuildFailed' || error.code === 'ReleaseFailed' ? lastLines(error.details['lines']) : ''
   const head = `error: ${error.code}: ${isQuoting ? message : asTyped(message, invocation)}${happened}\n${lines}`
-  // Advice in the middle of a message stays there, and gets no rival.
+  // A message that suggests a command in mid-sentence is left as it is, and gets no second hint.
   if (own === undefined && remedy === undefined && !isQuoting && namesCommand(message)) return head
   const next = own ?? remedy ?? hint ?? drawHint(error, words) ?? general(adviceOf(error, words))
   return head + hintLine(inNamespace(next, namespace), invocation)
 }
 
-/** Messages are for programs, too, so some end with their own advice. That part, from the last `;` or `:` before a command, is the hint. */
+/**
+ * Splits off the suggestion with which some messages end, since they are also written for API users. The part after the
+ * last `;` or `:` before a command becomes the hint.
+ */
 function withoutRemedy(message: string, error: NitroError): readonly [message: string, remedy?: string] {
   const ours = withoutNames(message)
   const at = ours.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
-  // With many endpoints, each has a reason of its own.
+  // A message about several endpoints lists a reason for each, and is not split.
   if (at < 0 || !namesCommand(message) || Array.isArray(error.details['endpoints'])) return [message]
   const semicolon = ours.lastIndexOf('; ', at)
   const cut = semicolon < 0 ? ours.lastIndexOf(': ', at) : semicolon
   return cut < 0 ? [message] : [message.slice(0, cut), message.slice(cut + 2)]
 }
 
-/** The built-in programs that come with a flag: what people call them, and what a member needs besides its release. */
+/**
+ * The built-in programs that are behind a flag (feature gate): their name for users, the flag's number, and any
+ * requirement on a member other than its release.
+ */
 const flagged: ReadonlyMap<string, readonly [what: string, flag: number, needs?: string]> = new Map([
   ['streams', ['streams', 5]],
   ['draws', ['draws', 6]],
   ['modules', ['deployed programs', 8, ' with WebAssembly and']],
 ])
 
-/** An older node answers with code and details only, and the usual words for this code are about programs of the user. */
+/**
+ * Returns the message for a built-in program whose flag is not active yet. An older node sends only the code and
+ * details, and the default message for `UnknownProgram` is about user programs.
+ */
 function withFlag({ code, details }: NitroError, words: readonly string[]): string | undefined {
-  // The first release answers with the name by which a built-in was called.
+  // The first release reports the name under which the built-in was called, including its prefix.
   const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
   const [what, flag, needs = ''] = flagged.get(program) ?? []
   if (code !== 'UnknownProgram' || what === undefined) return undefined
-  // Only a call can have asked for a program of the user, which may have such a name.
+  // A `call` command may refer to a user program that has the same name as a built-in.
   if (words.includes('call') && program === details['program']) return undefined
   return (
     `${what} are not in force yet: every member must run a release that has them,${needs} without --flags-up-to; ` +
@@ -108,7 +123,7 @@ function adviceOf({ code, details }: NitroError, words: readonly string[]): stri
   return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : advice[code]
 }
 
-/** The last lines that a program has written, set off from our own. */
+/** Formats the last output lines of a build or service, with a prefix that sets them apart from the CLI's own. */
 export function lastLines(lines: unknown): string {
   return Array.isArray(lines)
     ? lines.map((line) => `  | ${escapeText(String(line).replaceAll('\t', '  '))}\n`).join('')

@@ -1,7 +1,7 @@
 /**
- * Habits from etcdctl, Consul, redis-cli and the shell. If a command line of these programs is invalid here, the answer suggests the
- * equivalent command line. The suggestion is not run, because a guess must not write anything. People paste suggestions, so a
- * suggestion never deletes more than the typed command would.
+ * Translates command lines of etcdctl, Consul, redis-cli and the shell into `nitrostate` commands, which the CLI
+ * suggests after a usage error. A suggestion is never run, because a guess must not write anything. Users paste
+ * suggestions, so a suggestion never deletes more than the typed command would.
  */
 
 type Words = readonly string[]
@@ -47,7 +47,7 @@ const plain: Readonly<Record<string, Words>> = {
   ),
 }
 
-/** The equivalents of those typed flags that the suggested command has. */
+/** Translates the typed flags that are listed in `names`, and `--endpoints`. */
 function carried(flags: Typed['flags'], ...names: Words): Words {
   return [...names, 'endpoints'].flatMap((name) => {
     const value = flags.get(name)
@@ -107,7 +107,7 @@ const as =
   (...command: Words): Rule =>
   (words, flags) => [...command, ...words, ...carried(flags, 'cluster', 'once')]
 
-/** As {@link as}, but without the words after the command. */
+/** Like {@link alias}, but drops the words after the command. */
 const only =
   (...command: Words): Rule =>
   (_words, flags) => [...command, ...carried(flags, 'cluster')]
@@ -208,7 +208,7 @@ const rules: Readonly<Record<string, Rule>> = {
   publish: as('put'),
   monitor: only('watch'),
   ping: only('health'),
-  // what people try first
+  // Common first guesses
   ls: ([prefix]) => ['range', ...(prefix === undefined ? [] : [prefix])],
   list: ([prefix]) => ['range', ...(prefix === undefined ? [] : [prefix])],
   rm: del,
@@ -250,7 +250,10 @@ export function habitOf(args: Words): Words | undefined {
   return undefined
 }
 
-/** Parses a command line. Undefined if a flag is unknown to those programs: then the mistake is of another kind. */
+/**
+ * Parses a command line. Returns undefined if it has a flag that none of the other tools has, since the mistake is then
+ * of another kind.
+ */
 function takeApart(args: Words): Typed | undefined {
   const words: string[] = []
   const flags = new Map<string, string>()

@@ -1,6 +1,6 @@
 /**
- * The layout of help pages. The first page fits a screen. Commands are listed without their arguments, and the options that many commands
- * share come after a command's own options.
+ * Lays out the CLI's help pages. The top-level page fits on one screen. Commands are listed without their arguments,
+ * and shared options come after a command's own options.
  */
 import { type Command, Help } from 'commander'
 
@@ -33,7 +33,10 @@ Data goes to standard output, all messages go to standard error. Set NO_COLOR=1
 for output without colours.
 `
 
-/** Gives the help of a command this layout, and its standard entries the words of this program. `wantsAll` counts for the root. */
+/**
+ * Applies the layout to a command, and rewords commander's built-in help entries. `wantsAll` (`help --all`) affects
+ * only the root.
+ */
 export function layOutHelp(command: Command, wantsAll: boolean): void {
   command.helpOption('-h, --help', 'print this help')
   if (command.parent === null) {
@@ -74,7 +77,7 @@ function firstPage(root: Command, help: Help): string {
 const actionsOf = (command: Command): Command[] =>
   command.commands.length === 0 ? [command] : command.commands.flatMap(actionsOf)
 
-/** Lists the commands within groups in place of the groups. */
+/** The layout of `help --all`, which lists every subcommand instead of its group. */
 const wholePage: Partial<Help> = {
   formatHelp(root, help) {
     const width = Math.max(

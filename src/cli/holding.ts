@@ -1,4 +1,6 @@
-/** Holds a lock or a leadership while another command runs, or until Ctrl-C. */
+/**
+ * Implements `nitrostate lock` and `elect`: holds a lock or a leadership while a child command runs, or until Ctrl-C.
+ */
 import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Hold } from '../api/index.ts'
 import { note, type CliContext } from './context.ts'
@@ -23,7 +25,7 @@ export interface Holding {
  */
 export async function holdFor(context: CliContext, shared: SharedOptions, holding: Holding): Promise<void> {
   const interrupt = new AbortController()
-  /** Ends the command: after a loss, or after a signal to this process that the command did not get itself. */
+  /** Terminates the child if the lock is lost, or if this process gets a signal that the child did not get itself. */
   const end = new AbortController()
   const stopListening = context.onInterrupt((signal) => {
     interrupt.abort()

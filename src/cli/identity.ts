@@ -1,4 +1,7 @@
-/** The identity that commands use: the one that is named, or that of whoever is logged in on this machine. */
+/**
+ * Finds and loads the credentials of CLI commands: the identity file (from `--identity`, the environment or the default
+ * path), its stored token, and invites.
+ */
 import { readFile } from 'node:fs/promises'
 import { NitroError, decodeInput, messageOf, systemClock } from '../../base/index.ts'
 import { Identity } from '../client/index.ts'
@@ -18,13 +21,13 @@ import { environmentInUse, type Environment } from './environments.ts'
 /** The file that commands use. */
 interface IdentityPlace {
   readonly path: string
-  /** Somebody said so, and it must exist. */
+  /** The path was chosen explicitly, so a missing file is an error. */
   readonly isNamed: boolean
-  /** Undefined in `local`, and for a file that is named in place of an environment. */
+  /** Undefined in `local`, and if the file was given directly instead of through an environment. */
   readonly environment?: Environment
 }
 
-/** Undefined where nobody has a home. */
+/** Locates the identity file. Returns undefined if none is specified and there is no home directory. */
 export async function identityFileFor(
   context: Pick<CliContext, 'environment'>,
   given: string | undefined,
@@ -37,7 +40,7 @@ export async function identityFileFor(
   return path === undefined ? undefined : { path, isNamed: false }
 }
 
-/** The token that is kept beside the identity; undefined without one. Throws `InvalidAuthToken` if its time is up. */
+/** Returns the token stored next to the identity file, if any. Throws `InvalidAuthToken` if it has expired. */
 export async function keptToken(context: CliContext, given: string | undefined): Promise<string | undefined> {
   const file = await identityFileFor(context, given)
   const token = file && (await readTokenFile(file.path))
@@ -60,7 +63,7 @@ export async function identityOf(context: CliContext, given: string | undefined)
   return new Identity(content, { certificates: nodeCertificates, wallMs: () => systemClock.wallMs(), save })
 }
 
-/** An invite as it is given: the text itself, `@FILE`, or `-` for standard input. */
+/** Reads an invite argument: the text itself, `@FILE`, or `-` for standard input. */
 export async function inviteText(context: CliContext, given: string): Promise<string> {
   if (given === '-') return readText(context.stdin)
   if (!given.startsWith('@')) return given

@@ -1,15 +1,18 @@
-/** Prints values that are no records: answers of services, and settings. */
+/** Prints arbitrary JSON values, such as service responses and settings, in the CLI's output formats. */
 import type { CliContext } from './context.ts'
 import { writeText, type OutputFormat } from './output.ts'
 
 const lineMax = 80
 
-/** JSON; for people on one line if it is short. The form `value` prints a text without quotes, also if it is the only member. */
+/**
+ * Prints one value as JSON. The format `table` puts a short value on one line. The format `value` prints a string
+ * without quotes, also if it is the only member of an object.
+ */
 export function printJson(context: CliContext, format: OutputFormat, value: unknown): Promise<void> {
   return writeText(context, `${textOf(format, value)}\n`)
 }
 
-/** Prints values as they come: one on each line, or with the form `json` as one list. */
+/** Prints values as they arrive: one per line, or as one array in the format `json`. */
 export async function printEach(
   context: CliContext,
   format: OutputFormat,

@@ -1,6 +1,7 @@
 /**
- * Reads JSON values in the forms that programs write: one value on each line, consecutive values over several lines, or the elements of
- * one array. Each value is given as soon as it is complete, so a file may be larger than the memory.
+ * Splits a stream of JSON text into values, for `nitrostate import` and `call`. It accepts one value per line,
+ * consecutive multi-line values, or the elements of one array. Each value is yielded as soon as it is complete, so a
+ * file may be larger than memory.
  */
 
 /** The text of one value, and the line in which it begins. */
@@ -15,7 +16,7 @@ const code = { newline: 10, quote: 34, comma: 44, colon: 58, backslash: 92, open
 export async function* jsonTexts(chunks: AsyncIterable<string>): AsyncGenerator<JsonText> {
   const cutter = new Cutter()
   for await (const chunk of chunks) {
-    // A loop, because `yield*` would cost several turns for each value.
+    // A loop, because `yield*` would cost several microtasks for each value.
     for (const value of cutter.push(chunk)) yield value
   }
   yield* cutter.push('\n')
@@ -100,7 +101,7 @@ class Cutter {
     if (this.begun > 0) this.parts.push(chunk.slice(from))
   }
 
-  /** Gives the rest at the end of the text: a value or an array that is cut off. */
+  /** Yields any truncated value or unclosed array that remains at the end of the text. */
   *rest(): Generator<JsonText, void, undefined> {
     if (this.begun > 0) yield this.take('')
     else if (this.array === 'open') yield { text: '[', line: this.line - 1 }

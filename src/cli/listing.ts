@@ -1,24 +1,30 @@
-/** Prints lists. An empty one is `[]` in JSON, and in place of a table a note such as `No keys.` */
+/**
+ * Prints the results of the CLI's list commands. An empty list is `[]` in JSON, and a note such as `No keys.` instead
+ * of a table.
+ */
 import { note, type CliContext } from './context.ts'
 import { hintLine } from './failure.ts'
 import { printRows, type OutputFormat, type Row } from './output.ts'
 
-/** The most rows of a table. A table needs all its rows before the first row can be printed, and nobody reads more rows than this. */
+/**
+ * The default row limit of a table. A table must buffer all rows before it prints the first, and nobody reads more than
+ * this.
+ */
 export const tableRows = 1000
 /** How many rows are written at a time. */
 const streamedRows = 256
 
 /** How a list is printed. */
 export interface Listing {
-  /** The field that the form `value` prints. */
+  /** The field that the format `value` prints. */
   readonly main: string
-  /** The most rows that the user asked for. */
+  /** The user's `--limit`. */
   readonly limit: number | undefined
   /** What is listed, such as `keys`. */
   readonly what: string
 }
 
-/** Prints a list that is there as a whole. `hint` says how an empty one gets its first row. */
+/** Prints a complete list. `hint` is shown for an empty list, and explains how to add the first item. */
 export async function printList(
   context: CliContext,
   output: OutputFormat,
@@ -31,7 +37,10 @@ export async function printList(
   if (hint !== undefined) await context.stderr.write(hintLine(hint, context.invocation))
 }
 
-/** Prints rows as they are read; `read` is told how many are printed, and may give more. Without a limit, {@link tableRows} end a table. */
+/**
+ * Prints rows as they are read. `read` receives the maximum number that will be printed, and may yield more. Without a
+ * limit, a table ends after {@link tableRows} rows.
+ */
 export async function printListing(
   context: CliContext,
   output: OutputFormat,

@@ -1,16 +1,17 @@
 #!/usr/bin/env node
-/** The executable. It runs one command line and ends with its exit code. */
+/** The entry point of the `nitrostate` executable. It runs one command line and exits with its code. */
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { beginWithFlags } from './node-flags.ts'
 
 const args = process.argv.slice(2)
 if (args[0] === 'server') beginWithFlags(process)
-// Node 20 imports each file by way of other threads. `require` takes three quarters of that time. A bundle has no such files.
+// Node 20 reads each imported file through the thread pool, and `require` needs only three quarters of that time. A
+// bundle has no separate files to load.
 const requiresFaster = process.versions.node.startsWith('20.') && process.features.require_module
 if (args[0] === 'server' && requiresFaster && import.meta.url.endsWith('/src/cli/main.js'))
   createRequire(import.meta.url)('../server/daemon.js')
-// Loaded after `beginWithFlags`, which may start the process anew, so that these modules are not loaded twice.
+// Loaded after `restartWithFlags`, which may re-execute the process, so that these modules are not loaded twice.
 const { systemContext } = await import('./system-context.ts')
 const { runCli } = await import('./program.ts')
 

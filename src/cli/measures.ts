@@ -1,4 +1,4 @@
-/** Times and sizes as text. Flags take them, and tables show them, in one form: `90s`, `7d`, `64M`. */
+/** Parses and formats durations and sizes. The CLI's flags and tables use the same notation: `90s`, `7d`, `64M`. */
 
 const timeUnits = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const
 const sizeUnits = { T: 2 ** 40, G: 2 ** 30, M: 2 ** 20, K: 2 ** 10, B: 1 } as const
@@ -18,13 +18,16 @@ export function bytesOf(text: string): number {
   return Number.isSafeInteger(bytes) ? bytes : Number.NaN
 }
 
-/** A time that has passed, in the largest unit that fits: `4s`, `12m`, `3h`, `9d`. Clocks may differ, so nothing lies ahead. */
+/**
+ * Formats an elapsed time in the largest unit that fits: `4s`, `12m`, `3h`, `9d`. A negative time, caused by clock
+ * skew, is shown as `0s`.
+ */
 export function shortTime(ms: number): string {
   const [unit, size] = Object.entries(timeUnits).find(([, one]) => one >= 1000 && one <= ms) ?? ['s', 1000]
   return `${Math.floor(Math.max(0, ms) / size)}${unit}`
 }
 
-/** A time that somebody has chosen, in the largest unit that loses nothing: `90m`, `7d`. */
+/** Formats a configured duration in the largest unit that represents it exactly: `90m`, `7d`. */
 export function exactTime(ms: number): string {
   const [unit, size] = Object.entries(timeUnits).find(([, one]) => one <= ms && ms % one === 0) ?? ['ms', 1]
   return `${ms / size}${unit}`
@@ -58,7 +61,7 @@ export class Measure {
 
   /** A point in time: ISO 8601 in UTC, or how long ago it was. */
   static moment(atMs: number, nowMs: number): Measure {
-    // Whoever may write a service's keys may write any number there.
+    // The date may be invalid, because any user who can write a service's keys can store any number there.
     return new Measure(new Date(atMs).toJSON() ?? '', `${shortTime(nowMs - atMs)} ago`)
   }
 }

@@ -1,4 +1,7 @@
-/** What the commands of `nitrostate mesh` do. Labels, addresses and values come from others, and are printed as text. */
+/**
+ * Implements the `nitrostate mesh` commands, each of which joins a gossip mesh while it runs. Labels, addresses and
+ * values come from untrusted peers, and are escaped for printing.
+ */
 import type { Command } from 'commander'
 import { NitroError, isNitroError, parseExactJson, silentLogger } from '../../base/index.ts'
 import type { Logger, Value } from '../../base/index.ts'
@@ -25,7 +28,10 @@ interface Flags extends Pick<
 
 export const meshActions = { members, publish, watch, run }
 
-/** For what two members tell each other when they have met. Gossip has no answer that says it is complete. */
+/**
+ * How long to wait for gossip to be exchanged with peers. The protocol has no acknowledgement that an exchange is
+ * complete.
+ */
 const settleMs = 300
 
 function open(context: CliContext, command: Command, more: Partial<MeshOptions> = {}): Promise<Mesh> {
@@ -47,7 +53,7 @@ function open(context: CliContext, command: Command, more: Partial<MeshOptions> 
   })
 }
 
-/** The usual advice for these errors is about clusters. */
+/** Waits until the mesh is joined. Replaces the default error hints, which are about clusters. */
 function joined(mesh: Mesh, timeoutMs: number | undefined): Promise<void> {
   return mesh.joined({ timeoutMs }).catch((error: unknown) => {
     if (!(error instanceof NitroError)) throw error
@@ -133,7 +139,7 @@ async function run(context: CliContext, command: Command): Promise<void> {
   }
 }
 
-/** Also ends when `begin` fails, or calls what it is given. */
+/** Runs `begin` and waits for Ctrl-C. Also settles when `begin` fails or calls `end`. */
 function untilInterrupted(
   context: CliContext,
   begin: (end: (as?: Promise<void>) => void) => Promise<void>,

@@ -1,4 +1,7 @@
-/** Advice after the message about an invalid or refused command line: the intended command, where to find it, or who can allow it. */
+/**
+ * Chooses the hint that the CLI prints after an invalid or refused command line: the command that was probably meant,
+ * the relevant help page, or how to grant the permission.
+ */
 import { type Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
 import { shellLine } from '../server/index.ts'
@@ -8,7 +11,7 @@ import { habitOf } from './habits.ts'
 import { wordsOf } from './help.ts'
 import { commandOf } from './path.ts'
 
-/** Mistakes that a habit from another program may explain. */
+/** Commander errors that may come from typing another tool's syntax. */
 const unknownWords: ReadonlySet<string> = new Set([
   'commander.unknownCommand',
   'commander.unknownOption',
@@ -17,7 +20,7 @@ const unknownWords: ReadonlySet<string> = new Set([
   'commander.missingArgument',
 ])
 
-/** What standard error gets for a command line that has failed. Commander has written its own messages already. */
+/** Returns the text for standard error after a failed command line. Commander has already written its own messages. */
 export function failureText(args: readonly string[], root: Command, error: unknown, invocation: string): string {
   const command = commandOf(args, root)
   const words = wordsOf(command)
@@ -42,7 +45,10 @@ export function failureText(args: readonly string[], root: Command, error: unkno
     : hintLine(`see "nitrostate ${[...words, '--help'].join(' ')}"`, invocation)
 }
 
-/** Words for one thing. A group has at most one of each row: data is deleted, and what runs or takes part is removed. */
+/**
+ * Sets of synonymous verbs. A command group uses at most one from each set: `delete` for data, and `remove` for things
+ * that run or take part, such as services and members.
+ */
 export const verbs: readonly (readonly string[])[] = [
   ['list', 'ls'],
   ['add', 'create'],
@@ -50,7 +56,7 @@ export const verbs: readonly (readonly string[])[] = [
   ['delete', 'remove', 'del', 'rm'],
 ]
 
-/** `member ls` as `member list`. */
+/** Replaces a synonym with the group's own verb, such as `member ls` with `member list`. */
 function withOwnVerb(args: readonly string[], root: Command): readonly string[] | undefined {
   const group = commandOf(args, root)
   const at = args.indexOf(group.name()) + 1
@@ -60,8 +66,8 @@ function withOwnVerb(args: readonly string[], root: Command): readonly string[] 
 }
 
 /**
- * The text of a commander error, without its guess of a similarly spelt word if there is an equivalent command, or if the guess begins with
- * other letters: a slip of the fingers leaves most of the word.
+ * Removes commander's "Did you mean" from an error if we have a better suggestion, or if its guess begins with
+ * different letters, since a typo leaves most of the word intact.
  */
 export function withoutGuess(text: string, args: readonly string[]): string {
   const [, typed = '', guess = ''] = /'-{0,2}([^']+)'\n\(Did you mean (?:one of )?-{0,2}([\w-]+)/.exec(text) ?? []

@@ -1,4 +1,7 @@
-/** The namespace in which a command works, and what it says and asks before it changes something outside `local`. */
+/**
+ * Determines the service namespace of a CLI command. Outside the `local` environment, it also prints the target of a
+ * change and asks for confirmation.
+ */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError } from '../../base/index.ts'
 import { note, type CliContext } from './context.ts'
@@ -7,14 +10,14 @@ import { commonOptions } from './help.ts'
 import { firstLine } from './password.ts'
 import { proofOf, usesCluster } from './shared.ts'
 
-/** Reads a namespace as apps do: case does not count, and an underscore is a dash. */
+/** Normalizes a namespace name as apps do: it is case-insensitive, and an underscore equals a dash. */
 export function namespaceName(value: string): string {
   const name = value.toLowerCase().replaceAll('_', '-')
   if (/^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return name
   throw new InvalidArgumentError('Expected up to 63 letters, digits and dashes that begin with a letter.')
 }
 
-/** The namespaces that stood before the name of a service. */
+/** The namespace that each command was given as the prefix in `NAMESPACE/NAME`. */
 const withNames = new WeakMap<Command, string>()
 
 /** Splits `shop/bank`, as invites and roles name a service. Undefined for every other word. */
@@ -23,7 +26,7 @@ export function splitService(word: string): readonly [namespace: string, name: s
   return namespace === undefined || name === undefined ? undefined : [namespace, name]
 }
 
-/** Reads NAME or NAMESPACE/NAME, whose first part counts as `--namespace`. `readName` gets the name. */
+/** Returns a parser for NAME or NAMESPACE/NAME. The prefix acts as `--namespace`, and `readName` parses the name. */
 export function serviceIn(command: Command, readName = namespaceName): (value: string) => string {
   return (value) => {
     const [first, name] = splitService(value) ?? [undefined, value]
@@ -57,7 +60,10 @@ export function usesNamespace(command: Command): Command {
   return usesCluster(command).addOption(option.helpGroup(commonOptions))
 }
 
-/** `--namespace`, else that of the environment, else that of a service's identity, else `default`. */
+/**
+ * Returns the first namespace that is set: `--namespace`, the environment's, the one in a service's identity, or
+ * `default`.
+ */
 export function namespaceOf(_context: CliContext, command: Command): string {
   const { known, environment } = proofOf(command)
   const [first, second] = known?.user.split('/') ?? []

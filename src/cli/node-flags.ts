@@ -1,8 +1,8 @@
 /**
- * Node's flags, and settings of the system's allocator, for servers. A process must have them from its start: Node's manual warns against
- * setting flags later, and the allocator reads its settings once. `nitrostate dev` and benchmarks start servers with them. A server that is
- * started by hand replaces itself by a process that has them, with the same process id and streams. That needs `process.execve`, which
- * Node 20 and Windows do not have; there the server runs without them.
+ * The Node flags and allocator settings for server processes. They must be set at startup: Node's manual warns against
+ * changing flags later, and the allocator reads its settings once. `nitrostate dev` and the benchmarks pass them to the
+ * servers that they start. A server that is started by hand re-executes itself with them, keeping its process id and
+ * streams. That needs `process.execve`, which Node 20 and Windows lack; there the server runs without them.
  */
 
 /** Releases of Node that were tested. A later release may have dropped a flag, and would not start with it. */
@@ -15,8 +15,9 @@ export const serverFlags: readonly string[] = [
 ]
 
 /**
- * Settings for glibc's allocator, in bytes. By default it places more and more large blocks among the small ones, and can't return that
- * memory. So blocks from a MiB on get memory of their own, and free memory at the heap's end is returned only in large parts (ADR 0021).
+ * Settings for glibc's allocator, in bytes. By default it raises its mmap threshold over time, so large blocks fragment
+ * the heap and that memory cannot be returned. With these, blocks of 1 MiB or more get their own mapping, and the heap
+ * is trimmed only in large steps (ADR 0021).
  */
 const allocatorSettings = {
   MALLOC_MMAP_THRESHOLD_: String(1 << 20),
@@ -31,7 +32,7 @@ export function serverEnvironment(env: Environment): Environment {
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** What {@link beginWithFlags} uses of `process`. */
+/** The part of `process` that {@link restartWithFlags} uses. */
 export interface BeginningProcess {
   readonly execPath: string
   readonly execArgv: readonly string[]

@@ -1,10 +1,13 @@
-/** Prints data in the form that the user requested: table, json, jsonl or value. Only data goes to standard output. */
+/**
+ * Prints the CLI's records and lists in the format chosen with `--output`: table, json, jsonl or value. Only data goes
+ * to standard output.
+ */
 import { bytesMember, displayBytes, escapeText, textOf } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { Measure } from './measures.ts'
 import { renderRecord, renderTable, type TableStyle } from './table.ts'
 
-/** The forms in which data can be printed. */
+/** The values of `--output`. */
 export const outputFormats = ['table', 'json', 'jsonl', 'value'] as const
 /** One of {@link outputFormats}. */
 export type OutputFormat = (typeof outputFormats)[number]
@@ -27,7 +30,7 @@ export function jsonOf(row: Row): Record<string, unknown> {
 
 const plain = (field: Field): Field => (field instanceof Measure ? field.json : field)
 
-/** A field as text for people. */
+/** Formats a field for a table cell. */
 export function displayField(field: Field): string {
   if (field === undefined || field === '') return '-'
   if (field instanceof Uint8Array) return displayBytes(field)
@@ -57,7 +60,7 @@ function escapeLines(text: string): string {
   return text.replaceAll(/(?:(?!\r\n)[^\n\t])+/g, escapeText)
 }
 
-/** Prints one record; with the form `value`, only the field named `main`. */
+/** Prints one record. The format `value` prints only the field named `main`. */
 export async function printRecord(context: CliContext, format: OutputFormat, row: Row, main: string): Promise<void> {
   if (format === 'table') {
     const pairs = Object.entries(row).map(([name, field]) => [title(name, [field]), displayField(field)] as const)
@@ -69,12 +72,15 @@ export async function printRecord(context: CliContext, format: OutputFormat, row
   }
 }
 
-/** Says what a command has done: in a sentence for people, or as a record whose first field is the main one. */
+/**
+ * Reports a completed action: as a sentence in the format `table`, and otherwise as a record whose first field is the
+ * main one.
+ */
 export function printDone(context: CliContext, format: OutputFormat, row: Row, sentence: string): Promise<void> {
   return format === 'table' ? note(context, sentence) : printRecord(context, format, row, Object.keys(row)[0] ?? '')
 }
 
-/** Prints a list; with the form `value`, only the field named `main` of each record, one on each line. */
+/** Prints a list. The format `value` prints only the field named `main` of each record, one per line. */
 export async function printRows(
   context: CliContext,
   format: OutputFormat,
@@ -109,7 +115,10 @@ function lineOf(context: CliContext, format: 'jsonl' | 'value', row: Row, main: 
 
 const newline = Buffer.from('\n')
 
-/** `modRevision` as `mod revision`. A measure shows its unit itself, so `sizeBytes` is `size`; but `retainMs` is `retain time`. */
+/**
+ * Derives a column title: `modRevision` becomes `mod revision`. A `Measure` shows its own unit, so `sizeBytes` becomes
+ * `size` and `retainMs` becomes `retain time`.
+ */
 function title(name: string, fields: readonly Field[]): string {
   const isMeasure = fields.some((field) => field instanceof Measure)
   const words = isMeasure

@@ -1,4 +1,4 @@
-/** Reads a password. A person types it without seeing it; a script gives it in the first line of standard input. */
+/** Reads a password for the CLI: from a terminal without echo, or from the first line of standard input in scripts. */
 import { NitroError } from '../../base/index.ts'
 import { decodeChunks } from '../server/index.ts'
 import type { CliContext, InputStream } from './context.ts'
@@ -25,7 +25,7 @@ export async function firstLine(input: InputStream): Promise<string> {
 }
 
 async function typed({ stdin, stderr }: CliContext): Promise<string> {
-  // Begins before the question is shown, because some programs answer at once.
+  // Turn echo off before showing the prompt, because some programs answer at once.
   const keys = stdin.keys()
   await stderr.write('Password: ')
   try {
@@ -35,7 +35,7 @@ async function typed({ stdin, stderr }: CliContext): Promise<string> {
   }
 }
 
-/** Reads a typed line. It handles the editing keys that a terminal handles by itself when it shows typed text. */
+/** Reads a line in raw mode. Handles the editing keys that the terminal would otherwise handle itself. */
 async function typedLine(keys: AsyncIterable<Uint8Array>): Promise<string> {
   const decoder = new TextDecoder()
   let line: string[] = []

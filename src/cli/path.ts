@@ -1,4 +1,6 @@
-/** Finds the command in a command line before it is parsed. */
+/**
+ * Finds the subcommand in the CLI's arguments before commander parses them, and moves leading shared options after it.
+ */
 import type { Command } from 'commander'
 import { commonOptions, wordsOf } from './help.ts'
 
@@ -19,12 +21,15 @@ export function commandOf(args: Words, group: Command): Command {
   return found === undefined ? group : commandOf(more, found)
 }
 
-/** Whether a command has this flag in the meaning that it has for all commands. */
+/** Whether the command has this flag as a shared option, and not with a meaning of its own. */
 export function isShared(command: Command, flag: string): boolean {
   return command.options.some((one) => [one.long, one.short].includes(flag) && one.helpGroupHeading === commonOptions)
 }
 
-/** Moves shared options from before a command behind it. The root can't have them all: `--data-dir` means something else to servers. */
+/**
+ * Moves shared options from before the subcommand to after it. They cannot all be declared on the root, because
+ * `--data-dir` has another meaning for servers.
+ */
 export function withOptionsBehind(args: Words, root: Command): Words {
   const leading = leadingOptions(args)
   const command = commandOf(args, root)

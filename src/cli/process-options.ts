@@ -1,4 +1,4 @@
-/** The options that runners and gateways share with servers, in the same words. */
+/** The logging and shutdown options of the runner and gateway commands, worded like those of `nitrostate server`. */
 import { Option } from 'commander'
 import { oneOf } from './arguments.ts'
 

@@ -1,4 +1,7 @@
-/** The command tree. Only this file turns thrown errors into a message and an exit code. */
+/**
+ * Builds the command tree of `nitrostate` and runs a command line. This is the only place that turns thrown errors into
+ * a message and an exit code.
+ */
 import { Command, CommanderError } from 'commander'
 import { version } from '../server/index.ts'
 import { escapeText } from './bytes-text.ts'
@@ -64,7 +67,7 @@ export function buildProgram(context: CliContext, childWords: number): Command {
     .hook('preAction', refuseUnusedOptions)
     .hook('preAction', (_root, command) => readProof(context, command))
     .hook('preAction', (_root, command) => (isChanging(command) ? announce(context, command) : undefined))
-  // In the order in which people meet them.
+  // In the order in which a new user needs them.
   const groups: readonly (readonly [heading: string, commands: readonly Command[]])[] = [
     [
       'Cluster:',
@@ -161,7 +164,7 @@ function withoutHelp(args: readonly string[], root: Command): readonly string[] 
   return [...words, '--help']
 }
 
-/** Says why a command line has failed, and resolves with the exit code. */
+/** Prints why a command line failed, and resolves with the exit code. */
 async function tellFailure(
   error: unknown,
   args: readonly string[],

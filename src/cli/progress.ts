@@ -1,4 +1,4 @@
-/** A progress line on standard error. It is shown only if standard error is a terminal. */
+/** The progress bar of long-running CLI commands. It is drawn on standard error, and only if that is a terminal. */
 import type { Timer } from '../../base/index.ts'
 import type { CliContext } from './context.ts'
 import { truncate } from './table.ts'

@@ -1,4 +1,7 @@
-/** Runs a child process until it ends. The child shares this process's standard output and error. */
+/**
+ * Runs the child command of `nitrostate lock`, `elect` or `watch` until it exits. The child inherits standard output
+ * and error.
+ */
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import type { ChildRun } from './child.ts'
@@ -8,7 +11,10 @@ import { obstacleOf } from './runnable.ts'
 const notFound = 127
 const notRunnable = 126
 
-/** The message if the system reports a missing file although the command exists: then the program in its first line is missing. */
+/**
+ * Describes a spawn error for a command that exists. `ENOENT` then means that the interpreter in its shebang line is
+ * missing.
+ */
 function unseen(command: string, error: NodeJS.ErrnoException): string {
   return error.code === 'ENOENT' ? `${command}: the program in its first line does not exist` : error.message
 }

@@ -1,4 +1,7 @@
-/** Checks whether a command can be run before it is started, because the system's error for a failed start does not tell what to do. */
+/**
+ * Checks whether the CLI can execute a child command, because the system's spawn error does not say how to fix the
+ * problem.
+ */
 import { constants, type Stats, accessSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 

@@ -1,6 +1,7 @@
 /**
- * Services as commands: `nitrostate helloworld call --name Jane` is `nitrostate call helloworld call --name Jane`. After the endpoint every
- * word is the service's, so a `--` is put there before the command line is parsed.
+ * Lets a service's name be used as a CLI command: `nitrostate helloworld call --name Jane` is rewritten to `nitrostate
+ * call helloworld call --name Jane`. Every word after the endpoint belongs to the service, so a `--` is inserted before
+ * commander parses the line.
  */
 import { Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
@@ -15,9 +16,9 @@ import { readProof, sharedOptions } from './shared.ts'
 
 type Words = readonly string[]
 
-/** A command line that calls a service, taken apart. */
+/** The parts of a command line that calls a service. */
 export interface CallWords {
-  /** Our own options, with their values. */
+  /** The options of `nitrostate` itself, with their values. */
   readonly ours: Words
   /** Whether it names the command `call`. */
   readonly isExplicit: boolean
@@ -31,7 +32,7 @@ export function usesCall(command: Command): Command {
   return usesNamespace(command).option('--json <file>', 'the input as JSON: a file, - for standard input, or the text')
 }
 
-/** Whether the command line answers this first word by itself, so that no service can have it as a command. */
+/** Whether the CLI handles this first word itself, so that it cannot be the shorthand for a service. */
 export function isOwnWord(word: string, root: Command): boolean {
   return root.commands.some((command) => command.name() === word) || isHabit(word)
 }
@@ -61,12 +62,15 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
   if (service === undefined) return undefined
   const words = { isExplicit, service, endpoint: nextWord(), ours, theirs: left }
   const place = splitService(service)
-  // With both, `call` sees whether they agree.
+  // If `--namespace` is given as well, `call` checks that the two agree.
   if (place === undefined || ours.some((word) => /^--namespace(?:=|$)/.test(word))) return words
   return { ...words, service: place[1], ours: [...ours, '--namespace', place[0]] }
 }
 
-/** The command line to parse, and a line to print at the end if it names nothing that was found. */
+/**
+ * Returns the command line to parse, and a hint to print afterwards if its first word matched neither a command nor a
+ * service.
+ */
 export async function withServices(
   args: Words,
   root: Command,
@@ -75,7 +79,7 @@ export async function withServices(
   const words = callWordsOf(args, root)
   if (words === undefined) return { args }
   const { ours, service, endpoint, theirs } = words
-  // Without an endpoint, as at the gateway, flags go to the one that is named `call`.
+  // If flags are given without an endpoint, the endpoint defaults to `call`, as it does at the gateway.
   const wantsList = theirs.every((word) => word === '--help' || word === '-h')
   const rest = endpoint === undefined && wantsList ? [] : [endpoint ?? 'call', ...theirs]
   const call = { args: ['call', ...ours, '--', service, ...rest] }
@@ -84,7 +88,7 @@ export async function withServices(
   if (found === 'there') return call
   const looksLikeCall = rest[0] === 'call' || rest.some((word) => word.startsWith('--'))
   if (rest.length === 0 || (isSlip(service, root) && !(found === 'no answer' && looksLikeCall))) return { args }
-  // The call says what is wrong: there is no such service, or no right to see it.
+  // Let `call` report the problem: the service does not exist, or the user may not see it.
   if (found === 'refused') return call
   if (found === 'absent')
     return looksLikeCall ? call : { ...call, remark: noCommand(service, root, context.invocation) }
@@ -92,7 +96,7 @@ export async function withServices(
   return { args, remark: `hint: if ${service} is a service: no cluster has answered in time; ${longer}\n` }
 }
 
-/** People leave out the word `service`, as in `stop shop`. */
+/** The hint for an unknown first word. Users often omit `service`, as in `stop shop`. */
 function noCommand(word: string, root: Command, invocation: string): string {
   const group = root.commands.find((command) => command.name() === 'service')
   return group?.commands.some((command) => command.name() === word) === true
@@ -100,7 +104,7 @@ function noCommand(word: string, root: Command, invocation: string): string {
     : `hint: it is no command either; see "${invocation} --help"\n`
 }
 
-/** Whether a word is a built-in command with a slip of the fingers. */
+/** Whether a word looks like a typo of a built-in command. */
 function isSlip(word: string, root: Command): boolean {
   const names = quiet(new Command())
   for (const command of root.commands) names.command(command.name())
@@ -116,14 +120,14 @@ function quiet(command: Command): Command {
   return command.exitOverride().configureOutput({ outputError() {} })
 }
 
-/** A command that has parsed our options and read who it acts for. Throws what is wrong with them. */
+/** Returns a command that has parsed these options and loaded its credentials. Throws if the options are invalid. */
 export async function commandOf(context: CliContext, ours: Words): Promise<Command> {
   const command = quiet(usesCall(new Command())).parse(ours, { from: 'user' })
   await readProof(context, command)
   return command
 }
 
-/** What `ask` gives, or undefined after `timeoutMs`. */
+/** Resolves with the result of `ask`, or with undefined after `timeoutMs`. */
 export async function inTime<T>(
   context: CliContext,
   timeoutMs: number,
@@ -139,7 +143,10 @@ export async function inTime<T>(
   }
 }
 
-/** A service is there if it has an instance, or is wanted. A slow cluster gets as much time as it would for the call. */
+/**
+ * Checks whether a service exists, which means that it has a registered instance or is deployed. Uses the same timeout
+ * as the call would.
+ */
 async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 'absent' | 'refused' | 'no answer'> {
   try {
     const command = await commandOf(context, words.ours)
@@ -155,7 +162,7 @@ async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 
         signal,
       })
       try {
-        // Calls go on while the cluster has no leader.
+        // A local read, because calls keep working while the cluster has no leader.
         const options = { consistency: 'committed', signal } as const
         const prefix = servicePrefix(place.namespace, place.name)
         const { count } = await client.store.range({ prefix, countOnly: true, ...options })

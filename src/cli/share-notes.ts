@@ -1,9 +1,12 @@
-/** What `status` says about the key of draws: nothing while all is well. */
+/**
+ * The warnings of `nitrostate status` about the threshold key for draws (random beacon): members without a key share,
+ * and too few holders of shares.
+ */
 import { drawLimits } from '../../execution/index.ts'
 import type { DrawsStatus, NodeStatus } from '../api/index.ts'
 import { installHint } from './draw-advice.ts'
 
-/** Who holds no share and why, and whether enough do. `away` are the members that were asked and have not answered. */
+/** Returns the warnings, or none if all is well. `away` lists the members that were asked but did not answer. */
 export function shareNotes(answers: readonly NodeStatus[], away: readonly string[]): readonly string[] {
   const known = answers.filter(({ draws }) => draws !== undefined)
   const newest = known.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0]?.draws
@@ -30,7 +33,7 @@ export function shareNotes(answers: readonly NodeStatus[], away: readonly string
 
 function whyNoShare({ draws, role }: NodeStatus, { holders, threshold }: DrawsStatus): string | undefined {
   if (draws === undefined) return undefined
-  // A share in a file is of no use to a member that can't compute.
+  // A stored share is useless to a member that cannot compute draws.
   if (draws.unable !== '') return draws.unable
   if (draws.hasShare || threshold === 0) return undefined
   if (role === 'learner') return 'only voters do'

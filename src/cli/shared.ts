@@ -1,4 +1,7 @@
-/** The options that all commands for a cluster share, and the connections that are made from them. */
+/**
+ * The options that all of the CLI's cluster commands share (endpoints, credentials, output format, timeout), and the
+ * connections opened from them.
+ */
 import { type Command, Option } from 'commander'
 import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Consistency } from '../api/index.ts'
@@ -26,7 +29,7 @@ const probeTimeoutMs = 2000
 /** Values of the shared options. */
 export interface SharedOptions {
   readonly endpoints: readonly string[]
-  /** The advice if nobody answers there; undefined unless a file has named them. */
+  /** The hint if the endpoints are unreachable. Set only if they came from an identity file or a data directory. */
   readonly ifAway?: string | undefined
   /** Undefined if the command is to use its own default. */
   readonly output: OutputFormat | undefined
@@ -36,7 +39,10 @@ export interface SharedOptions {
 }
 
 const sharedNames = ['endpoints', 'user', 'identity', 'trust', 'dataDir', 'output', 'timeout'] as const
-/** Those that may also precede the command's name. `--data-dir` means something else to commands that run servers. */
+/**
+ * The shared options that are also declared on the root. `--data-dir` is not, because it means something else to
+ * commands that run servers.
+ */
 export const rootNames = ['endpoints', 'user', 'output', 'timeout'] as const
 
 function sharedOption(name: (typeof sharedNames)[number]): Option {
@@ -88,7 +94,7 @@ export function usesCluster(command: Command, names: readonly (typeof sharedName
   return command
 }
 
-/** Who a command acts for, as a file has proved it. */
+/** The credentials that a command has loaded from files. */
 interface Proof {
   readonly owner?: DirectoryOwner
   readonly known?: Identity | undefined
@@ -98,12 +104,12 @@ interface Proof {
 }
 const proofs = new WeakMap<Command, Proof>()
 
-/** What {@link readProof} has found. */
+/** Returns the credentials that {@link loadCredentials} found. */
 export function proofOf(command: Command): Proof {
   return proofs.get(command) ?? {}
 }
 
-/** Reads what proves who the command acts for: a member's data directory, or an identity file. */
+/** Loads the command's credentials from a member's data directory, or from an identity file. */
 export async function readProof(context: CliContext, command: Command): Promise<void> {
   const isShared = (name: string): boolean => isSharedOption(command, name)
   const { dataDir, identity } = command.opts<{ readonly dataDir?: string; readonly identity?: string }>()
@@ -116,14 +122,14 @@ export async function readProof(context: CliContext, command: Command): Promise<
   }
 }
 
-/** The user whom the command is to log in as with a password. */
+/** The user for a password login, if any. */
 function userOf({ environment }: CliContext, command: Command): string | undefined {
-  // To some commands, --user means somebody else than who runs them.
+  // For some commands, such as `invite`, --user names another user and not the caller.
   const typed = isSharedOption(command, 'user') ? command.optsWithGlobals<{ user?: string }>().user : undefined
   return typed ?? (environment['NITROSTATE_USER'] || undefined)
 }
 
-/** Whether a command has this option in the meaning that it has for all commands. */
+/** Whether the command has this option as a shared one, and not with a meaning of its own. */
 function isSharedOption(command: Command, name: string): boolean {
   return command.options.some((one) => one.attributeName() === name && one.helpGroupHeading === commonOptions)
 }
@@ -159,7 +165,7 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
     }
   >()
   const { owner, known, token } = proofOf(command)
-  // To some commands, --user means somebody else than who runs them.
+  // For some commands, such as `invite`, --user names another user and not the caller.
   const typed = isSharedOption(command, 'user') ? given.user : undefined
   if (owner !== undefined && typed !== undefined) {
     throw new NitroError('InvalidArgument', '--user and --data-dir are two ways to log in; give one of them')
@@ -167,7 +173,7 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
   const own = owner?.address === undefined ? undefined : [owner.address]
   const endpoints = given.endpoints ?? own ?? environmentEndpoints(context) ?? known?.content.endpoints
   const trust = given.trust ?? (context.environment['NITROSTATE_TRUST'] || undefined)
-  // The owner needs no password, so a user in the environment asks for none.
+  // The owner needs no password, so NITROSTATE_USER is ignored.
   const user = owner === undefined ? userOf(context, command) : undefined
   const login = loginOf(context, user) ?? (token === undefined ? undefined : { token })
   return {
@@ -180,7 +186,7 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
   }
 }
 
-/** How connections are encrypted: as the identity says, unless somebody has named another cluster. */
+/** Chooses the TLS settings: the authority from `--trust` if given, and otherwise the identity. */
 function linkOf(known: Identity | undefined, trust: string | undefined): SharedOptions['login'] {
   if (trust !== undefined) return { encryption: encryptionByName(trust, nodeCertificates) }
   return known === undefined ? {} : { identity: known }

@@ -1,4 +1,7 @@
-/** Changes of members that count by the operator's signature alone. The key stays on this machine. */
+/**
+ * Signs and submits the membership changes of `nitrostate member` on a BFT cluster, where only the operator's signature
+ * authorizes them. The private key never leaves this machine.
+ */
 import { Option } from 'commander'
 import { NitroError } from '../../base/index.ts'
 import type { NodeCard } from '../api/index.ts'
@@ -19,7 +22,10 @@ export function operatorKeyOption(): Option {
   return new Option('--operator-key <file>', help)
 }
 
-/** Signs a change of members, and has it made. New members must be running, for the signature names their keys. */
+/**
+ * Signs a membership change and submits it. New members must be running, because the signature covers their public
+ * keys.
+ */
 export async function changeMembers(
   context: CliContext,
   { admin }: Client,

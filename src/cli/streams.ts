@@ -1,4 +1,7 @@
-/** What `service stream` does to the streams of a namespace. Events are read as bytes, so one that no app could read is shown, too. */
+/**
+ * Implements the `nitrostate service stream` commands: reading events, listing consumer groups, retrying dead letters
+ * and setting retention. Events are read as raw bytes, so even an undecodable event is shown.
+ */
 import { NitroError, isNitroError, text } from '../../base/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
 import { decodeMsgpack, groupName, json, streamName } from '../platform/service/tools.ts'
@@ -20,7 +23,7 @@ export interface Retention {
   readonly retainTime?: number
 }
 
-/** The group on a stream of dead letters that remembers which have been appended again. */
+/** The consumer group on a dead-letter stream whose offsets record which events have been retried. */
 const retriedGroup = 'retried'
 const waitMs = 10_000
 
@@ -34,7 +37,7 @@ async function statusOf(guest: Guest, name: string): Promise<StreamStatus> {
   throw new NitroError('NotFound', `the namespace ${guest.namespace} has no stream ${name}`)
 }
 
-/** Events below the sequence `end`; without an end it waits for more. */
+/** Yields the events before the sequence number `end`. If `end` is Infinity, it waits for new events. */
 async function* stored(
   { client, timeoutMs }: Guest,
   { name, number }: Pick<StreamStatus, 'name' | 'number'>,
@@ -45,7 +48,7 @@ async function* stored(
     const page = await client.streams.read(name, { from, number, waitMs: wait, timeoutMs: timeoutMs + wait, signal })
     yield* page.events.filter(({ sequence }) => sequence < end)
     number = page.number
-    // A time that has not come yet stays what is asked for.
+    // A start time stays the cursor until the stream has reached that time.
     if (typeof from === 'number') from = Math.max(from, page.upTo)
     else if (page.events.length > 0 || page.upTo < page.next) from = page.upTo
     else if (wait === 0) return
@@ -91,7 +94,7 @@ export async function groupsOf(guest: Guest, name: string): Promise<readonly Row
   await statusOf(guest, name)
   const rows: Row[] = []
   for (const { name: group, position, lag } of (await app.stream(name).status({ timeoutMs })).groups) {
-    // Only groups of apps have names that a stream of dead letters can carry.
+    // A dead-letter stream can exist only for group names that apps may use.
     const dead = /^[\w-]{1,63}$/.test(group)
       ? await app.stream(deadLetters(name, group)).status({ timeoutMs })
       : undefined
@@ -101,7 +104,10 @@ export async function groupsOf(guest: Guest, name: string): Promise<readonly Row
   return rows
 }
 
-/** Returns how many events it has appended. Each is appended and noted in one step, so none twice, whoever else does the same. */
+/**
+ * Appends a group's dead letters to the stream again, and returns their number. Each append commits together with the
+ * offset, so concurrent retries never duplicate an event.
+ */
 export async function retry(guest: Guest, name: string, group: string, isForAll: boolean): Promise<number> {
   const {
     client: { streams, store },
@@ -122,7 +128,7 @@ export async function retry(guest: Guest, name: string, group: string, isForAll:
   const dead = await statusOf(guest, deadLetters(name, group))
   const places = dead.groups.find((one) => one.name === retriedGroup)?.places.map(({ next }) => next) ?? [1]
   let retried = 0
-  // Up to the present end, since what fails again comes back here.
+  // Stop at the current end, because events that fail again return to this stream.
   for await (const { sequence, partition, key, value } of stored(guest, dead, {
     from: Math.min(...places),
     end: dead.next,
@@ -142,7 +148,7 @@ export async function retry(guest: Guest, name: string, group: string, isForAll:
   return retried
 }
 
-/** Without anything to set, it only tells what holds, and makes no stream. */
+/** Applies and returns a stream's settings. If none are given, it only reads them and does not create the stream. */
 export async function setStream(
   guest: Guest,
   name: string,
@@ -154,7 +160,7 @@ export async function setStream(
     ...(retainSize === undefined ? {} : { retainBytes: retainSize }),
     ...(retainTime === undefined ? {} : { retainMs: retainTime }),
   }
-  // This says in words that the number of partitions never changes.
+  // This call gives a clear error for an attempt to change the number of partitions.
   await guest.app.stream(name, wanted).status({ timeoutMs })
   const holds =
     Object.keys(wanted).length === 0

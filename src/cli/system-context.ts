@@ -1,4 +1,4 @@
-/** The context of a real process. Only this file and `main.ts` use `process`. */
+/** The `CliContext` of a real process: standard streams, environment, signals and the system clock. */
 import { existsSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import picocolors from 'picocolors'

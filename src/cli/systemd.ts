@@ -1,17 +1,18 @@
 /**
- * The way to systemd. Its socket takes datagrams, which Node can't send to a path, so each message is a run of `systemd-notify`. A unit
- * needs `NotifyAccess=all` for that.
+ * Sends systemd readiness notifications for servers, runners and gateways. Node cannot send datagrams to a Unix socket,
+ * so each message runs `systemd-notify`. The unit therefore needs `NotifyAccess=all`.
  */
 import { execFile } from 'node:child_process'
 import type { Notify } from '../server/index.ts'
 import type { CliContext } from './context.ts'
 
-/** The tool waits 5 s at most until systemd has read the message. */
+/** The timeout for `systemd-notify`, which itself waits up to 5 s for systemd to read the message. */
 const toolMs = 10_000
 
 /**
- * Undefined unless systemd asks for messages. Takes the socket's name out of this process's environment, so that no child speaks in its
- * name; hence it must be called after the process has started itself anew.
+ * Returns the notifier, or undefined if NOTIFY_SOCKET is not set. Removes that variable from the environment so that
+ * children cannot notify on behalf of this process. It must therefore be called after the process has re-executed
+ * itself.
  */
 export function takeSystemd({ stderr }: CliContext): Notify | undefined {
   const { NOTIFY_SOCKET, PATH } = process.env

@@ -1,4 +1,4 @@
-/** Tables for terminals. Columns are as wide as their content, and wide characters count as two cells. */
+/** Renders the CLI's tables. Columns are as wide as their content, and wide characters count as two cells. */
 import picocolors from 'picocolors'
 import stringWidth from 'string-width'
 
@@ -16,7 +16,10 @@ export interface TableStyle {
 }
 
 const gap = '  '
-/** The least width of a cut column. It has room for an IPv4 address and port, so that names of rows stay whole. Longer lines wrap. */
+/**
+ * The minimum width of a truncated column. It fits an IPv4 address and port, so that the names of rows stay whole.
+ * Longer lines wrap.
+ */
 const narrowest = 21
 
 /** The table as text: a title line, and one line for each row. Empty text if there are no rows. */

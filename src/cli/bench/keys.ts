@@ -1,4 +1,4 @@
-/** The keys of benchmarks: decimal numbers of a fixed width. */
+/** Generates keys and values for `nitrostate bench`. Keys are decimal numbers of a fixed width. */
 import { NitroError, below, type Random } from '../../../base/index.ts'
 
 /** Describes the keys of a benchmark. */
@@ -11,7 +11,10 @@ export interface KeyOptions {
   readonly sequential: boolean
 }
 
-/** Gives the key of request number `sequence`. Throws `InvalidArgument` when the keys do not fit the size. */
+/**
+ * Returns a function that maps a request's sequence number to its key. Throws `InvalidArgument` if the keys do not fit
+ * in `keySize`.
+ */
 export function keySource(options: KeyOptions, random: Random): (sequence: number) => Uint8Array {
   const { keySize, keySpace, sequential } = options
   if (String(keySpace - 1).length > keySize) {

@@ -1,7 +1,8 @@
 /**
- * A closed loop of clients, as in etcd's benchmark tool. Each client sends its next request when the last one was answered,
- * so latency and throughput belong to one level of concurrency. The load itself must be cheap, because it shares the machine
- * with the servers. It needs one promise per request, and one typed array for all latencies.
+ * The closed-loop load generator of `nitrostate bench`, modelled on etcd's benchmark tool. Each client sends its next
+ * request when the previous one is answered, so latency and throughput are measured at one level of concurrency. The
+ * generator must be cheap, because it shares the machine with the servers: it needs one promise per request and one
+ * histogram for all latencies.
  */
 import { createHistogram } from 'node:perf_hooks'
 import type { Histogram } from 'node:perf_hooks'
@@ -12,7 +13,7 @@ import { recordLatency } from './latency.ts'
 export interface LoadOptions {
   /** The number of clients, each with one outstanding request. */
   readonly clients: number
-  /** The total number of requests; undefined = until the time is over. */
+  /** The total number of requests, or undefined to run until `durationMs` has elapsed. */
   readonly total: number | undefined
   readonly durationMs: number | undefined
   readonly clock: Clock
@@ -37,8 +38,8 @@ export interface Load {
 }
 
 /**
- * Starts the clients. Errors that may pass by themselves are counted. Any other error ends the load and is thrown, because
- * all further requests would fail with the same error.
+ * Starts the clients. Retryable errors are counted. Any other error ends the load and is thrown, because all further
+ * requests would fail the same way.
  */
 export function startLoad(options: LoadOptions): Load {
   const { clock, clients, send, signal } = options

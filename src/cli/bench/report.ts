@@ -1,4 +1,4 @@
-/** The result of a benchmark as text and as JSON. */
+/** Formats the result of `nitrostate bench` as text and as JSON. */
 import type { LoadResult } from './load.ts'
 
 const percents = [10, 25, 50, 75, 90, 95, 99, 99.9] as const
@@ -35,7 +35,7 @@ export function benchReport(subject: string, clients: number, connections: numbe
   }
 }
 
-/** The report as lines for people. */
+/** Formats the report as human-readable lines. */
 export function reportText(report: BenchReport): string {
   const { subject, clients, connections, requests, seconds, perSecond, latencyMs, errors } = report
   const failures = Object.entries(errors).map(([code, count]) => `${code} ${count}`)

@@ -1,29 +1,35 @@
-/** The identities of runner and gateway, for which a member invites them as the cluster's owner. */
+/**
+ * Provides the identity files of the runner and gateway sidecars. They are issued through the local member, with the
+ * credentials of the cluster's owner.
+ */
 import { equalBytes, isNitroError } from '../../../base/index.ts'
 import { keepIdentity } from '../../client/environment/index.ts'
 import { readIdentityFile } from '../../identity/index.ts'
 import { ownerOf } from '../../node/index.ts'
 import type { CliContext } from '../context.ts'
 
-/** The member that invites. */
+/** The local member, through which the identities are issued. */
 export interface Member {
   readonly dataDir: string
   readonly address: string
-  /** It takes no TLS, whether its cluster has an authority or not. */
+  /** The member has TLS turned off, whether or not its cluster has a certificate authority. */
   readonly isPlain: boolean
 }
 
-/** An identity file that counts. */
+/** Describes a usable identity file. */
 export interface Provided {
-  /** The members that the file knows. */
+  /** The member addresses stored in the file. */
   readonly endpoints: readonly string[]
-  /** It has been made in this call. */
+  /** Whether this call created the identity. */
   readonly isNew: boolean
 }
 
 const timeoutMs = 3_000
 
-/** Undefined on a cluster in plain text. While the cluster can't answer, a file that is there counts; without one, this throws. */
+/**
+ * Ensures that `path` holds an identity for `user`. Returns undefined if the cluster uses plain text. While the cluster
+ * is unavailable, an existing file is used; if there is none, this throws.
+ */
 export async function provideIdentity(
   context: CliContext,
   member: Member,

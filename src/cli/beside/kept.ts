@@ -1,4 +1,7 @@
-/** A child that is started again whenever it ends, with pauses that double from half a second to half a minute. */
+/**
+ * Supervises a sidecar process (runner or gateway): forwards its log, and restarts it whenever it exits, with a backoff
+ * that doubles from 0.5 s to 30 s.
+ */
 import { messageOf, type Clock, type Logger, type Scheduler } from '../../../base/index.ts'
 import { endText } from '../dev/cluster.ts'
 import type { Start, Started } from './process.ts'
@@ -13,19 +16,19 @@ export interface LogRecord {
 export interface KeptOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
-  /** Gets the child's lines, and what happens to it. */
+  /** Receives the child's log lines, and messages about its starts and exits. */
   readonly logger: Logger
   readonly start: Start
-  /** Is asked before each start. If it throws, it is asked again after a pause. */
+  /** Returns the arguments for each start. If it throws, it is called again after the backoff. */
   readonly args: () => Promise<readonly string[]>
-  /** The message with which the child says that it works. */
+  /** The log message with which the child reports that it is ready. */
   readonly readyMessage: string
   readonly onRecord: (record: LogRecord) => void
 }
 
 const pauseMsMin = 500
 const pauseMsMax = 30_000
-/** After a life this long, the pauses begin anew. */
+/** The backoff is reset if the child ran for at least this long. */
 const goodMs = 60_000
 
 export class Kept {
@@ -42,14 +45,14 @@ export class Kept {
     this.running = this.run()
   }
 
-  /** Resolves when a process works. A pause is cut short for it. */
+  /** Resolves when the child is ready. Skips the rest of a current backoff. */
   ready(): Promise<void> {
     if (this.isReady) return Promise.resolve()
     this.wake()
     return new Promise((resolve) => this.waiters.push(resolve))
   }
 
-  /** Asks the present process to end; the next one gets new arguments. */
+  /** Asks the current process to exit. The next one is started with fresh arguments. */
   restart(): void {
     this.child?.stop()
   }
@@ -59,7 +62,7 @@ export class Kept {
     this.isStopped = true
     this.child?.stop()
     this.wake()
-    // Nothing is started any more, so nobody has to wait for arguments that are being made.
+    // No further process will start, so there is no need to wait for a pending `args()` call.
     return this.child === undefined ? Promise.resolve() : this.running
   }
 
@@ -85,7 +88,7 @@ export class Kept {
     }
   }
 
-  /** Resolves with how the process has ended. */
+  /** Runs one process, and resolves with a description of how it exited. */
   private async once(): Promise<string> {
     const args = await this.options.args()
     if (this.isStopped) return ''
@@ -107,14 +110,14 @@ export class Kept {
   }
 }
 
-/** What is no JSON, such as the last words of a process that fails, is an error. */
+/** Parses a log line. A line that is not a JSON record, such as the output of a crash, gets the level `error`. */
 function recordOf(line: string): LogRecord {
   try {
     const { level, msg, time: _time, ...fields } = JSON.parse(line) as Record<string, unknown>
     const known = (['debug', 'info', 'warn', 'error'] as const).find((one) => one === level)
     if (known !== undefined && typeof msg === 'string') return { level: known, msg, fields }
   } catch {
-    // It is passed on as it is.
+    // Not JSON: the line is forwarded unchanged below.
   }
   return { level: 'error', msg: line, fields: {} }
 }

@@ -1,6 +1,6 @@
 /**
- * One process of the runner or the gateway. As a server of `dev`, it has a process group of its own, and stops when its standard input
- * closes, so also when its parent is killed.
+ * Spawns a sidecar process (runner or gateway). Like the servers of `nitrostate dev`, it has its own process group and
+ * stops when its standard input closes, which also happens when its parent is killed.
  */
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -14,10 +14,12 @@ export interface Started {
   kill(): void
 }
 
-/** Starts this program with these arguments, and calls `onLine` with each line of its log. */
+/** Starts `nitrostate` with these arguments, and calls `onLine` with each line of its log. */
 export type Start = (args: readonly string[], onLine: (line: string) => void) => Started
 
-/** The parent may be a node, which has one thread. What a child writes beyond this waits in the child. */
+/**
+ * Limits the log rate, because the parent may be a node with a single thread. Excess lines are buffered in the child.
+ */
 const linesPerSecondMax = 200
 
 export function starter({ mainPath, environment, scheduler }: CliContext): Start {
@@ -34,7 +36,7 @@ export function starter({ mainPath, environment, scheduler }: CliContext): Start
       })
       child.once('close', (code, signal) => resolve({ code, signal }))
     })
-    // Without file descriptors to spare, a child has no streams.
+    // The streams are missing if spawning failed for lack of file descriptors.
     const { stdin: input, stderr: log } = child as Partial<typeof child>
     input?.on('error', () => {})
     let count = 0

@@ -1,4 +1,7 @@
-/** What `server --services` runs beside its node. Services outlive it: the next runner adopts them. */
+/**
+ * Starts the runner and gateway sidecars for `nitrostate server --services`. Running services outlive the sidecars, and
+ * the next runner adopts them.
+ */
 import { join, resolve } from 'node:path'
 import type { Logger } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
@@ -6,7 +9,10 @@ import type { ServerOptions } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { startBeside, within } from './services.ts'
 
-/** Starts both children, and returns the function that ends them. That takes half of the server's grace time at most. */
+/**
+ * Starts both sidecars and returns a function that stops them. Stopping takes at most half of the server's grace
+ * period.
+ */
 export function besideServer(
   context: CliContext,
   options: ServerOptions,
@@ -16,7 +22,7 @@ export function besideServer(
   const { dataDir, advertise = address, certFile, keyFile, allowOrigin } = options
   const graceMs = options.shutdownGraceMs / 2
   const given = (flag: string, value: string | undefined): readonly string[] => (value ? [flag, value] : [])
-  // Their lines say when they work, so they write those whatever the server's level is.
+  // Readiness is detected from their `info` lines, so they log those regardless of the server's level.
   const level = ['--log-level', options.logLevel === 'debug' ? 'debug' : 'info']
   const { host } = parseAddress(advertise)
   const { runner, gateway } = startBeside(context, {

@@ -1,4 +1,7 @@
-/** The runner and the gateway beside a node: `dev` and `server --services` keep both running as their children. */
+/**
+ * Runs a runner and an HTTP gateway as sidecars: supervised child processes of `nitrostate dev` or `nitrostate server
+ * --services`.
+ */
 import { join } from 'node:path'
 import type { Logger, Scheduler } from '../../../base/index.ts'
 import type { CliContext } from '../context.ts'
@@ -9,16 +12,16 @@ import { starter } from './process.ts'
 export interface BesideOptions {
   readonly member: Member
   readonly endpoints: readonly string[]
-  /** For the runner's directory and both identities. */
+  /** Holds the runner's data directory and both identity files. */
   readonly directory: string
   /** The name of the runner's host. */
   readonly host: string
   /** The gateway's address. */
   readonly listen: string
-  /** That of its dashboard, or `off`. */
+  /** The dashboard's address, or `off`. */
   readonly dashboardListen: string
   readonly isReadOnly: boolean
-  /** Further arguments. */
+  /** Extra command-line arguments for each sidecar. */
   readonly runner: readonly string[]
   readonly gateway: readonly string[]
   readonly loggerOf: (name: 'runner' | 'gateway') => Logger
@@ -29,13 +32,14 @@ export interface Beside {
   readonly gateway: Kept
   /** Where the gateway listens; undefined until it does. */
   address(): string | undefined
-  /** The same for the dashboard. */
+  /** Where the dashboard listens; undefined until it does. */
   dashboard(): string | undefined
 }
 
 /**
- * A child that complains may need another identity: permissions have come into force, or the authority is new. That is asked so often,
- * and once more after the last complaint, since the authority comes a moment after the permissions.
+ * A sidecar that logs warnings or errors may need a new identity, because authentication was enabled or the certificate
+ * authority changed. The identity is then checked at this interval, and once more after the last warning, since the
+ * authority is created shortly after authentication is enabled.
  */
 const reviewMs = 10_000
 const endpointsMax = 32
@@ -69,7 +73,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
       start: starter(context),
       async args() {
         const identity = await provide().catch((error: unknown) => {
-          // What has needed no identity before starts also while the member is away.
+          // A sidecar that needed no identity last time can start even while the member is unreachable.
           if (!isPlain) throw error
         })
         isPlain = identity === undefined
@@ -83,7 +87,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
     runner: keep('runner', 'the runner is ready', () => [
       ...['service', 'runner', '--data-dir', join(directory, 'runner'), '--name', host, ...options.runner],
     ]),
-    // A free port that it has taken stays its port.
+    // After a restart the gateway reuses the ports that it bound before.
     gateway: keep('gateway', 'listening', () => [
       ...['gateway', 'http', '--listen', address ?? options.listen, '--host', host, ...options.gateway],
       ...[
@@ -97,7 +101,10 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
   }
 }
 
-/** Makes a function after whose call `run` runs at most every `ms` milliseconds, and at least once a whole `ms` later. */
+/**
+ * Returns a trigger that calls `run` at most once every `ms` milliseconds. Each trigger causes two more runs, so the
+ * last run is at least `ms` after the trigger.
+ */
 function twice(scheduler: Scheduler, ms: number, run: () => void): () => void {
   let left = 0
   const round = (): void => {
@@ -111,7 +118,7 @@ function twice(scheduler: Scheduler, ms: number, run: () => void): () => void {
   }
 }
 
-/** Resolves when `work` has, with true; or with false after `ms` milliseconds, or when the signal aborts. */
+/** Resolves with true when `work` resolves, or with false after `ms` milliseconds or when the signal aborts. */
 export function within(
   { scheduler }: CliContext,
   ms: number,

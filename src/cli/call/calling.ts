@@ -1,4 +1,7 @@
-/** One call of the command line: it asks the service what the endpoint takes, makes the input, and prints the answers. */
+/**
+ * Implements `nitrostate call`: fetches the endpoint's schema from the service, builds the input from flags, calls the
+ * endpoint and prints the responses.
+ */
 import type { Command } from 'commander'
 import { NitroError, isNitroError, nearestName, text, utf8 } from '../../../base/index.ts'
 import { readRelease, readWanted, releaseKey, wantedKey } from '../../platform/runner/codec.ts'
@@ -16,17 +19,17 @@ import { readFlags, wantsHelp } from './flags.ts'
 import { endpointHelp } from './help.ts'
 import { manyMessages, oneMessage } from './input.ts'
 
-/** The words of the command line, as they were typed. */
+/** The arguments of `nitrostate call`, as they were typed. */
 export interface Asked {
   readonly service: string
   readonly endpoint: string | undefined
   readonly flags: readonly string[]
 }
 
-/** Tells a failure, and gives what ends the command. */
+/** Prints a failure and returns the error to throw, which ends the command. */
 type End = (exitCode: number, message: string, hint: string) => Promise<ExitWith>
 
-/** Errors whose usual hints are about the cluster, which here is not who failed. */
+/** Error codes whose default hints point at the cluster, although here it is the service that failed. */
 const ofService: ReadonlySet<string> = new Set([
   'Timeout',
   'Unavailable',
@@ -64,13 +67,13 @@ export async function callService(context: CliContext, command: Command, guest: 
   }
 }
 
-/** Whether the input is given by flags whose types no schema tells. */
+/** Whether the input is given as flags although there is no schema to derive their types from. */
 function areUntyped(flags: readonly string[], contract: EndpointDescription | undefined): boolean {
   const hasSchema = Object.keys(contract?.input ?? {}).length > 0
   return !hasSchema && flags.some((flag) => /^--(?!json(?:=|$))/.test(flag))
 }
 
-/** The endpoints of a service, asked with the login of the command. */
+/** Fetches the description of a service's endpoints, using the command's credentials. */
 export function describe({ app, client }: Guest, service: string): Promise<Description> {
   const headers = client.token === undefined ? {} : { authorization: `Bearer ${client.token}` }
   return app.call(service, 'nitro.describe', undefined, { idempotent: true, headers })
@@ -89,7 +92,10 @@ async function listEndpoints(context: CliContext, guest: Guest, service: string)
     await note(context, `"${context.invocation} call ${service} ENDPOINT --help" shows its flags.`)
 }
 
-/** Undefined for somebody who may call single endpoints, but not ask the service about itself. */
+/**
+ * Fetches the description of one endpoint. Returns undefined if the user may call individual endpoints but may not
+ * describe the service.
+ */
 async function contractOf(guest: Guest, service: string, endpoint: string): Promise<EndpointDescription | undefined> {
   let description: Description
   try {
@@ -124,7 +130,7 @@ async function callEndpoint(
   const own = command.optsWithGlobals<{ readonly json?: string; readonly timeout?: number }>()
   const body = await bodyOf(context, flags, own.json, contract)
   if (contract?.reads !== true) await announce(context, command)
-  // Inputs and answers may come for days.
+  // A streaming call may last for days, so it has no default timeout.
   const isLong = contract?.manyInputs === true || contract?.manyOutputs === true
   const timeoutMs = own.timeout ?? contract?.timeoutMs ?? (isLong ? undefined : guest.timeoutMs)
   const format = guest.output ?? 'table'
@@ -164,7 +170,7 @@ async function* parsed(messages: AsyncIterable<Uint8Array>): AsyncIterable<unkno
   for await (const message of messages) yield JSON.parse(text(message))
 }
 
-/** Says why a service has no instance: nobody knows it, it is down, or it is no app. */
+/** Reports why a service has no instance: it does not exist, it is down, or it is not an app. */
 async function absent(end: End, guest: Guest, asked: Asked, error: NitroError): Promise<ExitWith> {
   const name = asked.service
   const { client, namespace, timeoutMs } = guest

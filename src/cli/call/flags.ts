@@ -1,12 +1,15 @@
-/** The words after an endpoint as its input: `--name Jane --address.city Bern --tag a --tag b`. Texts get their types as in a form. */
+/**
+ * Parses the flags of `nitrostate call` into the endpoint's input: `--name Jane --address.city Bern --tag a --tag b`.
+ * Values are converted to the schema's types in the same way as HTML form fields.
+ */
 import { NitroError, nearestName } from '../../../base/index.ts'
 import type { JsonSchema } from '../../platform/service/index.ts'
 import { valueOfFields } from '../../platform/service/tools.ts'
 import { fieldsOf, isSwitch, shapeOf, type Shape } from '../../platform/service/codec.ts'
 
-/** What the words say. */
+/** The parsed flags. */
 export interface Flags {
-  /** Undefined without any flag of a field. */
+  /** Undefined if no field was given as a flag. */
   readonly input: unknown
   /** The value of `--json`, unless the input has a field of that name. */
   readonly json: string | undefined
@@ -17,12 +20,12 @@ interface Place {
   readonly shape: Shape
 }
 
-/** Whether the words ask for help, and not for a field of that name. */
+/** Whether the flags request help, rather than set an input field named `help`. */
 export function wantsHelp(words: readonly string[], schema: JsonSchema): boolean {
   return (words.includes('--help') && !shapeOf(schema).names.includes('help')) || words[0] === '-h'
 }
 
-/** Throws `InvalidArgument`. */
+/** Parses the flags against the input schema. Throws `InvalidArgument`. */
 export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
   const root = shapeOf(schema)
   const fields: (readonly [name: string, text: string])[] = []
@@ -53,7 +56,10 @@ export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
   return { input: fields.length === 0 ? undefined : valueOfFields(fields, schema), json }
 }
 
-/** The name `first-name` finds `firstName`, too. Undefined if the schema has no such field. */
+/**
+ * Resolves a dotted flag name to a field of the schema; `first-name` also matches `firstName`. Returns undefined if
+ * there is no such field.
+ */
 function placeOf(shape: Shape, name: string): Place | undefined {
   const [typed = '', ...rest] = shape.names.includes(name) ? [name] : name.split('.')
   const isItem = shape.types.has('array') && /^\d+$/.test(typed)

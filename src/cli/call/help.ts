@@ -1,9 +1,9 @@
-/** The help page of an endpoint. */
+/** Builds the page for `nitrostate call SERVICE ENDPOINT --help` from the endpoint's schemas. */
 import type { EndpointDescription } from '../../platform/service/index.ts'
 import { escapeText } from '../bytes-text.ts'
 import { fieldsOf, isSwitch, shapeOf, type Field, type Shape } from '../../platform/service/codec.ts'
 
-/** `line` is what a person types to call it. */
+/** `line` is the command line that calls the endpoint. */
 export function endpointHelp(
   line: string,
   { doc, input, output, manyInputs, manyOutputs }: EndpointDescription,

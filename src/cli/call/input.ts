@@ -1,14 +1,17 @@
-/** What `--json` gives: one message, or many. */
+/**
+ * Reads the `--json` input of `nitrostate call` from the argument itself, a file or standard input, as one message or a
+ * stream of messages.
+ */
 import { createReadStream } from 'node:fs'
 import { NitroError, messageOf, utf8 } from '../../../base/index.ts'
 import { decodeChunks, homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { jsonTexts } from '../json-records.ts'
 
-/** More than any app takes by default. */
+/** Larger than the default message limit of an app. */
 const lengthMax = 4 << 20
 
-/** The whole text. Throws `InvalidArgument`, `RequestTooLarge`. */
+/** Reads the whole input as one message. Throws `InvalidArgument`, `RequestTooLarge`. */
 export async function oneMessage(context: CliContext, given: string): Promise<Uint8Array> {
   let text = ''
   for await (const part of textOf(context, given)) {
@@ -22,7 +25,7 @@ export async function oneMessage(context: CliContext, given: string): Promise<Ui
   return utf8(text)
 }
 
-/** Each value as soon as it is complete: one on each line, or the items of one list. */
+/** Yields each JSON value as soon as it is complete. The input has one value per line, or is a single array. */
 export async function* manyMessages(context: CliContext, given: string): AsyncIterable<Uint8Array> {
   for await (const { text } of jsonTexts(textOf(context, given))) yield utf8(text)
 }

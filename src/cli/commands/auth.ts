@@ -1,4 +1,4 @@
-/** `nitrostate auth enable|disable|status` */
+/** `nitrostate auth enable|disable|status`: turns authentication on or off, or shows whether it is enabled. */
 import { Command } from 'commander'
 import { note, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
@@ -14,7 +14,6 @@ Examples:
   # from then on, every command needs a user
   NITROSTATE_USER=root NITROSTATE_PASSWORD=... nitrostate user list`
 
-/** Whether permissions are in force. */
 export function authCommand(context: CliContext): Command {
   return new Command('auth')
     .description('enable or disable permissions')

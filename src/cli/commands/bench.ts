@@ -1,4 +1,4 @@
-/** `nitrostate bench put|get` */
+/** `nitrostate bench put|get`: measures the throughput and latency of a running cluster in a closed loop. */
 import { Command, Option } from 'commander'
 import type { Consistency } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -34,7 +34,6 @@ Examples:
   nitrostate bench put --clients 100 --conns 4 --total 100000
   nitrostate bench get --consistency committed --duration 10s -o json`
 
-/** Measures throughput and latency in a closed loop. */
 export function benchCommand(context: CliContext): Command {
   return new Command('bench')
     .description('measure throughput and latency of a running cluster')

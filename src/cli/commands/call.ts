@@ -1,4 +1,4 @@
-/** `nitrostate call SERVICE ENDPOINT` */
+/** `nitrostate call SERVICE ENDPOINT`: calls an endpoint of a service, with flags derived from its input schema. */
 import { Command } from 'commander'
 import { withApp } from '../app.ts'
 import { callService } from '../call/calling.ts'
@@ -18,7 +18,6 @@ Examples:
   nitrostate -o json shop order --address.city Bern --item tea --item milk
   nitrostate call shop order --json order.json`
 
-/** Calls an endpoint, with flags that its schema gives. */
 export function callCommand(context: CliContext): Command {
   return usesService(usesCall(new Command('call')), '<service>', String)
     .description('call an endpoint of a service; prints its answer')

@@ -1,4 +1,4 @@
-/** `nitrostate compact REVISION` */
+/** `nitrostate compact REVISION`: deletes the key history before a revision. */
 import { Argument, Command } from 'commander'
 import { integer } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -12,7 +12,6 @@ afterwards. The cluster also compacts its history by itself; this command does i
 Examples:
   nitrostate compact 12000    # keep the history from revision 12000 on`
 
-/** Removes old history. */
 export function compactCommand(context: CliContext): Command {
   return usesCluster(new Command('compact'))
     .description('delete the history before a revision')

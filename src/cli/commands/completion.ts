@@ -1,4 +1,4 @@
-/** `nitrostate completion SHELL` */
+/** `nitrostate completion SHELL`: prints a shell script for tab completion of commands, flags and their values. */
 import { Argument, Command } from 'commander'
 import { oneOf } from '../arguments.ts'
 import { askedWords } from '../completion/asked.ts'
@@ -12,11 +12,13 @@ Examples:
   source <(nitrostate completion zsh)     # add this line to ~/.zshrc
   nitrostate completion fish | source     # add this line to ~/.config/fish/config.fish`
 
-/** Where the name of a service, a program or an environment may follow. */
+/**
+ * Command paths that may be followed by the name of a service, a program or an environment, which is looked up at
+ * completion time.
+ */
 const asking =
   /^(|\/(call|logs|services)|\/service\/(update|start|stop|remove|config\/\w+)|\/env\/(use|remove)|\/program\/(call|rollback|remove))$/
 
-/** Prints a script that makes a shell complete commands, flags and their values. */
 export function completionCommand(context: CliContext, root: Command): Command {
   return new Command('completion')
     .description('print a script that makes a shell complete commands, services and options')
@@ -28,7 +30,7 @@ export function completionCommand(context: CliContext, root: Command): Command {
     })
 }
 
-/** What these scripts ask; it is not for people. */
+/** The hidden command that the completion scripts run to look up names. */
 export function completeCommand(context: CliContext, root: Command): Command {
   return new Command('__complete').argument('[words...]').action(async (typed: readonly string[]) => {
     await context.stdout.write((await askedWords(context, root, typed)).map((word) => `${word}\n`).join(''))
@@ -41,7 +43,7 @@ function* placesOf(command: Command, path: string): Generator<Place, void, undef
   const options = visible.visibleOptions(command)
   yield {
     path,
-    // Which flags a call takes depends on whether its endpoint is typed.
+    // The flags of `call` depend on whether the endpoint has been entered yet, so none are listed statically.
     words: path === '/call' ? [] : [...commands.map((one) => one.name()), ...options.flatMap(({ long }) => long ?? [])],
     choices: options.flatMap(({ short, long, argChoices }) =>
       argChoices === undefined ? [] : [[[short, long].filter((flag) => flag !== undefined), argChoices] as const],

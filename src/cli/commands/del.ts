@@ -1,4 +1,4 @@
-/** `nitrostate del KEY` */
+/** `nitrostate del KEY`: deletes one key, or a range of keys in one revision. */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { DeleteResult, Store } from '../../api/index.ts'
@@ -22,7 +22,6 @@ Examples:
   nitrostate del --start jobs/1 --end jobs/5    # from jobs/1 up to jobs/5, without jobs/5
   nitrostate del --all                          # every key`
 
-/** Deletes one key, or many in one revision. */
 export function delCommand(context: CliContext): Command {
   const command = usesCluster(new Command('del'))
     .description('delete one or more keys; prints how many were deleted')

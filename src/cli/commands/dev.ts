@@ -1,4 +1,4 @@
-/** `nitrostate dev` */
+/** `nitrostate dev`: runs a local development cluster, with one server process per node, until Ctrl-C. */
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import picocolors from 'picocolors'
@@ -53,7 +53,6 @@ Examples:
   nitrostate dev --consensus bft          # four nodes, of which one may lie
   nitrostate dev --allow-origin http://localhost:5173    # let a web page in`
 
-/** A local cluster of real processes, until Ctrl-C. */
 export function devCommand(context: CliContext): Command {
   return new Command('dev')
     .description('run a cluster on this machine for development, until Ctrl-C')
@@ -181,7 +180,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     if (first.aborted) await note(context, '\nStopping ...')
     await services?.stop(second)
     await Promise.all([stopCluster(context, nodes, second), ...lifelines.map((one) => one.close())])
-    // Nodes that a person has started again also have their data in the directory.
+    // Nodes that the user restarted by hand also use the directory, so wait for them too.
     await untilPortsFree(context, host, clusterPorts(options.nodes, options.port), {
       signal: second,
       withinMs: graceMs,
@@ -190,7 +189,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
   }
 }
 
-/** The public key of the operator, whose key is made with the directory. */
+/** Returns the BFT operator's public key. Creates the key file if the directory has none yet. */
 async function operatorOf(directory: string): Promise<string> {
   const path = join(directory, 'operator.key')
   const key = await makeOperatorKey(path).catch(() => readOperatorKey(path))
@@ -238,7 +237,10 @@ async function untilOver(
   throw new ExitWith(exitCodes.error)
 }
 
-/** A command line that works in any directory. The server that it starts ends with this cluster. */
+/**
+ * Returns the command line that restarts a node. It works from any directory, and the server that it starts exits with
+ * this cluster.
+ */
 function againLine(context: CliContext, words: readonly string[], lifeline: Lifeline | undefined): string {
   const { invocation, invokedFrom } = context
   const there = invokedFrom === undefined ? '' : `${shellLine(['cd', invokedFrom])} && `

@@ -1,4 +1,7 @@
-/** `nitrostate doc list|get|watch|delete|forget` */
+/**
+ * `nitrostate doc list|get|watch|delete|forget`: inspects and deletes the collaborative documents that applications
+ * edit with `store.doc`.
+ */
 import { Command, Option } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { documentKinds } from '../../../execution/index.ts'
@@ -25,7 +28,6 @@ Examples:
   nitrostate doc get notes/7 body          # one of them; a text exactly as it is
   nitrostate doc watch --prefix notes/     # who changes what, as it happens`
 
-/** Documents, which programs change with `store.doc`. */
 export function docCommand(context: CliContext): Command {
   return new Command('doc')
     .description('show, watch and delete documents that many people change at once')
@@ -177,8 +179,8 @@ function forgetCommand(context: CliContext): Command {
 }
 
 /**
- * Connects, and refuses at once while documents are not in force. Commands for a program that is not in force would wait for it until
- * their deadline, so a small question goes first.
+ * Connects, and fails at once if the cluster has not activated documents yet. A command for an inactive program would
+ * wait until its deadline, so a small query is sent first.
  */
 function withDocuments(
   context: CliContext,
@@ -190,7 +192,7 @@ function withDocuments(
     try {
       for await (const _ of first) break
     } catch (error) {
-      // Whoever may not list all documents may still be allowed to see this one.
+      // A user who may not list all documents may still be allowed to read this one.
       if (!isNitroError(error, 'PermissionDenied')) throw error
     }
     await run(client, shared)

@@ -1,4 +1,7 @@
-/** `nitrostate draw NAME`, `draw --key` and `draw --new-key` */
+/**
+ * `nitrostate draw NAME`: prints the verifiable random value of a name (a draw from the cluster's random beacon).
+ * `--key` prints the public key that verifies draws, and `--new-key` replaces that key.
+ */
 import { Command } from 'commander'
 import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../base/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -24,7 +27,6 @@ Examples:
 const afterNewKey = `From now on, new names are drawn with this key. Publish it before the next draw.
 What was drawn before keeps its value, and is still checked with the key that it had.`
 
-/** Draws a value, or tells the key that checks it. */
 export function drawCommand(context: CliContext): Command {
   return usesCluster(new Command('draw'))
     .description('print the random value of a name, which anybody can check')
@@ -50,7 +52,7 @@ export function drawCommand(context: CliContext): Command {
     })
 }
 
-/** Whoever simply asked again might give up a key that was just made. */
+/** Adds a hint if the outcome is unknown, because a blind retry might discard a key that was just created. */
 function withDoubt(error: unknown): never {
   if (!isNitroError(error) || error.executed !== 'maybe') throw error
   throw withHint(error, '"nitrostate draw --key" tells whether the key has changed; look before you ask again')

@@ -1,4 +1,7 @@
-/** `nitrostate env add|use|remove|list` */
+/**
+ * `nitrostate env add|use|remove|list`: manages named environments, which select the cluster, identity and namespace
+ * that commands use.
+ */
 import { dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
@@ -22,7 +25,6 @@ Examples:
   nitrostate env add test ada.json            # one with an identity that is there
   nitrostate env use local                    # back to this machine`
 
-/** Names for the clusters that a person works with. */
 export function envCommand(context: CliContext): Command {
   return new Command('env')
     .description('manage environments: the cluster and namespace that commands use')
@@ -95,7 +97,7 @@ function listCommand(context: CliContext): Command {
       const { NITROSTATE_ENV: asked, NITROSTATE_IDENTITY: named } = context.environment
       const rows = []
       for (const { name, identity, namespace } of [local, ...added]) {
-        // One whose file is missing or damaged is listed without a user.
+        // An environment whose identity file is missing or damaged is listed without a user.
         const known = identity === undefined ? undefined : await identityOf(context, identity).catch(() => undefined)
         const inUse = !named && name === (asked || use)
         rows.push({ name, inUse, namespace, user: known?.user, endpoints: known?.content.endpoints, identity })

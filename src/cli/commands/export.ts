@@ -1,4 +1,4 @@
-/** `nitrostate export [PREFIX]` */
+/** `nitrostate export [PREFIX]`: writes keys and values to standard output as JSON lines. */
 import { Command } from 'commander'
 import type { Consistency } from '../../api/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -19,7 +19,6 @@ Examples:
 
 const chunkChars = 64 * 1024
 
-/** Writes keys and values to standard output as JSON lines. */
 export function exportCommand(context: CliContext): Command {
   return usesCluster(new Command('export'))
     .description('write keys and values to standard output as JSON lines')

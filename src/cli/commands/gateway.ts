@@ -1,4 +1,6 @@
-/** `nitrostate gateway ...`. */
+/**
+ * `nitrostate gateway http|yjs`: runs the HTTP gateway for services, or the gateway for editors that use y-websocket.
+ */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { defaultEndpoints, duration, endpointList, listenAddress, oneOf, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -15,7 +17,6 @@ Examples:
   nitrostate gateway http --identity gateway.json --invite nsi1.AbC... \\
     --listen 0.0.0.0:443 --cert-file cert.pem --key-file key.pem`
 
-/** The processes by which other protocols reach a cluster. */
 export function gatewayCommand(context: CliContext): Command {
   return new Command('gateway')
     .description('run a gateway to a cluster')

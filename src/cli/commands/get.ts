@@ -1,4 +1,4 @@
-/** `nitrostate get KEY` */
+/** `nitrostate get KEY`: reads one key. By default it prints the raw value. */
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Consistency } from '../../api/index.ts'
@@ -19,7 +19,6 @@ Examples:
   nitrostate get config/logo > logo.png    # save the exact bytes
   nitrostate get config/mode -o json       # also print revisions, version and lease`
 
-/** Reads one key; by default its raw value goes to standard output. */
 export function getCommand(context: CliContext): Command {
   return usesCluster(new Command('get'))
     .description('print the value of a key; exit code 3 if there is no such key')

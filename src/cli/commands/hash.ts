@@ -1,4 +1,7 @@
-/** `nitrostate hash` */
+/**
+ * `nitrostate hash`: prints the state hash of each node, and compares the hashes of nodes that are at the same log
+ * index.
+ */
 import { Command } from 'commander'
 import type { HashInfo } from '../../api/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -14,7 +17,6 @@ hashes at one index differ, and 5 if no node answers.
 Examples:
   nitrostate hash --cluster`
 
-/** The state hash of every node, compared where the indexes allow it. */
 export function hashCommand(context: CliContext): Command {
   return usesCluster(new Command('hash'))
     .description('check that all nodes have the same state, by comparing hashes')

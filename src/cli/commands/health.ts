@@ -1,4 +1,4 @@
-/** `nitrostate health` */
+/** `nitrostate health`: checks that each node can serve a linearizable read. */
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
@@ -14,7 +14,6 @@ Examples:
   nitrostate health
   nitrostate health --cluster --timeout 2s`
 
-/** Whether each node can serve right now. */
 export function healthCommand(context: CliContext): Command {
   return usesCluster(new Command('health'))
     .description('check that each node can answer an up-to-date read')

@@ -1,4 +1,4 @@
-/** `nitrostate history KEY` */
+/** `nitrostate history KEY`: lists the stored versions of one key, newest first. */
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Consistency } from '../../api/index.ts'
@@ -20,7 +20,6 @@ Examples:
   nitrostate history config/mode --rev 100    # only what was written up to revision 100
   nitrostate history config/mode -o value     # only the values`
 
-/** The versions of one key. */
 export function historyCommand(context: CliContext): Command {
   return usesCluster(new Command('history'))
     .description('list the stored versions of a key, newest first; exit code 3 if none')

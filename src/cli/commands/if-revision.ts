@@ -1,4 +1,7 @@
-/** `--if-rev`, by which `put` and `del` change a key only while it is as somebody has seen it. */
+/**
+ * The `--if-rev` option of `nitrostate put` and `del`: a compare-and-swap on the revision at which the key was last
+ * modified.
+ */
 import { Option } from 'commander'
 import type { Entry } from '../../api/index.ts'
 import { integer } from '../arguments.ts'
@@ -9,7 +12,9 @@ export function ifRevisionOption(least: 0 | 1): Option {
   return new Option('--if-rev <revision>', words).argParser(integer(least))
 }
 
-/** No `Conflict`, whose exit code says that another try may help. */
+/**
+ * The error for a failed comparison. It is not a `Conflict`, because that exit code suggests that a retry may succeed.
+ */
 export function notAsSeen(found: Entry | undefined): Error {
   const state = found === undefined ? 'there is no such key' : `the key is at revision ${found.modRevision}`
   return withHint(new Error(`${state}, so nothing was changed`), 'read it anew with "nitrostate get KEY -o json"')

@@ -1,4 +1,4 @@
-/** `nitrostate import [FILE]` */
+/** `nitrostate import [FILE]`: writes keys and values to the cluster from the JSON lines that `export` produces. */
 import { createReadStream, statSync } from 'node:fs'
 import { Command, Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
@@ -20,7 +20,6 @@ Examples:
   nitrostate import all.jsonl
   nitrostate export --endpoints old:7401 | nitrostate import --endpoints new:7401`
 
-/** Writes keys and values from JSON lines. */
 export function importCommand(context: CliContext): Command {
   return usesCluster(new Command('import'))
     .description('write keys and values to the cluster, from JSON lines')
@@ -52,7 +51,7 @@ export function importCommand(context: CliContext): Command {
     })
 }
 
-/** Refuses a path that is no file, before anything else. Throws `NotFound`, `InvalidArgument`. */
+/** Rejects a missing path or a directory before connecting. Throws `InvalidArgument`. */
 function requireFile(path: string): void {
   const stats = statSync(path, { throwIfNoEntry: false })
   if (stats === undefined) throw new NitroError('InvalidArgument', `${path} does not exist`)
@@ -93,7 +92,7 @@ async function importRecords(
   if (failures.length > 0) throw failures[0]
 }
 
-/** The same error, with the place of the record that caused it. */
+/** Returns the error with the location of the failed record prefixed to its message. */
 function placed(error: unknown, where: string): unknown {
   if (!isNitroError(error)) return error
   const { code, message, executed, retryable, details } = error

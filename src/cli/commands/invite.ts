@@ -1,4 +1,7 @@
-/** `nitrostate invite` */
+/**
+ * `nitrostate invite`: creates an invite with which a machine joins the cluster, or a person or service gets an
+ * identity.
+ */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
@@ -23,7 +26,6 @@ interface InviteFlags extends InviteOptions {
   readonly ttl?: number
 }
 
-/** Lets a machine, a person or a service in. */
 export function inviteCommand(context: CliContext): Command {
   return usesCluster(new Command('invite'), ['endpoints', 'identity', 'dataDir', 'output', 'timeout'])
     .description('let a machine, a person or a service into the cluster, by one line to paste')
@@ -52,7 +54,7 @@ export function inviteCommand(context: CliContext): Command {
     })
 }
 
-/** The line that uses the invite. */
+/** Returns the command line or variable that redeems the invite. */
 function lineFor({ invocation }: CliContext, { user, service }: InviteOptions, invite: string): string {
   if (service !== undefined) return `NITROSTATE_INVITE=${invite}`
   if (user !== undefined) return `${invocation} ${shellLine(['login', invite])}`

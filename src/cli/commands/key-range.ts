@@ -1,4 +1,4 @@
-/** The options that select keys: a prefix, or a start and an end. */
+/** The CLI options that select a range of keys: a prefix, or `--start` and `--end`. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { KeyRange } from '../../api/index.ts'

@@ -1,4 +1,6 @@
-/** `nitrostate lease grant|keep|revoke|ttl|list` */
+/**
+ * `nitrostate lease grant|keep|revoke|ttl|list`: manages leases. The keys attached to a lease are deleted when it ends.
+ */
 import { Argument, Command, Option } from 'commander'
 import { NitroError, isNitroError, text, timerMsMax } from '../../../base/index.ts'
 import type { Leases } from '../../api/index.ts'
@@ -16,7 +18,6 @@ Examples:
   nitrostate lease keep 1                     # keep the lease alive until Ctrl-C
   nitrostate lease ttl 1 --keys               # print the time left, and the keys`
 
-/** Leases, which keys can be attached to. */
 export function leaseCommand(context: CliContext): Command {
   return new Command('lease')
     .description('manage leases; the keys attached to a lease are deleted when it ends')
@@ -75,7 +76,10 @@ function keepCommand(context: CliContext): Command {
     )
 }
 
-/** Renews a lease whenever a third of the owner's safe time has passed, and gives its time to live. Throws `LeaseLost`. */
+/**
+ * Renews a lease after each third of the time for which its holder may rely on it, and yields the time to live. Throws
+ * `LeaseLost`.
+ */
 async function* renewals(
   { clock, scheduler }: CliContext,
   leases: Leases,

@@ -1,4 +1,7 @@
-/** `nitrostate lock NAME [-- COMMAND...]` and `nitrostate elect NAME [VALUE] [-- COMMAND...]` */
+/**
+ * `nitrostate lock NAME [-- COMMAND...]` and `nitrostate elect NAME [VALUE] [-- COMMAND...]`: hold a lock or a
+ * leadership while a command runs, or until Ctrl-C.
+ */
 import { hostname } from 'node:os'
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'

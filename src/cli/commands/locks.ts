@@ -1,4 +1,7 @@
-/** `nitrostate locks [PREFIX]` */
+/**
+ * `nitrostate locks [PREFIX]`: lists the locks, elections and other synchronization primitives that have holders or
+ * waiters.
+ */
 import { Command, Option } from 'commander'
 import { latin1 } from '../../../base/index.ts'
 import type { SyncKind } from '../../api/index.ts'
@@ -10,7 +13,6 @@ import { usesCluster, withClient } from '../shared.ts'
 
 const kinds: readonly SyncKind[] = ['lock', 'rwlock', 'semaphore', 'leader', 'doubleBarrier', 'once', 'assign']
 
-/** Lists locks and other resources that have holders or waiters. */
 export function locksCommand(context: CliContext): Command {
   return usesCluster(new Command('locks'))
     .description('list the locks, leaderships and jobs that are held or waited for')
@@ -41,7 +43,7 @@ export function locksCommand(context: CliContext): Command {
     )
 }
 
-/** The product's own names lie behind the zero byte, which means nothing to a reader. */
+/** Internal names begin with a zero byte and `n`. They are shown without that prefix, and marked as built in. */
 function shown(name: Uint8Array): Uint8Array | string {
   return latin1(name).startsWith('\0n') ? `${displayBytes(name.subarray(2))} (built in)` : name
 }

@@ -1,4 +1,7 @@
-/** `nitrostate login` */
+/**
+ * `nitrostate login`: redeems an invite for an identity file, stores a login token, or exports the identity as
+ * certificates for etcd's tools.
+ */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Command } from 'commander'
@@ -35,7 +38,6 @@ interface LoginFlags {
   readonly withToken?: true
 }
 
-/** Uses an invite, and writes certificates for etcd's tools. */
 export function loginCommand(context: CliContext): Command {
   return new Command('login')
     .description('use an invite: get an identity, which all commands use from then on')

@@ -1,4 +1,4 @@
-/** `nitrostate logs NAME` */
+/** `nitrostate logs NAME`: fetches the output of a service's instances from the runners, and prints it. */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import { wantedKey } from '../../platform/runner/codec.ts'
@@ -36,7 +36,6 @@ Examples:
   nitrostate logs helloworld -o json            # a JSON object for each line
   nitrostate logs helloworld -o value | wc -l   # only what the service has written`
 
-/** Prints the output of a service. */
 export function logsCommand(context: CliContext): Command {
   return usesService(usesNamespace(new Command('logs')), '<name>')
     .description('print what the instances of a service have written, on all hosts')
@@ -77,7 +76,7 @@ function printLogs(context: CliContext, command: Command, question: LogsQuestion
     const { askLogs } = await import('../../platform/runner/index.ts')
     const { clock, scheduler } = context
     const { namespace, name, follow } = question
-    // The logs of a service outlive it for a while.
+    // Logs are retained for a while after their service is removed, so an unknown service is not yet an error.
     const isKnown = (await client.store.get(wantedKey(question), { consistency: 'committed' })) !== undefined
     const unknown = `there is no service ${name} in ${namespace}`
     if (!isKnown && follow) await note(context, `${unknown}; its lines will follow when it is run`)
@@ -130,7 +129,7 @@ function print(context: CliContext, format: OutputFormat, lines: readonly OfHost
   )
 }
 
-/** Escaped also in a pipe, which often ends at a terminal. */
+/** Formats a line for reading. Control characters are escaped even for a pipe, which often ends at a terminal. */
 function forPeople({ at, host, instance, stream, text }: OfHost<LogLine>): string {
   const local = new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, -1).replace('T', ' ')
   return `${local} ${host}/${instance} ${stream.padEnd(6)} ${text}`.replaceAll(/[^\t]+/g, escapeText)

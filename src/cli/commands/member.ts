@@ -1,4 +1,4 @@
-/** `nitrostate member list|add|promote|update|remove|replace` */
+/** `nitrostate member list|add|promote|update|remove|replace`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { MemberInfo, RequestOptions, Trust } from '../../api/index.ts'
@@ -26,7 +26,6 @@ Examples:
 With BFT, start the new node first, and give the operator's key:
   nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key`
 
-/** Changes and lists the members of the cluster. */
 export function memberCommand(context: CliContext): Command {
   return new Command('member')
     .description('list and change the members of the cluster')
@@ -98,7 +97,7 @@ interface Signed {
   readonly operatorKey?: string
 }
 
-/** The nodes in `name address name address`. Throws `InvalidArgument`. */
+/** Parses `name address name address`. Throws `InvalidArgument`. */
 function pairsOf(words: readonly string[]): readonly NewMember[] {
   if (words.length % 2 !== 0) throw new NitroError('InvalidArgument', `${words.at(-1)} has no address`)
   return words.flatMap((name, at) => (at % 2 === 0 ? [{ name, address: endpoint(words[at + 1] as string) }] : []))
@@ -148,7 +147,8 @@ function removeCommand(context: CliContext): Command {
         try {
           await admin.removeMember(name, options)
         } catch (error) {
-          // Its directory may be stolen later, or an earlier attempt may have ended halfway.
+          // `--stolen` accepts a member that is already removed: its directory may have been stolen afterwards, or an
+          // earlier attempt may have stopped halfway.
           if (stolen !== true || !isNitroError(error, 'MemberUnknown')) throw error
           await note(context, `${error.message}. If ${name} is mistyped, run this again with the right name.`)
         }
@@ -177,7 +177,7 @@ function replaceCommand(context: CliContext): Command {
           await changeMembers(context, client, sharedOptions(context, command), operatorKey, wish)
           return undefined
         }
-        // Scripts mean what they say, and did so before there was --force.
+        // Only interactive use is guarded, so that scripts keep working without --force.
         const isTyped = context.stderr.isTerminal
         if (isTyped && force !== true) refuseConnected(name, await admin.members(options))
         await admin.replaceMember(name, address, options)
@@ -188,7 +188,10 @@ function replaceCommand(context: CliContext): Command {
     )
 }
 
-/** Somebody who follows the advice for an old directory must not shut down the member that works. Throws `InvalidArgument`. */
+/**
+ * Refuses to replace a connected member, so that a user who follows the hint about a stale directory does not shut down
+ * a healthy member. Throws `InvalidArgument`.
+ */
 function refuseConnected(name: string, members: readonly MemberInfo[]): void {
   const member = members.find((one) => one.name === name)
   if (member === undefined || !member.connected || member.incarnation === '') return
@@ -214,9 +217,12 @@ async function change(
   })
 }
 
-/** The invite without which an encrypted cluster lets no machine in; undefined for a plain one. */
+/**
+ * Creates the invite that a machine needs to join an encrypted cluster. Returns undefined if encryption is not
+ * required.
+ */
 async function inviteFor(trust: Trust, options: RequestOptions): Promise<string | undefined> {
-  // Releases without invites have no such call, and plain clusters need none.
+  // Older releases lack this call, and need no invite.
   const isRequired = await trust.status(options).then(
     (status) => status.isRequired,
     () => false,
@@ -227,7 +233,7 @@ async function inviteFor(trust: Trust, options: RequestOptions): Promise<string 
 interface NewNode {
   readonly name: string
   readonly address: string
-  /** Left out for a successor: only its own machine knows where the directory was. */
+  /** Omitted for a replacement node, because the CLI does not know the path of its data directory. */
   readonly directory?: string
   readonly invite: string | undefined
 }

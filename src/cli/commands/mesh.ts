@@ -1,4 +1,7 @@
-/** `nitrostate mesh members|publish|watch|run` */
+/**
+ * `nitrostate mesh members|publish|watch|run`: declares the commands that join a gossip mesh, as applications do with
+ * `openMesh`.
+ */
 import { Command } from 'commander'
 import { endpoint, endpointList, integer, listenAddress, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -14,7 +17,6 @@ Examples:
   nitrostate mesh watch shed opened --join 127.0.0.1:7500
   nitrostate mesh publish shed opened '{"by":"ann"}' --join 127.0.0.1:7500`
 
-/** Meshes, which programs open with `openMesh`. */
 export function meshCommand(context: CliContext): Command {
   const member = (name: 'members' | 'publish' | 'watch' | 'run', description: string): Command => {
     const command: Command = new Command(name)

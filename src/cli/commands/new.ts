@@ -1,4 +1,4 @@
-/** `nitrostate new NAME` */
+/** `nitrostate new NAME`: scaffolds a service project that `nitrostate run` can deploy. */
 import { basename, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
@@ -14,7 +14,7 @@ interface Options {
   readonly link?: true
 }
 
-/** Paths of the gateway, and the beginning of the product's own names. */
+/** Names that collide with the gateway's own paths, or with the prefix of internal names. */
 const takenElsewhere = ['livez', 'readyz', 'metrics', 'nitro', 'nitrostate']
 
 const examples = `
@@ -26,7 +26,6 @@ Examples:
   nitrostate new mailer --template worker # a program that nobody calls
   nitrostate new helloworld --link        # after "git clone": let tests and editors find nitrostate`
 
-/** Writes a project that `run` can start. */
 export function newCommand(context: CliContext, root: Command): Command {
   return new Command('new')
     .description('write a new service into a folder')

@@ -1,4 +1,4 @@
-/** Sends the same request to several nodes, over one connection to each node. */
+/** Sends the same request to several nodes, over one connection each, for `nitrostate status`, `health` and `hash`. */
 import type { Command } from 'commander'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
@@ -19,8 +19,8 @@ export interface Probe<T> {
 }
 
 /**
- * Asks the given endpoints, or with `cluster` all members. An identity's address that is no member's any more gives way
- * to those that are.
+ * Probes the given endpoints, or all members if `cluster` is set. If an unreachable address from the identity file no
+ * longer belongs to a member, the current members are probed instead.
  */
 export async function probeNodes<T>(
   context: CliContext,
@@ -37,7 +37,7 @@ export async function probeNodes<T>(
   if (endpoints !== identity?.content.endpoints || silent.length === 0 || there === undefined) return probes
   const follow = (client: Client): ReturnType<typeof followMembers> =>
     followMembers(context, command, client, { identity, silent })
-  // A user who may not list members gets the answers as they are.
+  // A user who may not list members gets the results of the first round.
   const members = await withNode(context, shared, there, follow).catch(() => undefined)
   return members === undefined ? probes : probe(context, shared, members, ask)
 }
@@ -63,7 +63,10 @@ export function probe<T>(
   )
 }
 
-/** During an upgrade, only the member of a data directory knows the owner by it. The others are asked without a login then. */
+/**
+ * During an upgrade, only the member that owns the data directory accepts the owner's login. Other members are then
+ * asked without a login.
+ */
 async function askOne<T>(
   context: CliContext,
   shared: SharedOptions,
@@ -78,7 +81,7 @@ async function askOne<T>(
   }
 }
 
-/** Writes advice if no node can be reached at all. */
+/** Prints a hint if no node could be reached. */
 export async function noteIfNobody(
   context: CliContext,
   { ifAway }: SharedOptions,

@@ -1,4 +1,4 @@
-/** `nitrostate observe NAME` */
+/** `nitrostate observe NAME`: prints the leader of an election, and every change of leader. */
 import { Command } from 'commander'
 import type { LeaderView } from '../../api/index.ts'
 import { displayBytes } from '../bytes-text.ts'
@@ -12,7 +12,6 @@ Examples:
   nitrostate observe scheduler                    # print every leader, until Ctrl-C
   nitrostate observe scheduler --once -o value    # print only the text of the current leader`
 
-/** Prints the leader of an election, and every change. */
 export function observeCommand(context: CliContext): Command {
   return usesCluster(new Command('observe'))
     .description('print the leader of an election, and each new one, until Ctrl-C')

@@ -1,4 +1,7 @@
-/** `nitrostate program deploy|call|list|rollback|remove` */
+/**
+ * `nitrostate program deploy|call|list|rollback|remove`: manages the WebAssembly programs of the replicated state
+ * machine. `call` and `list` also cover programs that the servers load as code.
+ */
 import { Command } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
 import { callsBuiltin } from '../../../execution/index.ts'
@@ -31,7 +34,6 @@ Examples:
   nitrostate program call counter add key=visits by=1
   nitrostate program call counter count --json '{"key":"7"}' --query`
 
-/** Programs: deployed ones, and calls of those in code, too. */
 export function programCommand(context: CliContext): Command {
   return new Command('program')
     .description('deploy and call programs, which change keys by rules of your own')
@@ -43,7 +45,10 @@ export function programCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
 }
 
-/** A command that may wait for a switch has the longer deadline of `admin`, unless one is typed. */
+/**
+ * Creates a command that may wait until a new version is active. Without `--timeout` it uses the longer default
+ * deadline of `admin`.
+ */
 function waitsForSwitch(name: string): Command {
   const command = usesCluster(new Command(name))
   for (const option of command.options)
@@ -70,13 +75,13 @@ function rowOf({ name, version, bytes, methods, origin }: DeployedProgram): Row 
   return { name, version, sizeBytes: Measure.size(bytes), methods, origin }
 }
 
-/** A line for people, or else the record. */
+/** Prints `line` in the table format, and `row` in all other formats. */
 function tell(context: CliContext, output: OutputFormat, line: string, row: Row): Promise<void> {
   if (output === 'table') return context.stdout.write(`${line}\n`)
   return printRecord(context, output, row, 'version' in row ? 'version' : 'name')
 }
 
-/** For the look at the methods that a program has so far, which a deploy can do without. */
+/** The timeout for fetching the program's current methods. It is short because a deployment does not depend on them. */
 const lookMs = 1_000
 
 const listed = (methods: readonly string[]): string => methods.join(', ') || 'no methods'
@@ -141,10 +146,10 @@ function callCommand(context: CliContext): Command {
 /** A program that can be called. */
 type Listed = DeployedProgram | { readonly name: string; readonly version: number; readonly methods?: undefined }
 
-/** The programs in force, by name. */
+/** Returns the active programs, sorted by name. */
 export async function programsIn(admin: Admin, timeoutMs: number): Promise<readonly Listed[]> {
   const deployed = await admin.listPrograms({ timeoutMs }).catch((error: unknown) => {
-    // A cluster that can't have deployed programs has none.
+    // A cluster that does not support deployed programs has none.
     if (isNitroError(error, 'UnknownProgram') || isNitroError(error, 'ProtocolMismatch')) return []
     throw error
   })

@@ -1,4 +1,4 @@
-/** `nitrostate put KEY [VALUE]` */
+/** `nitrostate put KEY [VALUE]`: writes one key. */
 import { Command, Option } from 'commander'
 import { integer, timeWithUnit } from '../arguments.ts'
 import { note, readInput, type CliContext } from '../context.ts'
@@ -20,7 +20,6 @@ Examples:
   nitrostate put config/logo < logo.png       # the value is the content of a file
   date | nitrostate put last/run              # the value is the output of a command`
 
-/** Writes one key. */
 export function putCommand(context: CliContext): Command {
   return usesCluster(new Command('put'))
     .description('write a key; prints the new revision of the store')

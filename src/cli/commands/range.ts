@@ -1,4 +1,4 @@
-/** `nitrostate range [PREFIX]` */
+/** `nitrostate range [PREFIX]`: lists or counts the keys in a range. */
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Consistency, Entry, RangeOptions, RangeOrder } from '../../api/index.ts'
@@ -39,7 +39,6 @@ Examples:
   nitrostate range users/ --count -o value                  # only the number of keys
   nitrostate range -o jsonl | jq .value                     # all values, for other programs`
 
-/** Reads many keys in key order. */
 export function rangeCommand(context: CliContext): Command {
   const command = usesCluster(new Command('range'))
     .description('list keys and their values: all, or those with a prefix or in a range')
@@ -122,7 +121,7 @@ async function* entriesOf(context: CliContext, store: Client['store'], query: Ra
   if (more && query.limit === undefined) await note(context, `There are more keys than these ${entries.length}.`)
 }
 
-/** Limits the query to the printed records and one more, which tells whether there are more. */
+/** Limits the query to the printed records plus one, which reveals whether there are more. */
 function pageSize(query: RangeOptions, most: number): RangeOptions {
   return most < 10_000 ? { ...query, limit: most + 1 } : query
 }

@@ -1,4 +1,4 @@
-/** `nitrostate role add|delete|get|list|grant-permission|revoke-permission` */
+/** `nitrostate role add|delete|get|list|grant-permission|revoke-permission`: manages roles and their permissions. */
 import { Argument, Command } from 'commander'
 import { NitroError, fromLatin1, latin1, prefixEnd, utf8 } from '../../../base/index.ts'
 import { programPermissionKey } from '../../../execution/codec.ts'
@@ -31,7 +31,6 @@ interface RangeFlags {
   readonly service?: true
 }
 
-/** Roles and their permissions. */
 export function roleCommand(context: CliContext): Command {
   return new Command('role')
     .description('manage roles, the sets of permissions that users can have')
@@ -69,12 +68,12 @@ function getCommand(context: CliContext): Command {
     )
 }
 
-/** A right to call has its name beside its keys. */
+/** A row for machine-readable output. A permission to call a service has the service's name in addition to its keys. */
 function rowOf({ access, key, rangeEnd }: Permission): Row {
   return { access, key, rangeEnd, service: calledBy(key, rangeEnd) }
 }
 
-/** For people: a right to call as it is typed. */
+/** A row for the table. A permission to call a service is shown as the user would type it. */
 function typedRowOf({ access, key, rangeEnd }: Permission): Row {
   const called = calledBy(key, rangeEnd)
   return called === undefined ? { access, key, rangeEnd } : { access, key: `${called} --service`, rangeEnd: undefined }
@@ -154,7 +153,7 @@ function withRange(command: Command): Command {
     )
 }
 
-/** The keys that are meant, or `calls` for those of a service. Throws `InvalidArgument`. */
+/** Returns the selected key range, or `calls` for a permission to call a service. Throws `InvalidArgument`. */
 function rangeOf(
   given: string,
   end: string | undefined,

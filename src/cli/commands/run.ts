@@ -1,4 +1,7 @@
-/** `nitrostate run [SOURCE] [-- COMMAND...]` */
+/**
+ * `nitrostate run [SOURCE] [-- COMMAND...]`: deploys a folder, git repository or npm package as a service, or updates
+ * it.
+ */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
@@ -29,7 +32,6 @@ Examples:
   nitrostate run . --env DATABASE_URL=config:db.url     # a variable from the settings
   nitrostate run jobs --kind worker --single -- node nightly.js`
 
-/** Keeps code running. */
 export function runCommand(context: CliContext, childWords: number): Command {
   const command = new Command('run')
     .description('keep code running as a service, or update it')

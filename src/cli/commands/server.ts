@@ -1,4 +1,4 @@
-/** `nitrostate server` */
+/** `nitrostate server`: runs one node of a cluster until a signal stops it. */
 import { Command } from 'commander'
 import {
   homePath,
@@ -35,7 +35,6 @@ Examples:
   # a fourth node that joins the running cluster
   nitrostate server --name n4 --data-dir data/n4 --listen 127.0.0.1:7404 --join 127.0.0.1:7401`
 
-/** Runs one node until a signal ends it. */
 export function serverCommand(context: CliContext): Command {
   const command = new Command('server')
     .description('run one node of a cluster, until SIGTERM or Ctrl-C')

@@ -1,11 +1,10 @@
-/** `nitrostate services [NAME]` */
+/** `nitrostate services [NAME]`: lists the services, or the instances or releases of one service. */
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { usesNamespace, usesService } from '../namespace.ts'
 import { printInstances, printReleases, printServices } from '../run/lists.ts'
 import { withSite } from '../run/site.ts'
 
-/** Lists services, or the instances of one. */
 export function servicesCommand(context: CliContext): Command {
   return usesService(usesNamespace(new Command('services')), '[name]')
     .description('list the services, or the instances of one')

@@ -1,4 +1,4 @@
-/** `nitrostate snapshot save|verify|restore` */
+/** `nitrostate snapshot save|verify|restore`: creates, checks and restores backups of the whole state. */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
@@ -30,7 +30,6 @@ Examples:
   # a new cluster of one node
   nitrostate snapshot restore backup.snap --name n1 --data-dir data/n1 --listen 127.0.0.1:7401`
 
-/** Backups of the whole state. */
 export function snapshotCommand(context: CliContext): Command {
   return new Command('snapshot')
     .description('save the whole state, check a backup, or start a new cluster from it')

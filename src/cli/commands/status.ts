@@ -1,4 +1,7 @@
-/** `nitrostate status` */
+/**
+ * `nitrostate status`: shows the role, leader, log positions and revision of each node, with notes on upgrades and
+ * faults.
+ */
 import { Command } from 'commander'
 import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
 import { asTyped } from '../../server/index.ts'
@@ -27,7 +30,6 @@ interface Options {
   readonly check?: true
 }
 
-/** Facts of every node. */
 export function statusCommand(context: CliContext): Command {
   return usesCluster(new Command('status'))
     .description('show role, leader, log positions and revision of each node')
@@ -74,8 +76,8 @@ function namesOf(nodes: readonly { readonly name: string }[]): string {
 }
 
 /**
- * What comes next while flags are held back. Their release closes the way back, so it is advised only when all members
- * are upgraded.
+ * Returns the next step of a rolling upgrade while flags (feature gates) are held back. Activating them rules out a
+ * downgrade, so that is advised only once all members are upgraded.
  */
 function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean): string | undefined {
   const answers = probes.flatMap(({ answer }) => answer ?? [])
@@ -91,7 +93,7 @@ function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean)
   return `${when}, restart the members one by one without --flags-up-to.`
 }
 
-/** One line for each member that any node has proof against. */
+/** Returns one line for each Byzantine member against which any node has evidence. */
 function liesOf(probes: readonly Probe<NodeStatus>[]): Iterable<string> {
   const lines = new Map<string, string>()
   for (const { answer } of probes) {
@@ -126,8 +128,8 @@ function programsOf(names: readonly string[]): readonly string[] {
 }
 
 /**
- * Flags come into force by themselves once all members offer them. The column shows what is not in force yet; in the JSON output are all.
- * Servers of an older release do not say what they hold back.
+ * Flags activate automatically once all members offer them. The column shows only the flags that are not active yet;
+ * the JSON output has all of them. Servers of an older release do not report `heldBack`.
  */
 function flagsOf({ active, offered, heldBack = [] }: Pick<NodeStatus, 'active' | 'offered' | 'heldBack'>): string {
   const waiting = offered.filter((name) => name.startsWith('flag ') && !active.includes(name))

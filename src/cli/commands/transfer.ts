@@ -1,4 +1,4 @@
-/** `nitrostate transfer [NAME]` */
+/** `nitrostate transfer [NAME]`: transfers the cluster's leadership to another member. */
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
@@ -9,7 +9,6 @@ Examples:
   nitrostate transfer n2    # make n2 the leader
   nitrostate transfer       # make the member with the most complete log the leader`
 
-/** Hands leadership over. */
 export function transferCommand(context: CliContext): Command {
   return usesCluster(new Command('transfer'))
     .description('make another member the leader; prints its name')

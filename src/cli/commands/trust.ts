@@ -1,4 +1,7 @@
-/** `nitrostate trust status|invites|revoke|require|allow-plain|operator-key` */
+/**
+ * `nitrostate trust status|invites|revoke|require|allow-plain|operator-key`: manages invites, issued certificates, the
+ * encryption requirement and the BFT operator key.
+ */
 import { Command } from 'commander'
 import { makeOperatorKey } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
@@ -16,7 +19,6 @@ Examples:
   nitrostate trust require             # end plain text, once every member runs with --tls both
   nitrostate trust operator-key op.key # make the key that changes the members of a BFT cluster`
 
-/** Whom the cluster trusts, and whether it is encrypted. */
 export function trustCommand(context: CliContext): Command {
   return new Command('trust')
     .description('see and change whom the cluster trusts, and whether plain text is taken')
@@ -73,7 +75,7 @@ function invitesCommand(context: CliContext): Command {
         const invites = await trust.invites({ timeoutMs })
         const rows = invites
           .toSorted((a, b) => a.number - b.number)
-          // Nobody counts how often a service begins.
+          // A service's invite has unlimited uses, which are not counted.
           .map((one) => ({ ...one, ...(one.uses === 0 && { used: undefined, uses: 'any' }) }))
         await printList(context, output, rows, { main: 'number', what: 'invites' })
       }),

@@ -1,4 +1,4 @@
-/** `nitrostate txn` */
+/** `nitrostate txn`: runs one transaction, read from standard input as text or JSON. */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { parseJson } from '../../server/index.ts'
@@ -33,7 +33,6 @@ Examples:
   # a transaction as JSON
   echo '{"if":[{"test":"missing","key":"a"}],"then":[{"op":"del","key":"b"}]}' | nitrostate txn`
 
-/** Runs one transaction. */
 export function txnCommand(context: CliContext): Command {
   return usesCluster(new Command('txn'))
     .description('run a transaction, read from standard input as lines or as JSON')

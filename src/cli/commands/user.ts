@@ -1,4 +1,6 @@
-/** `nitrostate user add|delete|passwd|get|list|grant-role|revoke-role` */
+/**
+ * `nitrostate user add|delete|passwd|get|list|grant-role|revoke-role`: manages users, their passwords and their roles.
+ */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { Auth, RequestOptions } from '../../api/index.ts'
@@ -19,7 +21,6 @@ Examples:
   nitrostate user get ada                    # print the roles of ada
   nitrostate user passwd root --data-dir data/n1    # a new password for root, who has lost it`
 
-/** Users and their roles. */
 export function userCommand(context: CliContext): Command {
   return new Command('user')
     .description('manage users, their passwords and their roles')
@@ -61,7 +62,10 @@ function passwordCommand(context: CliContext): Command {
     })
 }
 
-/** As in etcd, a user who was made without a password keeps none, whoever but the owner sets one. */
+/**
+ * As in etcd, setting a password has no effect on a user who was created without one. Only the cluster's owner is
+ * exempt.
+ */
 function stillWithout(name: string): NitroError {
   const message =
     `${name} was made without a password and still has none: ` +

@@ -1,4 +1,6 @@
-/** `nitrostate watch [KEY] [-- COMMAND...]` */
+/**
+ * `nitrostate watch [KEY] [-- COMMAND...]`: prints the events of keys as they happen, or runs a command for each event.
+ */
 import { Command, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { WatchBatch, WatchEvent, WatchEventType, WatchOptions } from '../../api/index.ts'
@@ -41,7 +43,6 @@ Examples:
   nitrostate watch --prefix jobs/ --rev 100                         # all changes since revision 100
   nitrostate watch --prefix config/ --resume seen -- ./reload.sh    # run a script for each event`
 
-/** Prints events as they happen, or runs a command for each. */
 export function watchCommand(context: CliContext, childWords: number): Command {
   const command = usesCluster(new Command('watch'))
     .description('print changes of keys as they happen, or run a command for each')
@@ -100,12 +101,13 @@ export function watchCommand(context: CliContext, childWords: number): Command {
             }
             if (batch.events.length === 0) await printMark(context, output, batch)
             left -= events.length
-            // If the limit cuts a revision, it does not count as handled.
+            // A revision whose events were cut short by the limit is not recorded as handled.
             if (resume !== undefined && events.length === batch.events.length) await writeMark(resume, batch.revision)
             if (left <= 0) return
           }
         } catch (error) {
-          // If Ctrl-C has ended the command, too, its event is not handled, but the command has not failed by itself.
+          // Ctrl-C may have killed the child command too. Its event then stays unhandled, but that is not reported as a
+          // failure.
           if (!interrupt.signal.aborted) throw error
         } finally {
           stop()

@@ -1,4 +1,7 @@
-/** The words that only the cluster or the person's files know. */
+/**
+ * Looks up the shell completions that come from the cluster or the user's configuration: names of services, endpoints
+ * and their flags, programs and environments.
+ */
 import { Command } from 'commander'
 import { wantedPrefix } from '../../platform/runner/codec.ts'
 import { endpointName, serviceName } from '../../platform/service/tools.ts'
@@ -15,9 +18,12 @@ type Words = readonly string[]
 /** How long a shell waits for its completions. */
 const lookupMs = 1_000
 
-/** What may follow the typed words; nothing after any failure, or a second. Shells expand what they get, so only plain words are given. */
+/**
+ * Returns the candidates that may follow the typed words, or none after a failure or a timeout. Shells expand the
+ * candidates, so words with special characters are dropped.
+ */
 export async function askedWords(context: CliContext, root: Command, typed: Words): Promise<Words> {
-  // Nobody waits for a cluster that is not running.
+  // Fail at once if the cluster is not running.
   const hasty: CliContext = { ...context, connect: (options) => context.connect({ ...options, failFast: true }) }
   const words = await inTime(context, lookupMs, () => wordsAfter(hasty, root, typed).catch(() => []))
   return [...new Set(words)].filter((word) => /^[\w.:@+/-]+$/.test(word))
@@ -44,14 +50,14 @@ async function wordsAfter(context: CliContext, root: Command, typed: Words): Pro
   return typed.includes('call') ? [...names, ...flags, '--help'] : names
 }
 
-/** Names of programs, and for a call then the methods. */
+/** Completes the name of a program and then, for `program call`, the method. */
 async function programWords({ client, timeoutMs }: Guest, isCall: boolean, [name, method]: Words): Promise<Words> {
   const all = (await programsIn(client.admin, timeoutMs)).filter(({ methods }) => isCall || methods !== undefined)
   if (name === undefined) return all.map((one) => one.name)
   return isCall && method === undefined ? (all.find((one) => one.name === name)?.methods ?? []) : []
 }
 
-/** Those that run, and those that are wanted, as far as the user may see them. */
+/** Returns the names of the registered and the deployed services that the user may see. */
 async function servicesOf({ app, client, namespace }: Guest): Promise<Words> {
   const prefix = wantedPrefix(namespace)
   const lists = await Promise.allSettled([

@@ -1,19 +1,20 @@
 /**
- * Scripts of completion for three shells. They know the command tree by themselves. For names of services, endpoints, their flags, and
- * environments they ask `nitrostate __complete` with the words that are typed.
+ * Generates the CLI's completion scripts for bash, zsh and fish. The command tree is embedded in each script. For names
+ * of services, endpoints, their flags and environments, the script runs `nitrostate __complete` with the words typed so
+ * far.
  */
 
-/** The words that can follow at one place of the command tree. The path of `member add` is `/member/add`. */
+/** The static completions of one command. The path of `member add` is `/member/add`. */
 export interface Place {
   readonly path: string
   readonly words: readonly string[]
   /** Options with a fixed set of values, such as `-o` and `--output` with `table`, `json` and so on. */
   readonly choices: readonly (readonly [flags: readonly string[], words: readonly string[]])[]
-  /** Whether the program knows more words. */
+  /** Whether `nitrostate __complete` has further candidates. */
   readonly asks: boolean
 }
 
-/** The command tree, and the options with a value that may stand before a command. */
+/** The command tree, and the options with a value that may precede a command. */
 export interface Tree {
   readonly places: readonly Place[]
   readonly leading: readonly string[]
@@ -25,14 +26,17 @@ const pathsOf = (places: readonly Place[]): readonly string[] =>
   places.flatMap(({ path }) => (path === '' ? [] : [path]))
 const quoted = (words: readonly string[], between: string): string => words.map((word) => `'${word}'`).join(between)
 
-/** For each option with choices: the patterns for the place and the word before the cursor, and the choices. */
+/**
+ * For each option with choices: the patterns that match the command path and the word before the cursor, and the
+ * choices.
+ */
 function choicesOf(places: readonly Place[]): readonly (readonly [readonly string[], string])[] {
   return places.flatMap(({ path, choices }) =>
     choices.map(([flags, words]) => [flags.map((flag) => `${path} ${flag}`), words.join(' ')] as const),
   )
 }
 
-/** What bash and zsh share: a function that prints the words that may follow its arguments. */
+/** The shell function that bash and zsh share. It prints the words that may follow its arguments. */
 function wordsFunction({ places, leading }: Tree): string {
   const asking = places.filter(({ asks }) => asks).map(({ path }) => path)
   return `_nitrostate_words() {

@@ -38,7 +38,7 @@ export interface Child {
   /** The command line that starts the same server by hand. It needs a standard input that ends with the cluster. */
   readonly startAgain: readonly string[]
   readonly ended: Promise<ChildEnd>
-  /** Asks the server to stop without handing leadership over, because the other servers stop as well. */
+  /** Asks the server to stop without a leadership transfer, because the other servers stop as well. */
   stop(): void
   /** Ends the process at once. */
   kill(): void
@@ -80,7 +80,10 @@ export function startChild(options: ChildOptions): Child {
   }
 }
 
-/** The environment without settings of servers and the way to systemd. Both are meant for the process that a person has started. */
+/**
+ * Returns the environment without the NITROSTATE_* variables and systemd's NOTIFY_SOCKET. They are meant for the
+ * process that the user started, not for its children.
+ */
 export function withoutSettings(
   environment: Readonly<Record<string, string | undefined>>,
 ): Record<string, string | undefined> {

@@ -1,4 +1,4 @@
-/** A development cluster: several server processes that are started, watched and ended together. */
+/** Starts the server processes of `nitrostate dev`, waits until they are ready, and stops them. */
 import { join, resolve } from 'node:path'
 import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
@@ -11,10 +11,10 @@ export interface ClusterOptions {
   readonly port: number
   readonly directory: string
   readonly consensus: string | undefined
-  /** The public key of who may change the members. */
+  /** The public key of the BFT operator, who may change the membership. */
   readonly operator: string | undefined
   readonly programs: string | undefined
-  /** Origins of web pages that may connect, with commas. */
+  /** Comma-separated origins of the web pages that may connect. */
   readonly allowOrigin: string | undefined
   /** Settings for encryption; none for plain text. */
   readonly encryption: readonly string[]
@@ -145,7 +145,7 @@ export async function stopCluster(
   timer.cancel()
 }
 
-/** `exit code 1` or `SIGKILL`. */
+/** Describes how a child exited: `exit code 1` or `signal SIGKILL`. */
 export function endText({ code, signal }: ChildEnd): string {
   return signal === null ? `exit code ${code ?? 'unknown'}` : `signal ${signal}`
 }

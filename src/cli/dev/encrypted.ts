@@ -1,4 +1,7 @@
-/** What an encrypted development cluster needs beside its servers: a secret for its founding, and an identity for whoever tries it. */
+/**
+ * Sets up TLS for `nitrostate dev --tls`: the founding secret that bootstraps the cluster, and a root identity for the
+ * developer.
+ */
 import { randomBytes } from 'node:crypto'
 import { access, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -10,7 +13,10 @@ import type { CliContext } from '../context.ts'
 
 const secretBytes = 32
 
-/** Settings of the servers. The secret is made with the directory, and counts until the cluster has formed. */
+/**
+ * Returns the servers' TLS arguments. Creates the founding secret if the directory has none; it is valid until the
+ * cluster has formed.
+ */
 export async function encryptedSettings(
   directory: string,
   { certFile, keyFile }: { readonly certFile?: string; readonly keyFile?: string },
@@ -21,7 +27,7 @@ export async function encryptedSettings(
     () => false,
   )
   if (!isThere) await writeFile(file, randomBytes(secretBytes).toString('hex'), { mode: 0o600 })
-  // The line that starts a server again may be pasted in any folder.
+  // Paths are absolute because the printed restart command may be run in any directory.
   const named = (flag: string, path?: string): string[] => (path === undefined ? [] : [flag, resolve(homePath(path))])
   return ['--tls', 'on', '--founding-secret', file, ...named('--cert-file', certFile), ...named('--key-file', keyFile)]
 }

@@ -1,4 +1,4 @@
-/** What a development cluster says once its nodes are ready. */
+/** Prints the summary that `nitrostate dev` shows once its nodes are ready. */
 import { probe } from '../commands/node-probe.ts'
 import { note, type CliContext } from '../context.ts'
 import { identityOf } from '../identity.ts'

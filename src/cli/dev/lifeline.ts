@@ -1,6 +1,6 @@
 /**
- * A named pipe that stays open as long as a development cluster runs. A server that a person has started again reads from the pipe instead
- * of a terminal. So it stops with the cluster, as the other servers do.
+ * A named pipe that stays open as long as `nitrostate dev` runs. A server that the user restarts by hand takes the pipe
+ * as its standard input, so it stops with the cluster like the other servers.
  */
 import { execFile } from 'node:child_process'
 import { open, rm } from 'node:fs/promises'

@@ -1,4 +1,6 @@
-/** Checks whether ports are free to listen on, before anything is started. */
+/**
+ * Checks that the ports of `nitrostate dev` are free before it starts, and waits for them to be released when it stops.
+ */
 import { createServer } from 'node:net'
 import { NitroError, messageOf } from '../../../base/index.ts'
 import type { CliContext } from '../context.ts'
@@ -25,7 +27,7 @@ export async function arePortsFree(host: string, ports: readonly number[]): Prom
   return true
 }
 
-/** Resolves when nobody listens on the ports any more, the time is over, or `signal` aborts. */
+/** Resolves when all the ports are free, `withinMs` has elapsed, or `signal` aborts. */
 export async function untilPortsFree(
   { clock, scheduler }: CliContext,
   host: string,

@@ -5,7 +5,10 @@ import { get as httpsGet } from 'node:https'
 
 const probeMs = 1_000
 
-/** The server's own text about what it still waits for; undefined when it is ready. The server need not prove who it is. */
+/**
+ * Returns the reason that `/readyz` gives for not being ready, or undefined if the server is ready. The server's
+ * certificate is not verified.
+ */
 export async function missing(address: string, isEncrypted: boolean): Promise<string | undefined> {
   const get = isEncrypted ? httpsGet : httpGet
   const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(probeMs) }

@@ -1,4 +1,6 @@
-/** The runner and the gateway of a development cluster. Its services end with it. */
+/**
+ * Starts the runner and gateway sidecars of `nitrostate dev`. Deployed services are stopped together with the cluster.
+ */
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogFields, Logger } from '../../../base/index.ts'
@@ -20,16 +22,16 @@ export interface DevServicesOptions {
 }
 
 export interface DevServices {
-  /** The gateway's address, once both work; undefined if they don't in time, or the signal aborts. */
+  /** Resolves with the gateway's address once both sidecars are ready, or with undefined on timeout or abort. */
   ready(signal: AbortSignal): Promise<string | undefined>
   /** The dashboard's address, once it listens. */
   dashboard(): string | undefined
-  /** To be called while the nodes run. */
+  /** Must be called while the nodes are still running. */
   stop(hurry: AbortSignal): Promise<void>
 }
 
 const readyMs = 30_000
-/** Services have ten seconds to end. */
+/** Longer than the ten seconds that services get to shut down. */
 const stopMs = 15_000
 
 export function startServices(context: CliContext, options: DevServicesOptions): DevServices {
@@ -63,13 +65,13 @@ export function startServices(context: CliContext, options: DevServicesOptions):
       // Only a runner that has adopted the services can end them.
       if (hasRun) await within(context, stopMs, runner.ready(), hurry)
       await within(context, stopMs, Promise.all([stopped, runner.stop()]), hurry)
-      // A runner that is late goes on ending them by itself.
+      // A slow runner is not killed, so that it can finish stopping the services.
       gateway.kill()
     },
   }
 }
 
-/** Writes into a file beside those of the nodes. */
+/** Creates a logger that writes to a file next to the nodes' log files, and reports warnings and errors. */
 function loggerOf(context: CliContext, options: DevServicesOptions, name: string): Logger {
   const write = (line: string): void => {
     try {

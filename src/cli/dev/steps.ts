@@ -1,4 +1,4 @@
-/** What `dev` tells a new user to type. */
+/** Builds the getting-started commands that `nitrostate dev` prints for a new user. */
 import { shellLine } from '../../server/index.ts'
 import { defaultEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -9,7 +9,7 @@ interface Running {
   /** Path of the identity to use; undefined for a plain cluster. */
   readonly identity: string | undefined
   readonly hasServices: boolean
-  /** Its address; undefined while runner or gateway does not work. */
+  /** The gateway's address; undefined while the runner or the gateway is not ready. */
   readonly gateway: string | undefined
   readonly dashboard: string | undefined
 }
@@ -31,7 +31,7 @@ export async function nextSteps(
     `${name} new helloworld`,
     `${name} run helloworld`,
     `${name} helloworld call --name Jane`,
-    // With permissions in force, callers without a login may call nothing.
+    // With authentication enabled, an anonymous curl call would be refused.
     ...(identity === undefined ? [`curl -d name=Jane ${gateway}/helloworld/call`] : []),
   ]
   const keys = [

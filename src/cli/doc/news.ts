@@ -1,4 +1,4 @@
-/** Tells in lines, and in JSON, what happened to a document. */
+/** Formats the document events of `nitrostate doc watch` as lines of text and as JSON. */
 import type { DocumentNews } from '../../documents/observe.ts'
 import { escapeText } from '../bytes-text.ts'
 import { brief, jsonValue } from './values.ts'
@@ -21,7 +21,7 @@ export function newsLines(news: DocumentNews): string {
   return changes.length === 0 ? `${head}${by}\n` : changes.join('')
 }
 
-/** The same as a JSON value. */
+/** Returns the event as a JSON value. */
 export function newsJson(news: DocumentNews): Record<string, unknown> {
   const { revision, type, key } = news
   if (news.type !== 'changed') return { revision, type, key }

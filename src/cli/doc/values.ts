@@ -1,4 +1,4 @@
-/** The values of a document as text for people, and as JSON. */
+/** Formats the values of a document for the CLI, as an indented outline and as JSON. */
 import type { Value, ValueMap } from '../../../base/index.ts'
 import { displayBytes, escapeText } from '../bytes-text.ts'
 
@@ -7,7 +7,7 @@ export function isMap(value: Value): value is ValueMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
 }
 
-/** A value as JSON: bytes as `{"base64": ...}`, and integers that are no JSON numbers as text. */
+/** Converts a value for JSON: bytes become `{"base64": ...}`, and bigints become strings. */
 export function jsonValue(value: Value): unknown {
   if (typeof value === 'bigint') return String(value)
   if (value instanceof Uint8Array) return { base64: Buffer.from(value).toString('base64') }
@@ -17,8 +17,8 @@ export function jsonValue(value: Value): unknown {
 }
 
 /**
- * Values as indented lines: `name: value`, `- element`, and text of many lines below its name. Nobody can type what looks like another
- * name: every line of a text is indented. Control characters within lines are left for the one who writes to a terminal.
+ * Formats a value as indented lines: `name: value`, `- element`, and multi-line text below its name. Every line of a
+ * text is indented, so a text cannot imitate another field. The caller must escape control characters for a terminal.
  */
 export function outline(value: Value, indent = ''): string {
   if (Array.isArray(value)) return value.map((one: Value) => `${indent}-${below(one, indent)}`).join('')
@@ -48,7 +48,7 @@ function scalar(value: Value): string {
   return isMap(value) ? '{}' : String(value)
 }
 
-/** A value on one line, with text in quotes: for lines that tell of a change. */
+/** Formats a value as one line of JSON, for the description of a change. */
 export function brief(value: Value | undefined): string {
   return value === undefined ? 'nothing' : escapeText(JSON.stringify(jsonValue(value)))
 }

@@ -1,4 +1,4 @@
-/** The certificate that a gateway shows to browsers. */
+/** Loads and periodically reloads the TLS certificate that a gateway presents to browsers (`--cert-file`). */
 import { readFile } from 'node:fs/promises'
 import { NitroError, silentLogger } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
@@ -8,8 +8,9 @@ import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 
 /**
- * Reads the files, and again and again until `end`. Undefined if none is named. Throws `InvalidArgument` if they are not good at first;
- * later the last good ones count.
+ * Reads the files, and rereads them until `end` resolves. Returns a getter for the current certificate, or undefined if
+ * no file is given. Throws `InvalidArgument` if the first read fails; after a later failure the last valid certificate
+ * stays in use.
  */
 export async function keepCertificate(
   { clock, scheduler }: CliContext,

@@ -1,4 +1,7 @@
-/** The process of a gateway: it connects, listens, logs where, and drains when it is asked to end. */
+/**
+ * The process lifecycle that the HTTP and Yjs gateways share: connect to the cluster, listen, report readiness, and
+ * drain on shutdown.
+ */
 import type { Client } from '../../client/index.ts'
 import type { Gateway, GatewayOptions } from '../../platform/gateway/http/index.ts'
 import { Supervisor, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
@@ -24,10 +27,10 @@ type Start = (
   reached: Reached,
 ) => Promise<Pick<Gateway, 'address' | 'close'> & Partial<Gateway>>
 
-/** Beyond the grace time, for connections to close. */
+/** Extra time after the grace period for connections to close. */
 const closingMs = 3_000
 
-/** Resolves after a request to end. Throws what keeps the gateway from starting. */
+/** Runs the gateway and resolves after its shutdown. Throws if it cannot start. */
 export async function runProcess(context: CliContext, flags: ProcessFlags, start: Start): Promise<void> {
   const { clock, scheduler, random, colors } = context
   const process = processHost(colors)

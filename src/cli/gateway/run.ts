@@ -1,4 +1,4 @@
-/** The process of the gateway for services. */
+/** Implements `nitrostate gateway http`: runs the HTTP gateway for services, together with the dashboard. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { NitroError } from '../../../base/index.ts'
@@ -15,7 +15,7 @@ export interface GatewayFlags extends ProcessFlags, Pick<GatewayOptions, 'namesp
   readonly dashboardReadOnly?: true
 }
 
-/** Resolves after a request to end. Throws what keeps the gateway from starting. */
+/** Runs the gateway and resolves after its shutdown. Throws if it cannot start. */
 export async function runGateway(context: CliContext, flags: GatewayFlags): Promise<void> {
   if (flags.dashboardReadOnly === true && flags.dashboardListen === 'off') {
     throw new NitroError(
@@ -35,7 +35,7 @@ function dashboardOf(
   if (dashboardListen === 'off') return undefined
   return {
     listen: dashboardListen ?? '127.0.0.1:8082',
-    // A port that nobody has asked for keeps no gateway from starting.
+    // If the default port is in use, wait for it: the user did not ask for it, so it must not prevent the start.
     ifInUse: dashboardListen === undefined && ifInUse === 'fail' ? 'wait' : ifInUse,
     folder: join(
       createRequire(import.meta.url).resolve('nitrostate/package.json'),

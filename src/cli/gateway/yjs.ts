@@ -1,4 +1,4 @@
-/** The process of a gateway for Yjs. */
+/** Implements `nitrostate gateway yjs`: runs the gateway for editors that use y-websocket. */
 import { NitroError } from '../../../base/index.ts'
 import { SharedClient } from '../../client/shared/shared-client.ts'
 import type { CliContext } from '../context.ts'
@@ -6,7 +6,7 @@ import type { Reached } from '../runner/reaching.ts'
 import { runProcess } from './process.ts'
 import type { ProcessFlags } from './process.ts'
 
-/** Resolves after a request to end. Throws what keeps the gateway from starting. */
+/** Runs the gateway and resolves after its shutdown. Throws if it cannot start. */
 export async function runYjsGateway(context: CliContext, flags: ProcessFlags): Promise<void> {
   await mustHaveYjs(() => import('yjs'))
   const { startYjsGateway } = await import('../../platform/gateway/yjs/index.ts')
@@ -21,7 +21,10 @@ export async function runYjsGateway(context: CliContext, flags: ProcessFlags): P
   }
 }
 
-/** The peer dependency takes any version, and none tells its number. */
+/**
+ * Throws unless a suitable yjs is installed. It checks for the needed exports, because the peer dependency allows any
+ * version and yjs does not export its version number.
+ */
 export async function mustHaveYjs(load: () => Promise<object>): Promise<void> {
   const yjs = await load().catch(() => undefined)
   if (yjs !== undefined && 'snapshotContainsUpdate' in yjs && 'createDeleteSet' in yjs) return
@@ -31,7 +34,10 @@ export async function mustHaveYjs(load: () => Promise<object>): Promise<void> {
   throw new NitroError('InvalidArgument', message)
 }
 
-/** The gateway's own client renews the identity, and learns of new members. */
+/**
+ * Creates the client that the editors share. It relies on the gateway's own client to renew the identity and discover
+ * new members.
+ */
 export function clientOfEditors({ client, identity, ...known }: Reached): SharedClient {
   const endpoints = (): string[] => [...new Set([client.endpoint, ...known.endpoints])].filter(Boolean)
   return new SharedClient({ endpoints, identity, name: 'gateway yjs' })

@@ -1,4 +1,4 @@
-/** What the command line says when a call or a change of a program has failed. */
+/** The error messages and hints of `nitrostate program` for a failed call, deployment, rollback or removal. */
 import { isNitroError } from '../../../base/index.ts'
 import type { NitroError, Value, ValueMap } from '../../../base/index.ts'
 import type { Admin } from '../../api/index.ts'
@@ -11,7 +11,7 @@ import { failed, withHint } from '../failure.ts'
 const seeList = 'see "nitrostate program list"; "nitrostate program deploy FILE" adds a program'
 const mend = 'mend the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
 
-/** By the code with which the host has ended a call. */
+/** Hints by the code with which the WebAssembly host aborted a call. */
 const afterFailure: ReadonlyMap<unknown, string> = new Map([
   ['BadArguments', `give each argument as NAME=VALUE; a text of digits needs --json '{"key":"7"}'`],
   ['OutOfFuel', `a call may do only so much: spread the work over several calls, ${mend}`],
@@ -21,14 +21,17 @@ const afterFailure: ReadonlyMap<unknown, string> = new Map([
   ['ReadOnly', 'this method changes something: leave --query out'],
 ])
 
-/** What was called. */
+/** The program method that was called. */
 export interface Called {
   readonly name: string
   readonly method: string
   readonly isQuery: boolean
 }
 
-/** Gives what ends the command. A program's own code is a stranger's text, so it is never searched for advice. */
+/**
+ * Returns the error to throw for a failed call. A program's own error code is untrusted text, so it is never searched
+ * for a suggested command.
+ */
 export async function callFailure(context: CliContext, admin: Admin, called: Called, error: unknown): Promise<unknown> {
   if (!isNitroError(error)) return error
   const { name, method, isQuery } = called
@@ -52,7 +55,7 @@ export async function callFailure(context: CliContext, admin: Admin, called: Cal
   }
   if (error.code === 'Overloaded' || last === 'Overloaded')
     return withHint(error, 'programs get only a share of the time: call less often, or wait longer with --timeout')
-  // A permission replaces the role's earlier one for the program.
+  // The remark is needed because a grant replaces the role's earlier permission for the program.
   return withGrants(
     error,
     [[isQuery ? 'read' : 'write', name, '--program']],

@@ -1,10 +1,12 @@
-/** The arguments of `program call`: words such as `by=1`, or JSON. */
+/** Parses the arguments of `nitrostate program call`: `NAME=VALUE` pairs, or JSON. */
 import { NitroError, messageOf, text } from '../../../base/index.ts'
 import type { Value } from '../../../base/index.ts'
 import { oneMessage } from '../call/input.ts'
 import type { CliContext } from '../context.ts'
 
-/** Null if there are none, as in typed calls. Throws `InvalidArgument`, `RequestTooLarge`. */
+/**
+ * Returns null if there are no arguments, as the typed client API sends. Throws `InvalidArgument`, `RequestTooLarge`.
+ */
 export async function argumentsOf(context: CliContext, words: readonly string[], json?: string): Promise<Value> {
   if (json === undefined) return words.length === 0 ? null : fieldsOf(words)
   if (words.length > 0) throw invalid('give the arguments as NAME=VALUE or with --json, not both')

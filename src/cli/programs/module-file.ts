@@ -1,4 +1,4 @@
-/** The file that `program deploy` is given, and the name that follows from it. */
+/** Reads the WebAssembly file for `nitrostate program deploy`, and derives the program's name from the file name. */
 import { createReadStream } from 'node:fs'
 import { basename, extname } from 'node:path'
 import { NitroError, latin1, messageOf } from '../../../base/index.ts'
@@ -6,7 +6,7 @@ import { deployedName } from '../../../execution/index.ts'
 import { homePath } from '../../server/index.ts'
 import { withHint } from '../failure.ts'
 
-/** Far more than a module may have, because compilers add megabytes for debuggers, which are not sent. */
+/** Far above the size limit of a module, because compilers add megabytes of debug sections, which are not sent. */
 const fileBytesMax = 64 << 20
 
 const compilers: Readonly<Record<string, string>> = {
@@ -16,7 +16,10 @@ const compilers: Readonly<Record<string, string>> = {
   '.wat': 'wat2wasm FILE.wat',
 }
 
-/** Throws `InvalidArgument`, and `InvalidModule` for what is plainly no module. */
+/**
+ * Throws `InvalidArgument` if the file cannot be read, and `InvalidModule` if it lacks the WebAssembly magic number or
+ * is too large.
+ */
 export async function readModule(file: string): Promise<Uint8Array> {
   const chunks: Uint8Array[] = []
   try {
@@ -37,7 +40,7 @@ export async function readModule(file: string): Promise<Uint8Array> {
   throw withHint(new NitroError('InvalidModule', `${file} has more than 64M`), hint)
 }
 
-/** The file's name without `.wasm`. Throws `InvalidArgument` if no program can have it. */
+/** Returns the file's name without `.wasm`. Throws `InvalidArgument` if that is not a valid program name. */
 export function nameOfFile(file: string): string {
   try {
     return deployedName(basename(file).replace(/\.wasm$/i, ''))

@@ -1,4 +1,4 @@
-/** Finds services in other namespaces, for whoever has forgotten `--namespace`. */
+/** Searches all namespaces for a service, so that the CLI can give a hint to a user who forgot `--namespace`. */
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { defaultNamespace, namespacesPrefix, wantedKey, wantedPrefix } from '../../platform/runner/codec.ts'
@@ -8,7 +8,10 @@ interface Place {
   readonly timeoutMs: number
 }
 
-/** The namespaces in which a service of this name is run, or any without a name. What the user may not see is left out. */
+/**
+ * Returns the namespaces in which the service `name` is deployed, or any service if `name` is omitted. Namespaces that
+ * the user may not read are skipped.
+ */
 export async function namespacesWith({ client: { store }, timeoutMs }: Place, name?: string): Promise<string[]> {
   const options = { consistency: 'committed', timeoutMs } as const
   const unlessRefused = (error: unknown): undefined => {

@@ -1,4 +1,7 @@
-/** What `nitrostate services` prints. Tables have texts for people where JSON has the facts. */
+/**
+ * Prints the lists of `nitrostate services`: services, instances and releases. Tables show readable summaries, and JSON
+ * has the raw fields.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import { mayRunIn, runsInKey, type Wanted } from '../../platform/runner/codec.ts'
 import {
@@ -25,10 +28,10 @@ import type { Row } from '../output.ts'
 import { namespacesWith } from './elsewhere.ts'
 import type { Site } from './site.ts'
 
-/** These lists are needed most while the cluster has no leader. */
+/** Local reads, because these lists are needed most while the cluster has no leader. */
 const reading = { consistency: 'committed' } as const
 
-/** Those that are run, and apps that run by themselves. */
+/** Lists the deployed services, and the registered apps that were started without a runner. */
 export async function printServices(context: CliContext, site: Site): Promise<void> {
   const { client, namespace, output } = site
   const [services, registered] = await Promise.all([readServices(client.store, namespace, reading), appsOf(site)])
@@ -68,7 +71,7 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
   await context.stderr.write(hintLine(escapeText(hint), context.invocation))
 }
 
-/** No runner says why nothing runs in a restored backup, so the list does. */
+/** Prints a hint if services are paused because the cluster is a restored backup. No runner reports that reason. */
 async function noteStandstill(context: CliContext, { client }: Site, services: readonly ServiceState[]): Promise<void> {
   if (!services.some(({ wanted, instances }) => wanted?.running === true && instances.length === 0)) return
   const runsIn = await client.store.get(runsInKey, reading).catch((error: unknown) => {
@@ -84,7 +87,10 @@ function settingsRow(wanted: Wanted | undefined): Row {
   return { single, memoryBytes: memoryMb * mebibyte, domain, on: Object.entries(on).map((pair) => pair.join('=')) }
 }
 
-/** `registered` counts the apps of its name in the registry. They outlive their runner, and its reports. */
+/**
+ * Describes the service's problem, if any. `registered` is its number of registry entries, which can outlive the runner
+ * and its status reports.
+ */
 function problemOf({ progress, revision, instances, wanted }: ServiceState, registered = 0): string | undefined {
   if (wanted?.running === true && instances.length === 0 && registered > 0)
     return `${registered} registered, but no runner reports them; is one away?`
@@ -94,7 +100,7 @@ function problemOf({ progress, revision, instances, wanted }: ServiceState, regi
   return progress.failure?.message ?? (crashing && `instance ${crashing.instance} ${why}`)
 }
 
-/** Throws `NotFound`. */
+/** Lists the instances of a service. Throws `NotFound`. */
 export async function printInstances(context: CliContext, site: Site, name: string): Promise<void> {
   const { client, namespace, output } = site
   const service = await readService(client.store, { namespace, name }, reading)
@@ -128,7 +134,7 @@ export async function printInstances(context: CliContext, site: Site, name: stri
   if (problem !== undefined) await context.stderr.write(`${name}: ${escapeText(problem)}\n${lastLines(lines)}`)
 }
 
-/** Throws `NotFound`. */
+/** Lists the retained releases of a service. Throws `NotFound`. */
 export async function printReleases(context: CliContext, site: Site, name: string): Promise<void> {
   const { client, namespace, output } = site
   const service = await readService(client.store, { namespace, name }, reading)
@@ -154,7 +160,7 @@ export async function printReleases(context: CliContext, site: Site, name: strin
   await printRows(context, output, rows, 'release')
 }
 
-/** The entries of the registry, by their services. Those of topics are no services. */
+/** Returns the registry's entries grouped by service. Entries for topics are skipped. */
 async function appsOf({ client, namespace }: Site, part = ''): Promise<ReadonlyMap<string, readonly Row[]>> {
   const prefix = servicesPrefix(namespace)
   const apps = new Map<string, Row[]>()

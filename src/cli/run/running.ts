@@ -1,4 +1,4 @@
-/** What `nitrostate run` does: from the code to a release, once or at each save. */
+/** Implements `nitrostate run`: packs the code and deploys it as a release, once or, with `--watch`, on every save. */
 import { type FSWatcher, watch } from 'node:fs'
 import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../base/index.ts'
@@ -17,23 +17,23 @@ export interface RunWish {
   /** A folder, a repository or a package. */
   readonly typed: string
   readonly flags: SettingFlags
-  /** Empty for what the code itself says; undefined if it is not mentioned. */
+  /** The start command. Empty to use the code's own default; undefined if the command line does not specify one. */
   readonly command: readonly string[] | undefined
   readonly waits: boolean
 }
 
-/** Editors save in several steps. */
+/** The debounce delay. Editors save a file in several steps. */
 const quietMs = 200
 
-/** Makes a release and tells how it comes to run. */
+/** Deploys a release and reports its rollout. */
 export async function runOnce(context: CliContext, site: Site, wish: RunWish): Promise<void> {
   await release(context, site, wish, await read(wish, site))
 }
 
-/** The code, which is not on the disk any more if it was fetched, and how it is to run. */
+/** The packed code and its settings. Fetched sources have already been removed from the disk. */
 interface Read extends Pick<Code, 'packed' | 'summary'> {
   readonly settings: Settings & { readonly name: string }
-  /** The kind for a service that is new. */
+  /** The inferred kind, used only if the service is new. */
   readonly guess: 'app' | 'port' | undefined
 }
 
@@ -82,7 +82,10 @@ async function release(
   await tell(context, site, deployed, { summary, waits })
 }
 
-/** Makes a release at each save, until the site's signal aborts. A save that changes something ends the wait for the release before. */
+/**
+ * Deploys a release on every save, until the signal aborts. A save that changes something cancels the wait for the
+ * previous release.
+ */
 export async function runAtEachSave(
   context: CliContext,
   site: Site & { readonly signal: AbortSignal },
@@ -112,7 +115,8 @@ export async function runAtEachSave(
         over = new AbortController()
         underWay = release(context, { ...site, signal: over.signal }, wish, found).catch(say)
       } catch (error) {
-        // Mistakes of the command line itself would come again with each save.
+        // A failure on the first pass ends the command, because a mistake in the command line would recur on every
+        // save.
         if (last === '') throw error
         await say(error)
       }
@@ -140,7 +144,7 @@ class Saves {
     signal.addEventListener('abort', () => this.wake())
   }
 
-  /** Takes in the directories that are there at this moment. */
+  /** Updates the watchers to cover the directories that exist now. */
   async follow(): Promise<void> {
     const { root, entries } = await listFolder(this.folder)
     const before = this.watchers
@@ -161,7 +165,7 @@ class Saves {
     for (const watcher of before) watcher.close()
   }
 
-  /** True a moment after the next change, false at the end. */
+  /** Resolves with true shortly after the next change, or with false when the signal aborts. */
   async next(): Promise<boolean> {
     if (!this.hasChanged && !this.signal.aborted) await new Promise<void>((resolve) => (this.wake = resolve))
     if (!this.signal.aborted) await new Promise<void>((resolve) => void this.context.scheduler.after(quietMs, resolve))

@@ -1,4 +1,7 @@
-/** How a service is to run, as flags say it and as `nitrostate.json` does. Both are read by the same parsers. */
+/**
+ * Parses the deployment settings of a service (instances, variables, memory limit and so on) from the flags of
+ * `nitrostate run` and `service update`, and from `nitrostate.json`. Both sources use the same parsers.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -15,7 +18,7 @@ export type Settings = Change & { readonly name?: string | undefined }
 
 type Pairs = Readonly<Record<string, string>>
 
-/** What commander makes of the flags. */
+/** The flags as commander parses them. */
 export interface SettingFlags extends Pick<Settings, 'name' | 'instances' | 'single' | 'kind'> {
   readonly env?: Pairs
   readonly unset?: readonly string[]
@@ -77,7 +80,7 @@ function pairs(value: string, before: Pairs = {}): Pairs {
   return { ...before, [value.slice(0, at)]: value.slice(at + 1) }
 }
 
-/** What the flags say, over what a file says. Only what is mentioned is there. */
+/** Merges the flags over the file's settings. The result has only the settings that one of them specifies. */
 export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
   const { name, instances, single, kind, memory: memoryMb, unset = [] } = flags
   const env = { ...file.env, ...Object.fromEntries(unset.map((one) => [one, null])), ...flags.env }
@@ -130,7 +133,10 @@ const members: Readonly<Record<string, (value: unknown) => Settings>> = {
   domain: (value) => ({ domain: value === false ? '' : text(value) }),
 }
 
-/** What the file in a directory says; nothing if there is none. Throws `InvalidArgument`, which names the key. */
+/**
+ * Reads `nitrostate.json` in a directory, or returns no settings if it is missing. Throws `InvalidArgument`, which
+ * names the bad key.
+ */
 export async function readSettings(directory: string): Promise<Settings> {
   const path = join(directory, fileName)
   if (!existsSync(path)) return {}

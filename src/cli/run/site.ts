@@ -1,4 +1,4 @@
-/** Where a command for services works: the cluster, the namespace, and as whom. */
+/** The scope in which the CLI's deployment commands work: a connected client, the namespace and the acting user. */
 import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
 import { NitroError, isNitroError } from '../../../base/index.ts'
@@ -16,12 +16,12 @@ export interface Site extends DeployPorts {
   readonly client: Client
   readonly namespace: string
   readonly output: OutputFormat
-  /** Who acts, as releases show it. */
+  /** The acting user, as recorded in releases. */
   readonly by: string
   readonly timeoutMs: SharedOptions['timeoutMs']
 }
 
-/** Connects, and runs `run`. Whoever is refused hears of the role that allows it. */
+/** Connects and calls `run`. A `PermissionDenied` is reworded to name the role that the user lacks. */
 export async function withSite<T>(context: CliContext, command: Command, run: (site: Site) => Promise<T>): Promise<T> {
   const { clock, scheduler } = context
   const namespace = namespaceOf(context, command)
@@ -54,12 +54,12 @@ export async function withSite<T>(context: CliContext, command: Command, run: (s
   })
 }
 
-/** Without a login, the user of this machine. */
+/** Returns the logged-in user, or else `user@host` of this machine. */
 function actorOf({ login }: SharedOptions): string {
   try {
     return login?.user ?? login?.identity?.user ?? `${userInfo().username}@${hostname()}`
   } catch {
-    // Users of containers often have no name.
+    // In a container, the user id often has no name.
     return ''
   }
 }

@@ -1,4 +1,7 @@
-/** Tells how a change comes about, in one line that grows: `release 1: 4 files, 1.4 kB; m1 installs (7 s), starts; 1 of 1 ready`. */
+/**
+ * Reports the rollout of a service change in one growing line of CLI output: `release 1: 4 files, 1.4 kB; m1 installs
+ * (7 s), starts; 1 of 1 ready`.
+ */
 import { isNitroError } from '../../../base/index.ts'
 import { settled } from '../../platform/runner/deploy/index.ts'
 import type { Deployed, ServiceState } from '../../platform/runner/deploy/index.ts'
@@ -9,12 +12,12 @@ import { printRecord } from '../output.ts'
 import type { Site } from './site.ts'
 
 export interface Telling {
-  /** What the code is, if the change brings some. */
+  /** A summary of the uploaded code, if the change includes code. */
   readonly summary?: string | undefined
   readonly waits: boolean
 }
 
-/** Waits for the change, unless told not to. Throws what `settled` throws. */
+/** Prints the progress and, if `waits` is set, waits until the change has taken effect. Throws if the rollout fails. */
 export async function tell(
   context: CliContext,
   site: Site,
@@ -68,7 +71,7 @@ class Line {
     this.before = '; '
   }
 
-  /** Goes on with the last part. */
+  /** Appends text to the current part, without a separator. */
   async write(text: string): Promise<void> {
     if (this.isShown) await this.context.stdout.write(escapeText(text))
   }
@@ -79,12 +82,12 @@ class Line {
   }
 }
 
-/** What each host does with the first instance of a release. */
+/** Reports the progress of each host with its first instance of a release. */
 class Steps {
   private readonly context: CliContext
   private readonly line: Line
   private readonly release: number
-  /** Since when a host installs; undefined once it has started. */
+  /** The time at which each host began to install; undefined once its instance has started. */
   private readonly hosts = new Map<string, number | undefined>()
   private last = ''
 

@@ -1,11 +1,11 @@
-/** The command line as a caller of the runners. */
+/** Creates a short-lived app through which the CLI queries the runners for logs and statistics. */
 import { silentLogger } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { ownNamespace } from '../../platform/runner/codec.ts'
 import type { Asker } from '../../platform/runner/index.ts'
 import type { CliContext } from '../context.ts'
 
-/** Runs `run` with what `askStats` and `askLogs` need. The client stays open. */
+/** Calls `run` with a client for the runners. The cluster's client stays open afterwards. */
 export async function withRunners<T>(
   { clock, scheduler, random }: CliContext,
   client: Client,
@@ -13,7 +13,7 @@ export async function withRunners<T>(
   run: (asker: Asker) => Promise<T>,
 ): Promise<T> {
   const { createApp } = await import('../../platform/service/index.ts')
-  // Variables of apps in this shell are meant for other programs.
+  // The environment is empty because any app variables in this shell are meant for other programs.
   const host = { environment: {}, logger: silentLogger, readFile: async () => undefined, onEnd: () => () => {} }
   const app = createApp({
     cluster: client,

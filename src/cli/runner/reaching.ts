@@ -1,4 +1,7 @@
-/** How a runner or gateway gets to its cluster: by which identity and address. The login of whoever starts it does not count. */
+/**
+ * Connects a runner or gateway process to its cluster: chooses the identity and endpoints, redeems an invite if needed,
+ * and retries. The default login of the user who starts the process is ignored.
+ */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -24,7 +27,7 @@ export interface ReachFlags {
 
 interface Reaching {
   readonly who: 'runner' | 'gateway'
-  /** Where the identity is kept if no file is named. Without either, it lasts as long as the process. */
+  /** Where the identity is stored if no file is specified. With neither, it is kept only in memory. */
   readonly directory?: string
   readonly logger: Logger
   readonly signal: AbortSignal
@@ -33,7 +36,7 @@ interface Reaching {
 export interface Reached {
   readonly client: Client
   readonly endpoints: readonly string[]
-  /** That of the client. */
+  /** The identity that the client uses. */
   readonly identity: Identity | undefined
 }
 
@@ -42,7 +45,10 @@ const remedy = (who: string): string =>
 const retryMs = 250
 const connectTimeoutMs = 2_000
 
-/** Waits while the cluster is away: after a reboot nobody has to start the runner last. Throws if the cluster refuses. */
+/**
+ * Retries while the cluster is unavailable, so that the start order after a reboot does not matter. Throws if the
+ * cluster refuses the connection.
+ */
 export async function reach(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
   const { who, logger, signal } = reaching
   for (let isTold = false; ; isTold = true) {
@@ -59,7 +65,10 @@ export async function reach(context: CliContext, flags: ReachFlags, reaching: Re
   }
 }
 
-/** An identity ends while its machine is switched off for a week. Then the invite makes another, as it has made the first. */
+/**
+ * Makes one attempt. If the stored identity is rejected, for example because it expired while the machine was off for a
+ * week, the invite is redeemed again.
+ */
 async function reachOnce(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
   const invite = flags.invite ?? (context.environment['NITROSTATE_INVITE'] || undefined)
   try {
@@ -116,7 +125,10 @@ async function textOf(invite: string): Promise<string> {
   }
 }
 
-/** A free port of the address with which the way to a node begins. To ask the system for that way sends nothing. */
+/**
+ * Returns the local address that routes to `endpoint`, with port 0. Connecting a UDP socket finds the route without
+ * sending a packet.
+ */
 export async function addressTowards(endpoint: string): Promise<string> {
   const { host, port } = parseAddress(endpoint)
   if (isLoopback(host)) return '127.0.0.1:0'

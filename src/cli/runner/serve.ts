@@ -1,4 +1,6 @@
-/** The process of a runner, from its flags to its end. */
+/**
+ * Implements `nitrostate service runner`: connects to the cluster, starts the runner, and shuts it down on a signal.
+ */
 import { hostname } from 'node:os'
 import { NitroError } from '../../../base/index.ts'
 import { openMachine, startRunner } from '../../platform/runner/index.ts'
@@ -24,7 +26,7 @@ export interface RunnerFlags extends ReachFlags, LogFlags {
   readonly endServices?: true
 }
 
-/** Resolves when the runner was asked to stop, and has. Throws what keeps it from starting. */
+/** Runs the runner and resolves after its shutdown. Throws if it cannot start. */
 export async function serveRunner(context: CliContext, flags: RunnerFlags): Promise<void> {
   const { clock, scheduler, mainPath } = context
   const { name = machineName(), label: labels = {}, memory: memoryMb, advertise } = flags
@@ -83,7 +85,7 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   }
 }
 
-/** The first part of the machine's name, with the characters that a host's name may have. */
+/** The first label of the machine's hostname, reduced to the characters that a host name may have. */
 function machineName(): string {
   const [first = ''] = hostname().split('.', 1)
   return (

@@ -1,4 +1,4 @@
-/** The template of an app: a service with one endpoint. */
+/** The `app` template of `nitrostate new`: a service with one endpoint. */
 import type { Project, Template } from './template.ts'
 
 const typed = 'export function serve(app: App): App'
@@ -64,7 +64,7 @@ test('refuses a call without a name', async () => {
 
 export const appTemplate: Template = {
   settings: { kind: 'app' },
-  // Exact, since there is no lockfile before the first "npm install".
+  // An exact version, since there is no lockfile before the first "npm install".
   dependencies: { zod: '4.6.7' },
   sources: (project) => ({
     [`src/main.${project.language}`]: main(project),

@@ -1,4 +1,4 @@
-/** The template of a program that listens on `PORT`. It needs no package. */
+/** The `http` template of `nitrostate new`: a server without dependencies that listens on `PORT`. */
 import type { Project, Template } from './template.ts'
 
 const server = (): string => `\

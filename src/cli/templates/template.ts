@@ -1,27 +1,30 @@
-/** What a template is, and the files that all have. A template returns files as text, so nothing has to be copied into `dist`. */
+/**
+ * The interface of the project templates of `nitrostate new`, and the files that all of them generate. Templates return
+ * their files as strings, so nothing has to be copied into `dist`.
+ */
 
-/** Texts by their paths. */
+/** File contents by path. */
 export type Files = Readonly<Record<string, string>>
 
-/** What is to be written. */
+/** The project to generate. */
 export interface Project {
-  /** A name of a service: letters, digits and dashes, so it can stand in code as it is. */
+  /** The service's name. It has only letters, digits and dashes, so it needs no escaping in code. */
   readonly name: string
-  /** The ending of source files. */
+  /** The extension of source files. */
   readonly language: 'ts' | 'js'
 }
 
-/** One kind of project. It starts with `src/main`. */
+/** One kind of project. Its entry point is `src/main`. */
 export interface Template {
   /** The content of `nitrostate.json`. */
   readonly settings: Readonly<Record<string, string>>
   readonly dependencies?: Readonly<Record<string, string>>
   readonly sources: (project: Project) => Files
-  /** What to type when it runs, after the name of the program. */
+  /** The `nitrostate` arguments that are suggested once the service is running. */
   readonly next: (name: string) => string
 }
 
-/** Node runs TypeScript by leaving the types out, so nothing else of it may be used. */
+/** Node runs TypeScript by stripping the types, so only erasable syntax may be used. */
 const compilerOptions = {
   target: 'es2023',
   module: 'nodenext',

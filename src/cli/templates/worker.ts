@@ -1,4 +1,4 @@
-/** The template of a worker: a program that nobody calls. It needs no package. */
+/** The `worker` template of `nitrostate new`: a background program without endpoints or dependencies. */
 import type { Project, Template } from './template.ts'
 
 const typed = `\

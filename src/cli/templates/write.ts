@@ -1,4 +1,4 @@
-/** Writes a project into a folder, and lets its code find this package. */
+/** Writes the project of `nitrostate new` into a folder, and links the nitrostate package into it. */
 import { lstat, mkdir, readdir, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
@@ -10,7 +10,10 @@ import { workerTemplate } from './worker.ts'
 
 export const templates = { app: appTemplate, http: httpTemplate, worker: workerTemplate } as const
 
-/** Returns the paths within the folder. Throws `InvalidArgument` if it holds more than `.git`, else `DirectoryUnusable`. */
+/**
+ * Returns the relative paths of the written files. Throws `InvalidArgument` if the folder contains anything but `.git`,
+ * and `DirectoryUnusable` if it cannot be written.
+ */
 export async function writeProject(
   folder: string,
   template: keyof typeof templates,
@@ -29,8 +32,9 @@ export async function writeProject(
 }
 
 /**
- * Links this package into `src/node_modules`, unless Node finds it from there already. It is no dependency of the project, since runners
- * give services their own; and npm would remove it from the `node_modules` beside `package.json`.
+ * Links this package into `src/node_modules`, unless Node already resolves it from there. The project does not list it
+ * as a dependency, since runners provide their own copy. npm would therefore remove a link in the top-level
+ * `node_modules`.
  */
 export async function linkPackage(folder: string): Promise<void> {
   const link = resolve(folder, 'src/node_modules/nitrostate')
@@ -46,7 +50,7 @@ export async function linkPackage(folder: string): Promise<void> {
   })
 }
 
-/** Where the package lies that code in this directory gets. */
+/** Returns the real path of the nitrostate package that code in this directory resolves. */
 async function installedFor(directory: string): Promise<string | undefined> {
   const found = await realpath(join(directory, 'node_modules/nitrostate')).catch(() => undefined)
   return found ?? (dirname(directory) === directory ? undefined : installedFor(dirname(directory)))

@@ -1,4 +1,6 @@
-/** Builds a transaction from a JSON document. The readable form is parsed into the same document. */
+/**
+ * Builds the transaction of `nitrostate txn` from a JSON document. The text syntax is parsed into the same document.
+ */
 import { NitroError } from '../../../base/index.ts'
 import type { BytesLike, Condition, KeyRange, Op, RangeOrder, Txn } from '../../api/index.ts'
 import { del, get, key, keys, put, range, txn } from '../../store/index.ts'

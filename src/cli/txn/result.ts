@@ -1,4 +1,4 @@
-/** Prints the result of a transaction. */
+/** Prints the result of `nitrostate txn` in each output format. */
 import type { DeleteOpResult, Entry, Op, PutOpResult, RangeOpResult, TxnOutcome } from '../../api/index.ts'
 import { displayBytes } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
@@ -7,7 +7,8 @@ import { jsonOf, printRecord, writeText, type OutputFormat } from '../output.ts'
 type Outcome = TxnOutcome<readonly Op[], readonly Op[]>
 
 /**
- * Prints a result. JSON has all of it. `value` tells only whether the conditions held. A table has a line for each operation and record.
+ * JSON has the whole result, and `value` only whether the conditions held. A table has a line for each operation and
+ * record.
  */
 export async function printResult(
   context: CliContext,
@@ -24,7 +25,7 @@ export async function printResult(
   return writeText(context, `${JSON.stringify(document, undefined, output === 'json' ? 2 : undefined)}\n`)
 }
 
-/** The results of all kinds of operations. Each kind has members of its own, by which it is recognized. */
+/** An operation's result, tagged with its kind. The kind is inferred from the properties that only it has. */
 type Known =
   | { readonly kind: 'get'; readonly entry: Entry | undefined }
   | { readonly kind: 'put'; readonly result: PutOpResult }

@@ -1,5 +1,5 @@
 /**
- * The readable form of a transaction, parsed into the document of `document.ts`.
+ * Parses the text syntax of `nitrostate txn` into the JSON document that `document.ts` reads.
  *
  *   if                                 each part may be left out
  *     version config/mode = 0          value | version | create | mod | lease  KEYS  = | != | < | >  OPERAND
@@ -9,7 +9,7 @@
  *     del prefix jobs/
  *     get config/mode rev 12
  *     range from a to b limit 10 reverse keys-only
- *     txn                              a transaction within: parts as above, until
+ *     txn                              a nested transaction: parts as above, until
  *     end
  *   else
  *     get config/mode
@@ -172,7 +172,7 @@ class Cursor {
     throw this.wrong(`"${first.text}" must be a line of its own; put what follows it on the next line`)
   }
 
-  /** The error for a condition that does not begin with a test. People write `KEY = VALUE`. */
+  /** The error for a condition that does not begin with a test. A common mistake is `KEY = VALUE`. */
   noTest(): NitroError {
     const [key, relation, ...operand] = this.line.words.map(({ text }) => text)
     const isMeant = relation !== undefined && relations.has(relation) && operand.length > 0

@@ -1,4 +1,4 @@
-/** Runs a command for each event of a watch. */
+/** Runs the child command of `nitrostate watch` once for each event. */
 import type { WatchEvent } from '../../api/index.ts'
 import { bytesMember } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'

@@ -1,4 +1,4 @@
-/** Formats an event as a line for people. */
+/** Formats an event of `nitrostate watch` as a human-readable line. */
 import type { WatchEvent } from '../../api/index.ts'
 import { displayBytes } from '../bytes-text.ts'
 

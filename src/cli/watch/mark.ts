@@ -1,4 +1,4 @@
-/** Keeps the position of a watch in a file: the last revision that was handled completely. */
+/** The checkpoint file of `nitrostate watch --resume`, which stores the last revision that was handled completely. */
 import { open, readFile, rename } from 'node:fs/promises'
 import { NitroError, messageOf } from '../../../base/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -26,8 +26,8 @@ export async function readMark(context: CliContext, file: string): Promise<numbe
 }
 
 /**
- * Replaces the whole file at once, so that it always holds either an old position or the new one, even after a power loss.
- * Throws `InvalidArgument` if the file can't be written.
+ * Replaces the file atomically, so that it holds either an old position or the new one, even after a power loss. Throws
+ * `InvalidArgument` if the file can't be written.
  */
 export async function writeMark(file: string, revision: number): Promise<void> {
   const next = `${file}.next`

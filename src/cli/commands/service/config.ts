@@ -1,4 +1,7 @@
-/** `nitrostate service config get|set|delete|versions|rollback` */
+/**
+ * `nitrostate service config get|set|delete|versions|rollback`: manages the settings and secrets that an app reads with
+ * `app.settings()` and `app.config()`.
+ */
 import { Argument, Command, Option } from 'commander'
 import { NitroError, isNitroError, parseExactJson, text } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../platform/service/index.ts'
@@ -28,7 +31,6 @@ Examples:
   nitrostate service config versions shop
   nitrostate service config rollback shop 1`
 
-/** The settings that an app has with `app.settings()` and `app.config()`. */
 export function configCommand(context: CliContext): Command {
   return new Command('config')
     .description('read and change the settings and secrets of a service')
@@ -58,7 +60,9 @@ function getCommand(context: CliContext): Command {
     )
 }
 
-/** What is at a path, with a word in place of each secret below it. */
+/**
+ * Returns the value at a path, with nested secrets redacted. A secret is decrypted only if the path names it exactly.
+ */
 async function shown(
   { app, client, namespace, timeoutMs }: Guest,
   service: string,
@@ -68,7 +72,10 @@ async function shown(
   return found.isSecret ? app.settings(service).get(path, { timeoutMs }).catch(lostSecret) : found.value
 }
 
-/** As after a restore without keys. The usual advice for this code is about disks. */
+/**
+ * Explains a secret that cannot be decrypted, as after a restore without keys. The default hint for `DataCorrupt` is
+ * about disks.
+ */
 function lostSecret(error: unknown): never {
   if (!isNitroError(error, 'DataCorrupt')) throw error
   throw withHint(error, 'this cluster lacks its key; write it anew with "nitrostate service config set --secret"')
@@ -97,7 +104,10 @@ function setCommand(context: CliContext): Command {
     })
 }
 
-/** The cluster has let the caller in, so it is the cluster that lacks encryption, not the caller an identity. */
+/**
+ * Replaces the default hint, which is to get an identity. The caller is already connected, so it is the cluster that
+ * lacks encryption.
+ */
 function refusedSecret(error: unknown): never {
   if (!isNitroError(error, 'EncryptionRequired')) throw error
   const hint =
@@ -105,7 +115,7 @@ function refusedSecret(error: unknown): never {
   throw withHint(error, hint)
 }
 
-/** Standard input without its last line end. */
+/** Reads the value from standard input, without its final newline. */
 async function typed(context: CliContext, { secret }: SetFlags): Promise<string> {
   if (context.stdin.isTerminal && secret === true) return readPassword(context)
   if (context.stdin.isTerminal) await note(context, 'Type the value, then press Ctrl-D.')
@@ -114,7 +124,7 @@ async function typed(context: CliContext, { secret }: SetFlags): Promise<string>
   return input.replace(/\r?\n$/, '')
 }
 
-/** Digits that a number would lose, as those of `1.10`, make a text. */
+/** Parses the value as JSON, or else keeps it as text. A number that would lose digits, such as `1.10`, stays text. */
 function valueOf(given: string, flags: SetFlags): unknown {
   if (flags.json !== true && (flags.text === true || flags.secret === true)) return given
   try {

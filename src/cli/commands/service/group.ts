@@ -1,4 +1,7 @@
-/** `nitrostate service ...` */
+/**
+ * `nitrostate service ...`: groups the subcommands that manage services, their settings and streams, hosts, namespaces
+ * and runners.
+ */
 import { Command } from 'commander'
 import type { CliContext } from '../../context.ts'
 import { configCommand } from './config.ts'
@@ -8,7 +11,6 @@ import { streamCommand } from './stream.ts'
 import { removeCommand, startCommand, stopCommand, updateCommand } from './update.ts'
 import { runnerCommand } from './runner.ts'
 
-/** The commands that look after services, their settings and streams, and the processes that run and serve them. */
 export function serviceCommand(context: CliContext): Command {
   const commands: readonly ((context: CliContext) => Command)[] = [
     // In the order of the help page.

@@ -1,4 +1,4 @@
-/** `nitrostate service host list | drain | resume | end` */
+/** `nitrostate service host list|drain|resume|end`: manages the machines that run services. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
@@ -24,7 +24,6 @@ import { printDone } from '../../output.ts'
 import { withSite } from '../../run/site.ts'
 import { sharedOptions, usesCluster } from '../../shared.ts'
 
-/** The machines that run services. */
 export function hostCommand(context: CliContext): Command {
   const group = new Command('host').description('list the machines that run services, and empty one')
   for (const command of [listCommand, drainCommand, resumeCommand, endCommand]) group.addCommand(command(context))

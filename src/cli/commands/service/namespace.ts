@@ -1,4 +1,6 @@
-/** `nitrostate service namespace add | list | remove` */
+/**
+ * `nitrostate service namespace add|list|remove`: manages namespaces, which separate the services of different teams.
+ */
 import { Command } from 'commander'
 import { isNitroError } from '../../../../base/index.ts'
 import { wantedPrefix } from '../../../platform/runner/codec.ts'
@@ -9,7 +11,6 @@ import { printDone, printRows } from '../../output.ts'
 import { withSite } from '../../run/site.ts'
 import { usesCluster } from '../../shared.ts'
 
-/** Namespaces keep the services of teams apart. */
 export function namespaceCommand(context: CliContext): Command {
   const group = new Command('namespace').description('add, list and remove namespaces of services')
   for (const command of [add, list, remove]) group.addCommand(command(context))

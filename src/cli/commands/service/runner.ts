@@ -1,4 +1,6 @@
-/** `nitrostate service runner`. */
+/**
+ * `nitrostate service runner`: runs the service instances that are assigned to this machine, until a signal stops it.
+ */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { endpoint, endpointList } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
@@ -17,7 +19,6 @@ Examples:
   # on another machine, with what "nitrostate invite --service nitro/runner" has printed
   nitrostate service runner --data-dir data --label zone=b --invite nsi1.AbC...`
 
-/** Runs the services that are placed on this machine, until a signal ends it. */
 export function runnerCommand(context: CliContext): Command {
   const option = (flags: string, help: string, parse: (value: string) => unknown): Option =>
     new Option(flags, help).argParser(parse)

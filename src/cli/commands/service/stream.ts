@@ -1,4 +1,7 @@
-/** `nitrostate service stream list|read|groups|retry|set` */
+/**
+ * `nitrostate service stream list|read|groups|retry|set`: inspects and configures the event streams that apps use with
+ * `app.stream`, and retries dead letters.
+ */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { age, integer, size } from '../../arguments.ts'
 import { untilInterrupted, withApp } from '../../app.ts'
@@ -19,7 +22,6 @@ Examples:
   nitrostate service stream retry orders billing          # append these events again
   nitrostate service stream set orders --retain-size 1G --retain-time 30d`
 
-/** The streams that apps have with `app.stream`. */
 export function streamCommand(context: CliContext): Command {
   return new Command('stream')
     .description('look at streams and their groups, and retry dead letters')

@@ -1,4 +1,4 @@
-/** `nitrostate service update | start | stop | remove` */
+/** `nitrostate service update|start|stop|remove`: changes the desired state of a deployed service. */
 import { Command } from 'commander'
 import { NitroError } from '../../../../base/index.ts'
 import { deploy, gone, remove } from '../../../platform/runner/deploy/index.ts'
@@ -51,21 +51,21 @@ export function updateCommand(context: CliContext): Command {
     })
 }
 
-/** Lets a stopped service run. */
+/** Starts a stopped service. */
 export function startCommand(context: CliContext): Command {
   return named('start', 'start a service that was stopped')
     .option('--no-wait', 'do not wait until it is ready')
     .action((name: string, _flags: Waiting, command: Command) => change(context, command, name, { running: true }))
 }
 
-/** Ends the instances of a service, and keeps all else. */
+/** Stops the instances of a service, and keeps everything else. */
 export function stopCommand(context: CliContext): Command {
   return named('stop', 'end the instances of a service until it is started again')
     .option('--no-wait', 'do not wait until they have ended')
     .action((name: string, _flags: Waiting, command: Command) => change(context, command, name, { running: false }))
 }
 
-/** Ends a service for good. */
+/** Stops a service and deletes its releases. */
 export function removeCommand(context: CliContext): Command {
   return named('remove', 'end a service and delete its releases; its settings and data stay')
     .addOption(yesOption())
