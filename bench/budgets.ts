@@ -1,11 +1,11 @@
 /**
- * Every figure that has a limit, beside that limit:
+ * Measures every performance budget and prints each figure next to its limit:
  *
  *   npm run bench -- budgets [--only GROUP,... --long --list]
  *
- * It builds, and then runs short forms of the benchmarks and scenarios, and `npm test`, one after the other, on a
- * machine that should do nothing else. `--list` shows the groups, limits and commands without running any. `--long`
- * adds what takes minutes by itself. The exit code is 1 if a figure is over its limit or a command has failed.
+ * It builds the project, then runs short versions of the benchmarks and scenarios, and `npm test`, one at a time. The
+ * machine should be idle. `--list` shows the groups, limits and commands without running them. `--long` adds the steps
+ * that take minutes each. The exit code is 1 if a figure is over its limit or a command has failed.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -22,7 +22,7 @@ import { withDirectory } from './harness/directory.ts'
 import { markdownTable, significant } from './harness/markdown.ts'
 import { scriptArgs } from './harness/usage.ts'
 
-/** A command that takes longer hangs. */
+/** A command that takes longer is considered hung. */
 const patienceMs = { short: 480_000, long: 1_800_000 }
 const logs = 'tmp/budgets'
 const rules = `A figure is the median of its rounds, with the lowest and the highest. Loads are clients/connections.
@@ -91,7 +91,7 @@ async function measureAll(): Promise<void> {
   process.exitCode = interrupt.signal.aborted ? 1 : exitCode
 }
 
-/** Why a step is left out in this run. */
+/** Returns the reason for skipping a step in this run, if any. */
 function whyNot({ command, how, needs }: Step): string | undefined {
   if (how === 'long' && !values.long) return `needs --long, or ${command}`
   return interrupt.signal.aborted ? 'interrupted' : lackOf(needs)
@@ -126,7 +126,7 @@ async function run(command: string, name: string, ms = patienceMs.short): Return
   const [, benchmark] = command.split('npm run bench -- ')
   try {
     if (benchmark === undefined) return await runCommand(command.split(' '), options)
-    // The benchmarks are compiled already. One that is cut off does not remove its data.
+    // The benchmarks are already compiled. Each gets its own TMPDIR, because a killed one does not remove its data.
     const words = [process.execPath, 'build/bench/main.js', ...benchmark.split(' ')]
     return await withDirectory((directory) => runCommand(words, { ...options, environment: { TMPDIR: directory } }))
   } finally {

@@ -1,13 +1,14 @@
 /**
- * This build beside another one of this project, in turn and in pairs, so that a few percent can be told apart:
+ * Compares this build with another build of the project in alternating pairs of runs, which can detect differences of a
+ * few percent:
  *
  *   npm run bench -- builds DIRECTORY [--rounds 10] [--seconds 1] [--warmup 15] [--only documents,servers]
  *     [--load put] [--workload B1]
  *
- * DIRECTORY is a checkout that has run `npm run build` and `npm run build -- bench`. Of two clusters the one that was
- * started last is faster, so all is measured twice with the clusters started in either order. A ratio is formed within
- * a pair: this build over the other. `--release` takes the packed release in NITROSTATE_RELEASES in place of a
- * directory, `--budgets` only the loads that have a limit. Both clusters are driven by this build's client.
+ * DIRECTORY is a checkout that has run `npm run build` and `npm run build -- bench`. Of two clusters, the one that
+ * started last is faster, so everything is measured in both start orders. Each pair gives one ratio: this build divided
+ * by the other. `--release` uses the packed release in NITROSTATE_RELEASES instead of a directory. `--budgets` runs
+ * only the loads that have a budget. This build's client drives both clusters.
  */
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -73,7 +74,7 @@ await withDirectory(async (directory) => {
   if (parts.includes('servers')) await compareServers(directory)
 })
 
-/** Milliseconds and bytes of the mergeable values: below 1 is better. */
+/** Compares the time and size of CRDT workloads. A ratio below 1 is better. */
 async function compareDocuments(scratch: string): Promise<void> {
   const wanted = values.workload?.split(',')
   const rows: string[][] = []
@@ -110,14 +111,14 @@ async function documentFigures(at: number, workload: string, scratch: string): P
   return JSON.parse(stdout) as Figure[]
 }
 
-/** Of all pairs of a load. */
+/** The results of one load, with one element per pair. */
 interface Ratios {
   readonly speed: number[]
   readonly cpu: number[]
   readonly perSecond: number[]
 }
 
-/** Operations a second: above 1 is better. Processor time of the servers: below 1 is. */
+/** Compares throughput, where a ratio above 1 is better, and the servers' CPU time, where a ratio below 1 is better. */
 async function compareServers(directory: string): Promise<void> {
   const sections = values.load.split(',')
   const chosen = loads

@@ -1,6 +1,6 @@
 /**
- * A real cluster under load: three server processes on this machine, fsync on, and the same load on three etcd members
- * where etcd is installed, one cluster after the other.
+ * Benchmarks a cluster of three server processes on this machine, with fsync on. If etcd is installed, the same load
+ * then runs on three etcd members.
  *
  *   npm run bench -- cluster [--seconds 5 --warmup 3 --loads 1/1,100/10,1000/100 --state-load 100/10 --no-etcd]
  *   npm run bench -- cluster --only watch --watches 1000/50/10 --writers 1,64
@@ -9,12 +9,14 @@
  *   npm run bench -- cluster --consensus bft --rounds 5
  *   npm run bench -- cluster --no-etcd --server OTHER/main.js --node-args=--single-threaded-gc
  *
- * The last form is for comparing builds and settings of Node. A load is clients/connections. All of it goes to the
- * leaders: that is where both systems spend least. `--loads` is for put and get, `--state-load` for transactions, ranges and
- * committed reads. Watches are number/prefixes/connections. etcd's streams, watches and keep-alives, are not measured.
- * With `--tls` a plain and an encrypted cluster are compared instead, in `--rounds` pairs, and then `--idle` connections to each.
- * With `--consensus bft` it is Raft and BFT, in speed and memory, and then BFT with and without one member dead.
- * In both, `--operations` names some of put and get, and each cluster first takes puts for `--preheat` seconds.
+ * The last form is for comparing builds and Node settings. A load is clients/connections. All requests go to the
+ * leader, which is cheapest for both systems. `--loads` applies to put and get, and `--state-load` to transactions,
+ * ranges and committed reads. Watches are count/prefixes/connections. Watches and keep-alives are not measured on etcd.
+ *
+ * `--tls` instead compares a plain and an encrypted cluster in `--rounds` pairs, and then the memory of `--idle`
+ * connections to each. `--consensus bft` compares the speed and memory of Raft and BFT, and then BFT with and without a
+ * dead member. In both modes `--operations` selects put, get or both, and each cluster is first warmed up with puts for
+ * `--preheat` seconds.
  */
 import { join } from 'node:path'
 import { encryptionGoal, measureIdle, pairsTable, runPairs } from './cluster/encrypted.ts'

@@ -1,4 +1,7 @@
-/** One workload on one library, in a process of its own; started by `crdt.ts`. Prints the figures as JSON. */
+/**
+ * The child process of the CRDT benchmark (`crdt.ts`). It runs one workload on one library, and prints the figures as
+ * JSON.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -12,7 +15,7 @@ import { readTraces } from './traces/read.ts'
 import type { Trace } from './traces/trace.ts'
 import { systemClock } from '../base/index.ts'
 
-/** Runs after the first are left out when so much time is spent. */
+/** No further run is started after this much time. */
 const enoughMs = 20_000
 
 const { values } = parseArgs({

@@ -1,11 +1,11 @@
 /**
- * Side by side with Yjs, Automerge and Loro:
+ * Compares our CRDTs with Yjs, Automerge and Loro:
  *
  *   npm run bench -- crdt [workload...] [--rounds <n>] [--libraries a,b] [--seed <n>] [--traces <dir>] [--json <file>] [--clock cpu]
  *
- * Each workload runs once a round on each library, in a process of its own, libraries in turn; medians over the rounds count.
- * `--clock cpu` measures processor time instead of wall time, for crowded machines. Traces are looked for in
- * `$NITROSTATE_TEST_DATA/traces`; without them the rows made from them are missing.
+ * In each round, every workload runs once on each library, in a fresh process. The report shows the medians of the
+ * rounds. `--clock cpu` measures CPU time instead of wall time, for busy machines. Editing traces are read from
+ * `$NITROSTATE_TEST_DATA/traces`; without them, the rows that need a trace are omitted.
  */
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -52,7 +52,7 @@ if (unknown.length > 0 || !(rounds >= 1) || !['wall', 'cpu'].includes(values.clo
   process.exit(2)
 }
 
-/** Slow libraries need not be slow five times: their own median does not decide anything close. */
+/** Slow libraries run fewer rounds, because no close comparison depends on their median. */
 const roundsMax: Partial<Record<LibraryName, number>> = { automerge: 1 }
 
 const worker = join(dirname(fileURLToPath(import.meta.url)), 'crdt-worker.js')

@@ -1,13 +1,14 @@
 /**
- * Documents beside puts, y-websocket and automerge-repo:
+ * Compares our documents with plain puts, y-websocket and automerge-repo:
  *
  *   npm run bench -- documents [--rounds <n>] [--seconds <n>] [--warmup <n>] [--only <a,b>] [--peers <a,b>]
  *     [--documents <n>]
  *
- * `--only` names some of rate, delay, opening, holds and memory; `--peers` some of yjs and automerge. Servers and clients are processes on
- * 127.0.0.1 that run all the time and are loaded in turn; the order is reversed every other round. Figures are medians of the rounds with
- * the lowest and the highest, ratios are formed within each round. Memory is that of a node with so many `--documents` at rest, beyond that
- * of an empty one; it takes some minutes, as documents are folded after a quiet minute.
+ * `--only` selects from rate, delay, opening, holds (event loop lag) and memory; `--peers` from yjs and automerge. All
+ * servers and clients stay running on 127.0.0.1 and are loaded one system at a time, in reverse order every other
+ * round. Figures are medians of the rounds with their range, and ratios are computed within each round. Memory is the
+ * difference between a node with `--documents` idle documents and an empty node. That part takes a few minutes, because
+ * documents are folded (compacted) after a minute without changes.
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'

@@ -1,10 +1,11 @@
 /**
- * Draws of three servers on this machine: the first one, one after the other, many at once, and what they cost the puts meanwhile.
+ * Benchmarks draws (random beacon) on three local servers: the first draw, sequential draws, concurrent draws, and
+ * their effect on the latency of puts.
  *
  *   npm run bench -- draws [--rounds 8 --seconds 2 --clients 1000,1 --open 128]
  *
- * `--open` draws are under way at a time in batches. Puts are measured in pairs, with and without such batches, the first of a pair
- * alternating; `--clients` put at a time.
+ * Puts are measured in pairs of runs, with and without `--open` draws in flight, in alternating order. `--clients`
+ * lists the numbers of concurrent puts.
  */
 import { performance } from 'node:perf_hooks'
 import type { Client } from '../src/client/index.ts'
@@ -60,7 +61,7 @@ await withDirectory(async (directory) => {
 
 async function measure(cluster: NitrostateTarget, client: Client): Promise<void> {
   const resident = (): number[] => cluster.members.map(({ pid }) => residentBytes(pid))
-  // Any load makes the heap of a server's own thread grow, which is not what draws take.
+  // Run puts first, because any load grows the main thread's heap, and that growth must not be attributed to draws.
   await runLoad(cluster, shapeOf(100), { warmupMs: measureMs, measureMs })
   const before = resident()
   add(goals.first, [await timed(() => client.draws.draw('first'))])
@@ -76,7 +77,7 @@ async function measure(cluster: NitrostateTarget, client: Client): Promise<void>
   for (let round = 0; round <= Math.ceil(rounds / 2); round++) {
     const [fromMs, from] = [cpuMs(), drawn]
     const ms = await timed(() => Promise.all(Array.from({ length: 4 * open }, () => drawOne(client))))
-    // The first round compiles the code.
+    // The first round warms up the JIT, and is discarded.
     if (round > 0) batches.push({ rate: (1000 * (drawn - from)) / ms, cpuMs: (cpuMs() - fromMs) / (drawn - from) })
   }
   const cost = `${significant(median(batches.map((one) => one.cpuMs)))} ms of processor time a draw, in all servers`
@@ -108,14 +109,14 @@ async function measurePuts(cluster: NitrostateTarget, client: Client, clients: n
   const [alone, beside] = (['alone', 'beside'] as const).map((field) =>
     significant(median(pairs.map((pair) => pair[field]))),
   )
-  // A mean, since whole batches end within a round or do not.
+  // The mean and not the median, because draws complete in whole batches, which makes the rate of one round coarse.
   const rate = significant(pairs.reduce((sum, pair) => sum + pair.rate, 0) / rounds)
   const ratios = pairs.map((pair) => pair.beside / pair.alone)
   const remark = `${alone} ms to ${beside} ms, at ${rate} draws a second`
   rows.push([`p99 of puts meanwhile, ${clients} putting`, spread(ratios, 'x'), remark, ''])
 }
 
-/** Keeps `--open` draws under way during the work, and ends when all have their value. */
+/** Keeps `--open` draws in flight while `work` runs, and then waits for the remaining ones. */
 async function whileDrawing<T>(client: Client, work: () => Promise<T>): Promise<{ result: T; rate: number }> {
   let isOver = false
   const first = drawOne(client)
@@ -123,7 +124,7 @@ async function whileDrawing<T>(client: Client, work: () => Promise<T>): Promise<
     while (!isOver) await drawOne(client)
   })
   try {
-    // It comes with the first batch, when all holders are at work.
+    // Wait for the first batch to complete, so that all share holders are busy.
     await Promise.race([first, ...lanes])
     const [startedMs, from] = [performance.now(), drawn]
     const result = await work()

@@ -1,9 +1,9 @@
 /**
- * What it costs a process to embed a node in memory: the time to open, memory, and the files that it loads.
+ * Measures the cost of embedding an in-memory node: the time to open it, its memory, and the files that it loads.
  *
  *   npm run bench -- embedded [--rounds 5]
  *
- * Each round is a new process of the built package, and one of the packed release if there is one.
+ * Each round starts a fresh process with the built package, and another with the packed release if there is one.
  */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
@@ -52,7 +52,7 @@ await withDirectory(async (directory) => {
   }
 })
 
-/** Resolves when the node is open: the next process can then be timed while this one rests. */
+/** Starts a process and resolves when its node is open, so that the next process can be timed while this one idles. */
 async function begin(...args: string[]): Promise<{ readonly told: Promise<Embedded> }> {
   const running = promisify(execFile)(process.execPath, [program, ...args], { maxBuffer: 2 ** 24 })
   const told = running.then(({ stdout }) => JSON.parse(stdout) as Embedded)

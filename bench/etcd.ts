@@ -1,14 +1,16 @@
 /**
- * The race against etcd: three etcd members and three NitroState servers as real processes on this machine, fsync on. Both clusters stand
- * all the time and are loaded in turn, round by round, with the order of the subjects reversed every other round.
+ * Compares NitroState with etcd: three server processes of each on this machine, with fsync on. Both clusters stay
+ * running and are loaded one at a time in each round, in reverse order every other round.
  *
  *   npm run bench -- etcd [--rounds 5 --seconds 4 --warmup 30 --only put,range,txn,lease,watch,check-perf --out race.json]
  *
- * Subjects are etcd over gRPC, NitroState over gRPC with the very same generator, and NitroState with its own client. Loads are
- * clients/connections, to the leaders unless the load says otherwise. Each is warmed up for half of `--seconds` first, and before all of
- * them each subject does puts and then reads for `--warmup` seconds, so that no server is measured while it still compiles what it runs.
- * `check-perf` runs etcd's own tool for a minute on each cluster: if named, or in a whole race with a generator-bound row of puts.
- * `--budgets` measures only the rows that have a goal.
+ * The subjects are etcd over gRPC, NitroState over gRPC with the same load generator, and NitroState with its own
+ * client. Loads are clients/connections, and go to the leader unless their title says otherwise. Each load is warmed up
+ * for half of `--seconds`. Before the first one, each subject serves puts and then reads for `--warmup` seconds, so
+ * that JIT compilation is not measured.
+ *
+ * `check-perf` runs etcd's own tool for a minute on each cluster. It runs if it is selected, or in a full run in which
+ * the generator was the bottleneck for puts. `--budgets` measures only the rows that have a budget.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
@@ -57,7 +59,7 @@ const unknown = only?.find((name) => !choices.includes(name))
 if (unknown !== undefined) throw new Error(`--only: ${unknown} is none of ${choices.join(', ')}`)
 
 const mainPath = 'dist/src/cli/main.js'
-/** Times that a measurement is made again because the leader changed meanwhile. */
+/** How often a measurement is repeated if the leader changes during it. */
 const retries = 3
 const restMs = 30_000
 const native = 'NitroState, native'
@@ -123,7 +125,7 @@ async function race(directory: string): Promise<void> {
   }
 }
 
-/** Whether a subject meets a load; etcd has no protocol of ours. */
+/** Whether to run a load on a subject. `protocol` is undefined for etcd. */
 function isWanted(load: RaceLoad, protocol: Protocol | undefined): boolean {
   if (protocol === undefined) return true
   return values.budgets ? goalsOf(load, protocol).length > 0 : load.members === 'leader' || protocol === 'gRPC'
@@ -141,7 +143,7 @@ async function printMemory(clusters: readonly Cluster[]): Promise<void> {
   }
 }
 
-/** Collectors give back what a load needed when it is over; each takes its time. */
+/** Prints the memory after a pause, because garbage collectors release memory only some time after a load. */
 async function printMemoryAtRest(clusters: readonly Cluster[]): Promise<void> {
   process.stderr.write(`memory: ${restMs / 1000} s of rest\n`)
   await new Promise((resolve) => setTimeout(resolve, restMs))
@@ -152,7 +154,7 @@ async function printMemoryAtRest(clusters: readonly Cluster[]): Promise<void> {
   }
 }
 
-/** Many puts and reads of which nothing is kept. */
+/** Runs puts and reads, and discards the figures. */
 async function warmUp(subject: Subject): Promise<void> {
   process.stderr.write(`${subject.name}: warming up\n`)
   for (const { load, part } of warmupLoads)

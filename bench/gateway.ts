@@ -1,12 +1,12 @@
 /**
- * What a call through the gateway costs, beside one at the app's own HTTP:
+ * Compares the CPU cost of a call through the gateway with a direct HTTP call to the app:
  *
  *   npm run bench -- gateway [--rounds <n>] [--seconds <n>] [--no-pipe]
  *
- * A node, an app and a gateway are processes of their own on 127.0.0.1. A name of 100 letters goes out as JSON and comes back.
- * Both ways are loaded in turn, in reverse every other round. Figures are medians of the rounds, ratios those of each round's ratios.
- * Processor time is that of the app and the gateway, with all their threads, and not that of the callers.
- * The last row has a bare pipe in place of the gateway: it shows what one more process costs.
+ * A node, an app and a gateway run as separate processes on 127.0.0.1. Each call sends a name of 100 letters as JSON
+ * and gets it back. Each round loads both paths, in reverse order every other round. Figures are medians of the rounds,
+ * and ratios are computed within each round. CPU time covers all threads of the app and the gateway, but not the
+ * callers. The last row replaces the gateway with a bare TCP proxy, to show the cost of any extra process.
  */
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -24,7 +24,7 @@ import { scriptArgs } from './harness/usage.ts'
 const mainPath = resolve('dist/src/cli/main.js')
 const appPath = fileURLToPath(new URL('gateway/app.js', import.meta.url))
 const pipePath = fileURLToPath(new URL('gateway/pipe.js', import.meta.url))
-/** V8 compiles what runs often, and on a busy machine no time says when it has. */
+/** The JIT warm-up is counted in calls, because no fixed duration is reliable on a busy machine. */
 const warmupCalls = 50_000
 
 const { values } = scriptArgs('bench/gateway.ts', {

@@ -1,13 +1,13 @@
 /**
- * Locks of a real cluster: three server processes on this machine, fsync on, beside three etcd members where etcd is installed. Both
- * clusters stand all the time and are loaded in turn, round by round, the one that begins alternating.
+ * Benchmarks locks on three local server processes with fsync on, and on three etcd members if etcd is installed. Both
+ * clusters stay running and are loaded one at a time in each round, in alternating order.
  *
  *   npm run bench -- locks [--rounds 5 --seconds 4 --warmup 2 --clients 1/1,100/10 --ttl 10000]
  *   npm run bench -- locks --only handover --waiters 100/10 --handovers 2000
  *   npm run bench -- locks --only failover --deaths 5 --failover-ttl 2000
  *   npm run bench -- locks --no-etcd --server OTHER/main.js
  *
- * Clients and waiters are number/connections, all to the leaders.
+ * Clients and waiters are count/connections. All connect to the leader.
  */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -111,7 +111,7 @@ async function measureAll(targets: readonly LockTarget[]): Promise<void> {
   }
 }
 
-/** Measures each target once a round; who is first alternates. */
+/** Measures each target once per round, in alternating order. */
 async function inRounds(
   targets: readonly LockTarget[],
   rounds: number,

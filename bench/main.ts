@@ -1,14 +1,17 @@
 /**
- * Starts a benchmark with the flags of Node that it is measured with:
+ * Starts a benchmark in a child process, with the Node flags that it needs:
  *
  *   npm run bench -- NAME [options]
  *
- * What begins with none of the names below is for the micro-benchmarks of `run.ts`.
+ * If the first argument is none of the names below, all arguments go to the micro-benchmarks in `run.ts`.
  */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
-/** What `nitrostate server` gives itself. */
+/**
+ * Heap flags for the benchmarks that generate heavy load, which would otherwise spend much of their time on garbage
+ * collection.
+ */
 const asServers = ['--max-semi-space-size=64', '--initial-old-space-size=128']
 
 const benchmarks = new Map<string, readonly string[]>([
@@ -40,7 +43,7 @@ const name = flags === undefined ? 'run' : args.shift()
 const script = fileURLToPath(new URL(`${name}.js`, import.meta.url))
 const child = spawn(process.execPath, [...(flags ?? ['--expose-gc']), script, ...args], { stdio: 'inherit' })
 
-// Both end alike, whoever of them is told to.
+// Forward signals to the child, and exit in the same way as it does.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal))
 child.once('exit', (code, signal) => {
   if (name === 'run' && (args.includes('--help') || args.includes('-h'))) {

@@ -1,9 +1,10 @@
 /**
- * Members of a mesh in one process, over real sockets: what an idle one sends and takes, and how soon all hear of 300 bytes.
+ * Benchmarks a gossip mesh whose members run in one process over real sockets: the traffic and memory of an idle
+ * member, and the time until 300 bytes reach all members.
  *
  *   npm run bench -- mesh [--members 100 --rounds 20 --seconds 20]
  *
- * The mesh rests for `--seconds`, and its bytes are counted for as long again.
+ * The mesh settles for `--seconds`, and its idle traffic is then counted for the same time.
  */
 import { randomBytes } from 'node:crypto'
 import { subscribe } from 'node:diagnostics_channel'

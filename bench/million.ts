@@ -1,10 +1,11 @@
 /**
- * A real node with a million keys: what it takes to load them, to hold them, to save them and to start with them.
+ * Benchmarks a durable node with a million keys: the time to load them, their memory, saving a snapshot, and a cold
+ * start.
  *
  *   npm run bench -- million [--keys 1000000 --key-bytes 64 --value-bytes 256 --overwrites 100000]
  *
- * Each part runs in a process of its own, so that what a load leaves behind is not taken for the node's. Needs some
- * 1.5 GB of disk in the place for temporary files.
+ * Each part runs in its own process, so that leftovers of the load are not counted as the node's memory. It needs about
+ * 1.5 GB of disk in the temporary directory.
  */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'

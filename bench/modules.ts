@@ -1,6 +1,6 @@
 /**
- * Deployed programs: metered code beside plain code, a counter in C beside the same in TypeScript, and the ticks
- * of three servers while modules are deployed and first called.
+ * Benchmarks deployed WebAssembly programs: metered against unmetered code, a counter in C against one in TypeScript,
+ * and the event loop lag (late ticks) of three servers while modules are deployed and first called.
  *
  *   npm run bench -- modules [--only metering,counter,ticks --rounds 7 --deploys 3]
  *
@@ -74,7 +74,7 @@ async function ticks(directory: string): Promise<void> {
   const cluster = await startNitrostate({ directory, mainPath: values.server })
   try {
     await using client = (await openClients(cluster.addresses, 1))[0] as Client
-    // Servers that have just started still compile their own code.
+    // Let the new servers finish their own JIT compilation.
     await delaysDuring(cluster, () => delay(2_000))
     const idle: Delays[] = []
     const deployed = modules.map((): (Delays & { readonly ms: number })[] => [])

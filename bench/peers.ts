@@ -1,11 +1,12 @@
 /**
- * One small call from process to process, by our services and by others:
+ * Compares a small call between two processes, made with our services and with other RPC libraries:
  *
  *   npm run bench -- peers [--rounds <n>] [--only <a,b>] [--seconds <n>]
  *
- * Peers are nitrostate, moleculer, grpc-js, connect and http; `--only` names those to measure. A name of 100 letters goes out and comes
- * back. Each peer has a server and a caller, processes of their own on 127.0.0.1 that run all the time and are loaded in turn; the order is
- * reversed every other round. Figures are medians of the rounds, ratios those of the ratios within each round.
+ * The peers are nitrostate, moleculer, grpc-js, connect and http; `--only` selects some of them. Each call sends a name
+ * of 100 letters and gets it back. Each peer has a server process and a caller process on 127.0.0.1. All stay running
+ * and are loaded one peer at a time, in reverse order every other round. Figures are medians of the rounds, and ratios
+ * are computed within each round.
  */
 import { cpus } from 'node:os'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
@@ -18,7 +19,7 @@ import type { Outcome } from './service/pair.ts'
 import { goalTable, peerTable } from './service/report.ts'
 
 const loads = [100, 1]
-/** V8 compiles what runs often; after this it has done most of it. */
+/** Enough for most of the JIT compilation. */
 const warmupMs = 2_000
 
 const { values } = scriptArgs('bench/peers.ts', {

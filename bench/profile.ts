@@ -1,10 +1,10 @@
 /**
- * Where a server's CPU time goes under a load of puts:
+ * Profiles the CPU time of servers under load, by stage, file and function:
  *
  *   npm run bench -- profile [--load 1000/100 --operation put --protocol native|grpc --tls --seconds 5 --keep <directory>]
- *   npm run bench -- profile FILE.cpuprofile...        sums profiles up that are there already
+ *   npm run bench -- profile FILE.cpuprofile...        summarizes existing profiles
  *
- * Shares come from the samples of the main thread, microseconds from the kernel's CPU times of the same seconds.
+ * Shares come from samples of the main thread, and microseconds from the kernel's CPU times over the same period.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,10 +1,10 @@
 /**
- * Micro-benchmarks, one table a subject:
+ * Runs the micro-benchmarks, and prints one table per subject:
  *
  *   npm run bench [-- subject...] [--time <ms>]
  *
- * Subjects are codec, session, raft, apply, documents, log, store and service. Medians are what to compare; the p99 tells how calm the
- * machine was.
+ * Subjects are codec, session, raft, apply, documents, log, store and service. Compare the medians; the p99 shows how
+ * noisy the machine was.
  */
 import { formatCount, formatNs, markdownTable } from './harness/markdown.ts'
 import { measureCase } from './harness/measure.ts'

@@ -1,6 +1,6 @@
 /**
- * The time from `npm start` in a built checkout until three nodes answer `/health`, and what a slow sender does to that
- * answer:
+ * Measures the time from `npm start` in a built checkout until three nodes answer `/health`, and how much a request
+ * body in one-byte chunks delays that endpoint:
  *
  *   npm run bench -- start [--rounds 3]
  */
@@ -39,7 +39,7 @@ for (let round = 0; round < Number(values.rounds); round++) {
   try {
     for (const port of ports) await until(() => isHealthy(port))
     seconds.push((performance.now() - startMs) / 1000)
-    // The runner and the gateway start next, and would be what delays the answers.
+    // Wait for the runner and the gateway, whose startup would otherwise delay the responses.
     await until(() => output.includes('Ctrl-C'))
     delaysMs.push(await longestBesideChunks(ports[0] as number))
   } finally {

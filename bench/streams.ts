@@ -1,11 +1,11 @@
 /**
- * Streams beside JetStream: three servers of each on this machine, with files and three replicas, and events of 100 bytes. Both clusters
- * stand all the time and are loaded in turn, round by round, the one that begins alternating.
+ * Compares our streams with NATS JetStream: three local servers of each, with file storage, three replicas and events
+ * of 100 bytes. Both clusters stay running and are loaded one at a time in each round, in alternating order.
  *
  *   npm run bench -- streams [--rounds 5 --seconds 1 --warmup 8 --events 50000 --only 1/1,100/1,100/10,1000/1,consume]
  *
- * Appends are those under way/processes. `--events` is what is consumed. A first round of each load is not counted; it appends for
- * `--warmup` seconds, since each process of the load must have compiled its code.
+ * An append load is appends in flight/processes. `--events` is the number of events to consume. An extra first round of
+ * each load is discarded; it appends for `--warmup` seconds to warm up the JIT in every load process.
  */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,11 +1,12 @@
 /**
- * Replays editing histories and checks the text they end in:
+ * Replays text editing histories on our CRDT and checks the final text:
  *
  *   npm run trace -- FILE...
  *
- * Files are JSON in the sequential, the concurrent or the DAG form, plain, gzipped or Brotli-compressed. A sequential history is
- * typed into one document. Of any other, each replica makes its transactions on exactly what their parents tell; then a new
- * document takes in all their updates, shuffled in time as they were. The last line counts histories: `N passed, N failed`.
+ * Files are JSON in the sequential, concurrent or DAG format, either plain, gzipped or Brotli-compressed. A sequential
+ * history is typed into one document. In any other, each replica makes each transaction on exactly the version that its
+ * parents define; then a new document applies all updates in the order of the file. The last line counts histories: `N
+ * passed, N failed`.
  */
 import { deflateRawSync } from 'node:zlib'
 import { nitrostate } from './crdt/libraries/nitrostate.ts'
@@ -18,7 +19,7 @@ import { readTraces } from './traces/read.ts'
 import { patchesOf, unitsOf } from './traces/trace.ts'
 import type { Trace } from './traces/trace.ts'
 
-/** What a file's histories took together. */
+/** Sums over all histories of a file. */
 interface Totals {
   histories: number
   transactions: number
@@ -63,7 +64,7 @@ for (const file of files) {
 process.stdout.write(`${passed} passed, ${failed} failed\n`)
 if (failed > 0) process.exitCode = 1
 
-/** Replays one history and adds what it took; gives what is wrong, or undefined. */
+/** Replays one history and adds its figures to `totals`. Returns a description of the failure, or undefined. */
 function replay(trace: Trace, totals: Totals): string | undefined {
   totals.histories++
   totals.transactions += trace.txns.length
@@ -121,7 +122,7 @@ function stored(replica: Replica, trace: Trace, totals: Totals): string | undefi
   return text === trace.endContent ? undefined : difference('after loading', text, trace.endContent)
 }
 
-/** Small histories come by the thousand: no garbage collection before each. */
+/** Skips the garbage collection before small histories, because there are thousands of them. */
 function timed(trace: Trace, work: () => void): number {
   if (trace.txns.length > 1000) return timedMs(work)
   const start = performance.now()

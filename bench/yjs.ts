@@ -1,11 +1,12 @@
 /**
- * The gateway for Yjs with many editors:
+ * Benchmarks the Yjs gateway with many editors:
  *
  *   npm run bench -- yjs [--editors <n>] [--rounds <n>]
  *
- * Three encrypted servers, a gateway, and this process with all editors, which use y-websocket and show a cursor. Memory is what the
- * gateway has more with them, after each has typed and after a full collection. While they stay connected, edits until another editor has
- * them alternate with puts until another client has their events. Figures are medians of the rounds, with the lowest and the highest.
+ * It starts three encrypted servers and a gateway. The editors run in this process, use y-websocket and publish an
+ * awareness state. Memory is the gateway's growth after each editor has typed, measured after a full garbage
+ * collection. While they stay connected, it alternately times an edit until another editor has it, and a put until
+ * another client has its event. Figures are medians of the rounds with their range.
  */
 import { cpus } from 'node:os'
 import { join } from 'node:path'
@@ -39,7 +40,7 @@ const shapes = [
   { title: 'each another user, in a document of its own', together: 1, hasLogins: true },
 ]
 const print = (line: string): boolean => process.stdout.write(`${line}\n`)
-// Each editor listens to the end of the process.
+// Each editor adds an exit listener to the process.
 process.setMaxListeners(0)
 
 print(

@@ -1,4 +1,7 @@
-/** Runs a command that measures, so that whatever becomes of it, nothing of it is left and the next one can run. */
+/**
+ * Runs one measuring command of `npm run bench -- budgets` and collects its readings. Its process group is always
+ * terminated afterwards, so that it cannot disturb the next command.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
@@ -8,18 +11,18 @@ import { readingsVariable } from '../harness/budget.ts'
 import type { Reading } from '../harness/budget.ts'
 import type { Outcome } from './judge.ts'
 
-/** How long processes may take to end in order. */
+/** How long processes get to shut down before they are killed. */
 const graceMs = 12_000
 
 export interface CommandOptions {
-  /** Files with this path and the endings `.log` and `.readings` are made. */
+  /** The path prefix of the `.log` and `.readings` files. */
   readonly path: string
   readonly environment?: NodeJS.ProcessEnv
   /** Ends the command. */
   readonly signal: AbortSignal
 }
 
-/** Resolves with what it has recorded and how long it took. Its output goes to the log. */
+/** Resolves with the command's readings and duration. Its output goes to the log file. */
 export async function runCommand(
   [program = '', ...args]: readonly string[],
   { path, signal, environment }: CommandOptions,
@@ -42,7 +45,7 @@ export async function runCommand(
   return { readings, seconds, ...(ending === undefined ? {} : { failure: `${ending}: see ${logPath}` }) }
 }
 
-/** Ends the process group that was begun by `leader`. */
+/** Terminates the process group of `leader`. */
 async function endGroup(leader: number): Promise<void> {
   const reaches = (signal: NodeJS.Signals | 0): boolean => {
     try {

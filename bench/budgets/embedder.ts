@@ -1,6 +1,7 @@
 /**
- * A program that embeds a node in memory and uses it: `embedder.js ENTRY [files]`. Prints {@link Embedded}. Without an
- * entry it is Node alone. It imports nothing of the project itself, so that all that is loaded is the package's doing.
+ * The child process of the embedding benchmark: `embedder.js ENTRY [files]`. It opens an in-memory node, uses it, and
+ * prints an {@link EmbedderResult}. Without an entry it measures bare Node. It imports nothing else from the project,
+ * so every loaded file is due to the package.
  */
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
@@ -9,7 +10,7 @@ import type * as Package from '../../src/index.ts'
 export interface Embedded {
   readonly importMs: number
   readonly openMs: number
-  /** Memory that the process has written to, at rest. Not the program of Node, which processes share. */
+  /** Private memory of the idle process. Excludes the Node binary, which processes share. */
   readonly ownBytes: number
   /** With `files`: every script that V8 has parsed. */
   readonly loaded: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Which command measures which budgets. Times are the shortest that give a figure near that of the benchmark's
- * defaults.
+ * Maps each performance budget to the command that measures it. Durations are the shortest that still give about the
+ * same figure as the benchmark's defaults.
  */
 import { spawnSync } from 'node:child_process'
 import { etcdVersion } from '../cluster/etcd.ts'
@@ -16,12 +16,12 @@ const programs = ['chromium', 'clang', 'etcdctl'] as const
 type Need = (typeof programs)[number] | typeof limits.release
 
 export interface Step {
-  /** As it is typed. */
+  /** The command line, as a developer would type it. */
   readonly command: string
   readonly budgets: readonly Budget[]
   /**
-   * By default it runs, and records its figures. `long` does so only with `--long`. Of `timed` the figure is the time
-   * that it takes.
+   * By default the command runs and records its own figures. A `long` step runs only with `--long`. For a `timed` step,
+   * the figure is its duration.
    */
   readonly how?: 'long' | 'timed'
   /** A program that must be in `PATH`, or the release. */
@@ -109,7 +109,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
   tests: [{ command: 'npm test', budgets: [limits.unitTests], how: 'timed' }],
 }
 
-/** Why a peer, or what a step needs, is not there on this machine. */
+/** Returns an explanation if a comparison system or a step's prerequisite is missing on this machine. */
 export function lackOf(name: string | undefined): string | undefined {
   if (name === 'etcd' && etcdVersion() === undefined) return 'no `etcd` in PATH: install etcd-server'
   if (name === 'JetStream' && findNats() === undefined) return 'nats-server is not installed'

@@ -1,4 +1,4 @@
-/** From what a group's commands left behind to rows with verdicts. */
+/** Compares benchmark readings with their budgets, and produces the report's rows with a verdict each. */
 import { isKept, limitText, withUnit } from '../harness/budget.ts'
 import type { Budget, Reading } from '../harness/budget.ts'
 import { formatCount } from '../harness/markdown.ts'
@@ -15,10 +15,12 @@ export interface Row {
   readonly remark: string
 }
 
-/** Pairs with more noise than this part of their mean can't show that something is as fast as before. */
+/** Paired runs with more relative noise than this cannot rule out a regression. */
 const noiseMax = 0.1
 
-/** The geometric mean of ratios, and the part of it that so many standard errors are. */
+/**
+ * Returns the geometric mean of the ratios, and its noise: `standardErrors` standard errors as a fraction of the mean.
+ */
 export function meanOf(ratios: readonly number[], standardErrors: number): { mean: number; noise: number } {
   const logs = ratios.map(Math.log)
   const middle = logs.reduce((sum, one) => sum + one, 0) / logs.length
@@ -57,14 +59,17 @@ function digits(value: number): string {
   return Math.abs(value) >= 1000 ? formatCount(value) : String(Number(value.toPrecision(value < 10 ? 3 : 4)))
 }
 
-/** What a command left behind. */
+/** The result of one measuring command. */
 export interface Outcome {
   readonly readings: readonly Reading[]
-  /** Why it did not end well. */
+  /** Why the command failed, if it did. */
   readonly failure?: string
 }
 
-/** A budget without a reading has failed. So has a command that ended badly, unless a row already says so. */
+/**
+ * A budget without a reading counts as failed. A failed command gets a row of its own, unless another row has failed
+ * already.
+ */
 export function rowsOf(budgets: readonly Budget[], { readings, failure }: Outcome): Row[] {
   const rows = budgets.map((budget) => {
     const reading = readings.findLast(({ name }) => name === budget.name)

@@ -1,14 +1,14 @@
 /**
- * The limits for which benchmarks and scenarios record figures. Those against the release are a floor, and all others
- * are aims. The aims against etcd, other libraries for calls, and Yjs are in `etcd/goals.ts`, `service/goals.ts` and
- * `crdt/goals.ts`.
+ * The performance budgets for which benchmarks and scenarios record figures. The budgets relative to the last release
+ * are requirements, and all others are targets. The targets relative to etcd, other RPC libraries and Yjs are in
+ * `etcd/goals.ts`, `service/goals.ts` and `crdt/goals.ts`.
  */
 import { atLeast, atMost, below } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
 
 export const release = 'the release'
 
-/** By the titles of loads. */
+/** Keyed by the title of the load. */
 export const againstRelease = new Map(
   ['put, 1000/100', 'put, 1/1', 'range 1 key, linearizable, 1000/100'].map((title) => [
     title,
@@ -19,7 +19,7 @@ export const againstRelease = new Map(
   ]),
 )
 
-/** The worst of some sixty rows is far out by chance alone, so more counts as noise. */
+/** The worst of about sixty rows is an outlier by chance alone, so the noise margin is wider. */
 export const valuesAgainstRelease: Budget = {
   ...atMost(1, 'x', 'the time of mergeable values that has grown most', release),
   standardErrors: 4,
@@ -53,7 +53,7 @@ export const apps = {
   stoppedReader: below(20, 'MB', 'what a reader that has stopped adds to the sender'),
 }
 
-/** By the number of callers. */
+/** Keyed by the number of callers. */
 export const gatewayCosts = new Map(
   [100, 10].map((callers) => [
     callers,
@@ -62,8 +62,8 @@ export const gatewayCosts = new Map(
 )
 
 /**
- * By appends under way/processes. One append after the other has no limit: we sync before each answer, and JetStream
- * does not.
+ * Keyed by appends in flight/processes. Sequential appends have no budget, because we sync before each response and
+ * JetStream does not.
  */
 export const streams = new Map([
   ['100/1', atLeast(1, 'x', 'appends, 100 in flight: rate', 'JetStream')],
@@ -85,7 +85,7 @@ export const modules = {
   ticks: atMost(50, 'ms', 'the latest tick while modules are deployed'),
 }
 
-/** By the changes that each client has open. */
+/** Keyed by the number of pending changes per client. */
 export const documentRates = new Map(
   [1, 10, 30].map((open) => [open, atLeast(0.6, 'x', `changes of 1,000 clients, ${open} open each: rate`, 'puts')]),
 )
@@ -99,7 +99,7 @@ export const documents = {
 
 export const slowBody = below(50, 'ms', 'delay of /health by a body in chunks of one byte')
 
-/** How soon things are in order again, or known. */
+/** Budgets for the time to recover from a failure, or to propagate a change. */
 export const reactions = {
   newLeader: below(1_500, 'ms', 'the median time without a leader after a kill'),
   hungLeader: below(4_000, 'ms', 'the longest put while the leader hangs'),
@@ -121,7 +121,7 @@ export const reactions = {
   shownProblem: atMost(5_000, 'ms', 'the dashboard names a killed node or a crashing service'),
 }
 
-/** How much of a steady load is served while something else goes on. */
+/** Budgets for the share of a steady load that is served during a disruption. */
 export const served = {
   duringRestarts: atLeast(90, '%', 'of 2,000 calls a second while instances restart'),
   withoutServers: atLeast(90, '%', 'of 500 calls a second while no server runs'),

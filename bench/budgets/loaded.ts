@@ -1,4 +1,7 @@
-/** What a process that only embeds a plain node must not load. */
+/**
+ * Finds the files that a process loaded although embedding a plain node should not need them: platform, TLS and BFT
+ * code.
+ */
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -9,7 +12,10 @@ const unwanted = {
   bft: /^dist\/(?:consensus|src\/replica)\/simplex\//,
 }
 
-/** Sorts the addresses of loaded scripts. Throws if the engine is not among them: then nothing was recorded. */
+/**
+ * Classifies the URLs of loaded scripts. Throws if no file of the engine is among them, which means that recording
+ * failed.
+ */
 export function unwantedOf(
   urls: readonly string[],
   root: string,

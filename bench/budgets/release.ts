@@ -1,4 +1,7 @@
-/** Finds the packed releases, and lays one out like a checkout that is built. */
+/**
+ * Finds the tarballs of earlier releases, and unpacks one in the layout of a built checkout so that benchmarks can
+ * compare against it.
+ */
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -1,4 +1,4 @@
-/** The client as bundlers build it for a web page, and what a page loads of it when. */
+/** Bundles the client for a browser as a user's bundler would, and reports which chunks a page loads at which point. */
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import type { Metafile, OutputFile } from 'esbuild'
@@ -7,16 +7,16 @@ type Outputs = Metafile['outputs']
 
 export interface WebPage {
   readonly outputs: Outputs
-  /** Outputs that are loaded before anything runs, and those that come with the first document. */
+  /** The chunks that load at startup, and the additional ones that load with the first document. */
   readonly first: readonly string[]
   readonly withDocument: readonly string[]
-  /** The output that a source is the entry of; empty if there is none. */
+  /** Returns the chunk whose entry point is `source`, or an empty string. */
   readonly entryOf: (source: string) => string
-  /** Bytes of outputs, each gzipped. */
+  /** The total size of the chunks in bytes, each gzipped separately. */
   readonly sizeOf: (paths: readonly string[]) => number
 }
 
-/** Whatever is of Node alone ends this, as it would end the builds of users. `root` is the project's top folder. */
+/** Fails on any Node-only import, as a user's build would. `root` is the project's top folder. */
 export async function buildPage(root: string): Promise<WebPage> {
   const { metafile, outputFiles } = await build({
     stdin: { contents: "export { connect, key, put } from 'nitrostate'", resolveDir: root },
@@ -44,7 +44,7 @@ export async function buildPage(root: string): Promise<WebPage> {
   return { outputs, first, withDocument, entryOf, sizeOf }
 }
 
-/** An output, and all that is loaded before it runs. */
+/** Returns a chunk and its transitive static imports. */
 function loadedWith(path: string, outputs: Outputs, seen: Set<string> = new Set()): string[] {
   if (seen.has(path)) return []
   seen.add(path)

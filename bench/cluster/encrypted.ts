@@ -1,4 +1,7 @@
-/** What encryption costs: a plain and an encrypted cluster under the same loads in turn, and the memory of idle connections. */
+/**
+ * Measures the cost of TLS: runs the same loads alternately on a plain and an encrypted cluster, and compares the
+ * memory of idle connections.
+ */
 import { encryption } from '../budgets/limits.ts'
 import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
@@ -18,11 +21,11 @@ export interface Pairs {
   readonly perSecond: readonly number[]
   readonly p50: readonly number[]
   readonly cpu: readonly number[]
-  /** What the second cluster did in each pair. */
+  /** The second cluster's result in each pair. */
   readonly outcomes: readonly LoadOutcome[]
 }
 
-/** Runs a load on both, one after the other, and the other way round in the next pair. */
+/** Runs a load on both clusters for `rounds` pairs, alternating which cluster goes first. */
 export async function runPairs(clusters: Clusters, shape: LoadShape, times: LoadTimes, rounds: number): Promise<Pairs> {
   const pairs: { perSecond: number; p50: number; cpu: number }[] = []
   const ofSecond: LoadOutcome[] = []
@@ -47,7 +50,7 @@ function cpuOf({ members }: LoadOutcome): number {
   return members.reduce((sum, { cpuUs }) => sum + cpuUs, 0)
 }
 
-/** One row for each load; `goalOf` says what the ratio is to be and whether it is, if anything. */
+/** Renders one row per load. `goalOf` describes the load's budget and whether it is met, or returns an empty string. */
 export function pairsTable(all: readonly Pairs[], goalOf: (pairs: Pairs) => string): string {
   const rows = all.map((pairs) => {
     const { shape, perSecond, p50, cpu } = pairs
@@ -57,14 +60,14 @@ export function pairsTable(all: readonly Pairs[], goalOf: (pairs: Pairs) => stri
   return markdownTable(['load', 'requests/s', 'p50', "servers' CPU per request", 'goal'], rows)
 }
 
-/** What an encrypted cluster is to reach, beside a plain one. */
+/** Records and describes the budget of an encrypted cluster for this load, relative to a plain one. */
 export function encryptionGoal({ shape: { operation, clients }, perSecond, p50 }: Pairs): string {
   if (operation !== 'put') return ''
   if (clients >= 1000) return `requests/s ${record(encryption.rate, perSecond)}`
   return clients === 1 ? `p50 ${record(encryption.median, p50)}` : ''
 }
 
-/** What an idle connection holds in the node that has it, in KiB, for each cluster. */
+/** Measures the server memory per idle connection for each cluster, in KiB, and returns a table. */
 export async function measureIdle(clusters: Clusters, connections: number, rounds: number): Promise<string> {
   const kib: [number[], number[]] = [[], []]
   for (let round = 0; round < rounds; round++) {

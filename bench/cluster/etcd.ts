@@ -1,4 +1,7 @@
-/** Three etcd members as real processes, and gRPC clients to their leader. Messages: etcd's `rpc.proto`. */
+/**
+ * The etcd target of the cluster benchmarks: starts three etcd processes and connects gRPC clients to their leader. The
+ * messages follow etcd's `rpc.proto`.
+ */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { numberedKey } from '../../src/cli/index.ts'
@@ -56,7 +59,10 @@ export async function startEtcd(directory: string, version: string): Promise<Etc
   return { name: `etcd ${version}`, members, addresses, leader, connect, stop }
 }
 
-/** Connections to whoever speaks the etcd API at these addresses, to each of them in turn; answers come in parts (`messageOf`). */
+/**
+ * Opens connections round-robin to any servers of the etcd API. Responses are returned as chunks, which `messageOf`
+ * joins.
+ */
 export async function connectGrpc(addresses: readonly string[], count: number): Promise<Connections> {
   const open = await openConnections(addresses, count)
   const call = (at: number, path: string, bytes: Uint8Array): Promise<readonly Buffer[]> =>
@@ -81,7 +87,7 @@ export async function connectGrpc(addresses: readonly string[], count: number): 
   }
 }
 
-/** The connections alone, to each address in turn. */
+/** Opens bare gRPC connections, round-robin over the addresses. */
 export function openConnections(addresses: readonly string[], count: number): Promise<GrpcConnection[]> {
   const address = (at: number): string => addresses[at % addresses.length] as string
   return Promise.all(Array.from({ length: count }, (_, at) => GrpcConnection.open(address(at))))
@@ -111,7 +117,7 @@ function txnRequest(number: number, value: Uint8Array): Uint8Array {
   return message([[1, exists], ...puts])
 }
 
-/** A field's number, and its bytes or its small number. */
+/** A protobuf field: its number, and its value as bytes or a small integer. */
 type Field = readonly [number, Uint8Array | number]
 
 function message(fields: readonly Field[]): Uint8Array {
@@ -132,7 +138,7 @@ function message(fields: readonly Field[]): Uint8Array {
   return bytes.subarray(0, end)
 }
 
-/** The member that says of itself that it leads. Throws while there is none. */
+/** Returns the index of the member that reports itself as the leader. Throws if there is none yet. */
 async function leaderAt(addresses: readonly string[]): Promise<number> {
   for (const [at, address] of addresses.entries()) {
     const connection = await GrpcConnection.open(address)

@@ -1,6 +1,6 @@
 /**
- * Watch fan-out: many watches over some prefixes, while writers put keys under them. Each event goes to every watch of its
- * prefix; its value says when it was sent, so its delay is the whole way: write, commit, delivery.
+ * Benchmarks watch fan-out: many watches on a few prefixes, while writers put keys under them. Each event goes to every
+ * watch of its prefix. The value holds the send time, so the measured delay covers write, commit and delivery.
  */
 import { createHistogram } from 'node:perf_hooks'
 import { systemClock } from '../../base/index.ts'
@@ -11,7 +11,7 @@ import { openClients } from './nitrostate.ts'
 import type { NitrostateTarget } from './nitrostate.ts'
 import { cpuTime } from './proc.ts'
 
-/** Who watches what, and who writes. */
+/** The parameters of a fan-out run. */
 export interface FanOutShape {
   readonly watches: number
   readonly prefixes: number
@@ -20,14 +20,14 @@ export interface FanOutShape {
   readonly writers: number
 }
 
-/** What came of it. */
+/** The results of a fan-out run. */
 export interface FanOutOutcome extends FanOutShape {
   readonly writesPerSecond: number
-  /** Events handed to the loops of all watches. */
+  /** Events delivered per second, summed over all watches. */
   readonly eventsPerSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Events that should have come and had not when nothing more came: anything but 0 is a fault. */
+  /** Expected events that had not arrived by the deadline. Anything but 0 is a fault. */
   readonly missing: number
   /** CPU time per delivered event, in microseconds: the leader's, the followers' mean, and the load's own. */
   readonly leaderUs: number
@@ -95,7 +95,7 @@ export async function runFanOut(
   }
 }
 
-/** Watches and their loops. */
+/** Opens the watches, and counts and times their events. */
 class Watching {
   events = 0
   /** From before the write to its event, in microseconds. */
@@ -105,7 +105,7 @@ class Watching {
   async open(clients: readonly Client[], { watches, prefixes }: FanOutShape): Promise<void> {
     const opened = Array.from({ length: watches }, (_, at) => {
       const { store } = clients[at % clients.length] as Client
-      // the clients take turns within each prefix, so that no event goes to one connection only
+      // The watches of a prefix are spread over all clients, so that no event goes to only one connection.
       const watch = store.watch({ prefix: prefixName(Math.floor(at / clients.length) % prefixes) })
       this.watches.push(watch)
       void this.read(watch)
@@ -114,7 +114,7 @@ class Watching {
     await Promise.all(opened)
   }
 
-  /** Waits until so many events have come, or none comes for long. */
+  /** Waits until this many events have arrived, or for at most `drainMs`. */
   async reach(events: number): Promise<void> {
     const until = systemClock.monotonicMs() + drainMs
     while (this.events < events && systemClock.monotonicMs() < until) {

@@ -1,17 +1,17 @@
-/** A stream of a gRPC connection that stays open in both directions, for keep-alives and watches. */
+/** A bidirectional stream of the benchmarks' minimal gRPC client, for lease keep-alives and watches. */
 import { Deframer, frameOf } from '../../net/grpc/framing.ts'
 
-/** What a stream tells its owner. */
+/** The callbacks of a stream. */
 export interface StreamListener {
-  /** A message; its bytes are a view. */
+  /** Receives a message. The bytes are a view of the receive buffer. */
   readonly message: (bytes: Uint8Array) => void
-  /** The stream is over; nobody who opened it wanted that. */
+  /** Called if the stream ends unexpectedly. */
   readonly ended: (error: Error) => void
 }
 
 const messageBytesMax = 16 << 20
 
-/** Keeps the flow control of its own: what exceeds its window waits here. */
+/** Implements per-stream flow control: messages that exceed the window are queued. */
 export class GrpcStream {
   private readonly listener: StreamListener
   private readonly send: (payload: Buffer) => void
@@ -19,20 +19,20 @@ export class GrpcStream {
   private readonly waiting: Buffer[] = []
   private window: number
 
-  /** `send` puts a payload on the stream; `window` is how many bytes the server takes at first. */
+  /** `send` writes a payload to the stream. `window` is the server's initial window in bytes. */
   constructor(listener: StreamListener, window: number, send: (payload: Buffer) => void) {
     this.listener = listener
     this.window = window
     this.send = send
   }
 
-  /** Sends a message, as soon as the server takes it. */
+  /** Sends a message as soon as the window allows. */
   write(message: Uint8Array): void {
     this.waiting.push(frameOf(message))
     this.widen(0)
   }
 
-  /** The server takes so many bytes more. */
+  /** Grows the window by `bytes`, and sends the queued messages that fit. */
   widen(bytes: number): void {
     this.window += bytes
     for (let next = this.waiting[0]; next !== undefined && next.length <= this.window; next = this.waiting[0]) {
@@ -42,12 +42,12 @@ export class GrpcStream {
     }
   }
 
-  /** Takes what arrived on the stream. */
+  /** Handles the payload of a DATA frame. */
   receive(payload: Buffer): void {
     this.deframer.push(payload, this.listener.message)
   }
 
-  /** No more will arrive. */
+  /** Reports the end of the stream to the listener. */
   end(error: Error): void {
     this.listener.ended(error)
   }

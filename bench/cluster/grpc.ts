@@ -1,8 +1,8 @@
 /**
- * A gRPC client of the least possible cost over HTTP/2 (RFC 9113), so that the load, which shares the machine with
- * the servers, is not what is measured. All requests of a turn leave in one write; response headers are not decoded, since
- * a call succeeded exactly if its stream carried a message.
- * Streams that stay open are in `grpc-stream.ts`.
+ * A minimal gRPC client over HTTP/2 (RFC 9113) for benchmarks. It must be cheap, because the load generator shares the
+ * machine with the servers. All requests of one event loop turn are sent in one write. Response headers are not
+ * decoded, since a call succeeded exactly if its stream carried a message. Bidirectional streams are in
+ * `grpc-stream.ts`.
  */
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -27,7 +27,7 @@ import {
 } from './http2-frames.ts'
 
 interface Call {
-  /** The answer as it came; most loads never look at it. */
+  /** The chunks of the response as received. Most loads never read them. */
   readonly parts: Buffer[]
   readonly resolve: (parts: readonly Buffer[]) => void
   readonly reject: (error: Error) => void
@@ -44,13 +44,13 @@ export class GrpcConnection {
   private nextStream = 1
   private out: Buffer[] = []
   private flushing = false
-  /** Bytes of data that may still be sent on the connection; what exceeds them waits. */
+  /** The connection's flow-control window in bytes. DATA frames that exceed it are queued. */
   private window = initialWindow
   private readonly waiting: Buffer[] = []
-  /** What the server takes at first on a new stream. */
+  /** The server's initial window for a new stream. */
   private streamWindow = initialWindow
   private received = 0
-  /** A frame that has only begun. */
+  /** The beginning of a frame that has not arrived completely. */
   private begun: Buffer = Buffer.alloc(0)
   private failure: NitroError | undefined
 
@@ -87,7 +87,9 @@ export class GrpcConnection {
     return messageOf(await this.callForParts(path, message))
   }
 
-  /** The same for who does not read the answer, or only some of them with {@link messageOf}. */
+  /**
+   * Like `call`, but returns the raw chunks, for callers that read few responses or none. {@link messageOf} joins them.
+   */
   callForParts(path: string, message: Uint8Array): Promise<readonly Buffer[]> {
     if (this.failure !== undefined) return Promise.reject(this.failure)
     const stream = this.begin(path)
@@ -108,7 +110,7 @@ export class GrpcConnection {
     return stream
   }
 
-  /** Ends everything; streams are not told. */
+  /** Closes the connection without notifying the listeners of streams. */
   close(): void {
     this.streams.clear()
     this.socket.destroy()
@@ -121,13 +123,13 @@ export class GrpcConnection {
     return stream
   }
 
-  /** Mostly numbers of the table, and the same for as long as one method is called. */
+  /** Returns the header block, which consists mostly of HPACK indexes. It is cached until another method is called. */
   private headersOf(path: string): Buffer {
     if (this.lastHeaders?.path === path) return this.lastHeaders.block
     const { authority } = this
     const fields = { ':path': path, ':authority': authority, 'content-type': 'application/grpc', te: 'trailers' }
     const block = this.headers.encode(fields)
-    // What was new in this one has a number in the next.
+    // Encode again for the cache: fields that were literals in this block are indexes from now on.
     this.lastHeaders = { path, block: this.headers.encode(fields) }
     return block
   }
@@ -163,7 +165,10 @@ export class GrpcConnection {
     if (at < chunk.length) this.begun = chunk.subarray(at)
   }
 
-  /** Adds what is missing of a frame that has begun before, and no more: copies are most of what long answers cost. */
+  /**
+   * Completes a partial frame from `chunk`, and returns the number of bytes used. It copies no more than needed,
+   * because copying is the main cost of long responses.
+   */
   private complete(chunk: Buffer): number {
     let at = 0
     while (this.begun.length > 0 && at < chunk.length) {
@@ -211,7 +216,7 @@ export class GrpcConnection {
     if ((type === frameTypes.headers || type === frameTypes.data) && (flags & endStream) !== 0) this.settle(stream)
   }
 
-  /** Takes the server's settings. */
+  /** Applies and acknowledges the server's SETTINGS. */
   private agree(settings: Buffer): void {
     for (let at = 0; at + settingBytes <= settings.length; at += settingBytes) {
       if (settings.readUInt16BE(at) !== initialWindowSetting) continue
@@ -251,13 +256,13 @@ export class GrpcConnection {
   }
 }
 
-/** The message of an answer. */
+/** Joins the chunks of a response and strips the gRPC message header. */
 export function messageOf(parts: readonly Buffer[]): Uint8Array {
   const whole = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts)
   return whole.subarray(messageHeadBytes)
 }
 
-/** Where the frame ends that begins at `at`; Infinity when too little of it is there to tell. */
+/** Returns the end of the frame that begins at `at`, or Infinity if its header is incomplete. */
 function frameEnd(bytes: Buffer, at: number): number {
   return bytes.length - at < frameHeaderBytes ? Infinity : at + frameHeaderBytes + bytes.readUIntBE(at, 3)
 }

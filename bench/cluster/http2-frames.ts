@@ -1,4 +1,4 @@
-/** Frames of HTTP/2 (RFC 9113) and its headers (HPACK, RFC 7541), as far as a gRPC client needs them. */
+/** Encodes the HTTP/2 frames (RFC 9113) and HPACK headers (RFC 7541) that the benchmarks' minimal gRPC client needs. */
 
 /** Bytes before the payload of a frame. */
 export const frameHeaderBytes = 9
@@ -10,18 +10,18 @@ export const endStream = 1
 export const ack = 1
 /** Flag of HEADERS. */
 export const endHeaders = 4
-/** Bytes that may be sent before anything was agreed. */
+/** The default flow-control window in bytes. */
 export const initialWindow = 65_535
 /** A window that no load fills. */
 export const largeWindow = 1 << 30
-/** The setting that says how many bytes a new stream takes. */
+/** The id of SETTINGS_INITIAL_WINDOW_SIZE. */
 export const initialWindowSetting = 4
 /** Bytes of a setting. */
 export const settingBytes = 6
-/** What a client says first. */
+/** The client's connection preface. */
 export const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 
-/** A frame. */
+/** Encodes a frame. */
 export function frame(type: number, flags: number, stream: number, payload: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(frameHeaderBytes + payload.length)
   bytes.writeUIntBE(payload.length, 0, 3)
@@ -32,7 +32,7 @@ export function frame(type: number, flags: number, stream: number, payload: Uint
   return bytes
 }
 
-/** Lets the other end send so many bytes more on the connection. */
+/** Encodes a WINDOW_UPDATE that grows the connection's window by `bytes`. */
 export function windowUpdate(bytes: number): Buffer {
   const increment = Buffer.alloc(4)
   increment.writeUInt32BE(bytes)
@@ -47,12 +47,15 @@ const staticNames: ReadonlyMap<string, number> = new Map([
   [':path', 4],
   ['content-type', 31],
 ])
-/** The number of the newest entry of the dynamic table. */
+/** The index of the newest entry of the dynamic table. */
 const newestEntry = 62
 
-/** Headers of requests on one connection. As real clients do, it sends each of them once, and later its number in the table. */
+/**
+ * Encodes the request headers of one connection. Like real clients, it sends each field once, and afterwards its index
+ * in the dynamic table.
+ */
 export class RequestHeaders {
-  /** Oldest first. A handful: far from what the other end has room for. */
+  /** The dynamic table, oldest first. It has only a few entries, so the server never evicts one. */
   private readonly table: string[] = []
 
   /** The block of a request with these fields. Blocks must be sent in the order in which they were made. */

@@ -1,4 +1,7 @@
-/** What living leases cost: sessions that do nothing but renew, beside the same cluster and connections without them. */
+/**
+ * Benchmarks the cost of keeping leases alive: sessions that only renew, compared with the same cluster and connections
+ * without sessions.
+ */
 import { systemClock } from '../../base/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Session } from '../../src/api/index.ts'
@@ -6,22 +9,22 @@ import { openClients } from './nitrostate.ts'
 import type { NitrostateTarget } from './nitrostate.ts'
 import { cpuTime } from './proc.ts'
 
-/** How many leases, and who holds them. */
+/** The parameters of a lease run. */
 export interface LeaseShape {
   readonly leases: number
   readonly ttlMs: number
   readonly connections: number
 }
 
-/** What a cluster does that is only kept alive. */
+/** The activity of a cluster whose only load is lease renewals. */
 export interface LeaseOutcome extends LeaseShape {
   /** Entries of the log, of any kind. */
   readonly entriesPerSecond: number
-  /** Shares of one core. */
+  /** CPU use as a fraction of one core. */
   readonly leaderCore: number
   readonly followersCore: number
   readonly loadCore: number
-  /** Sessions that were lost: anything but 0 is a fault, or a machine that has no time for the load. */
+  /** Sessions that were lost. Anything but 0 is a fault, or means that the machine is overloaded. */
   readonly lost: number
 }
 
@@ -43,7 +46,7 @@ export async function runLeases(
   }
 }
 
-/** Opens them over the time after which they renew, so that they do not all renew at once. */
+/** Opens the sessions gradually over a quarter of the TTL, so that they do not all renew at once. */
 async function openSessions(clients: readonly Client[], { leases, ttlMs }: LeaseShape): Promise<Session[]> {
   const sessions: Session[] = []
   const started = systemClock.monotonicMs()

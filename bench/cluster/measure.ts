@@ -1,4 +1,4 @@
-/** One load on one cluster: throughput, latency, and the CPU time each process spent on it. */
+/** Runs one benchmark load against a cluster, and measures throughput, latency and the CPU time of each process. */
 import { below, systemClock } from '../../base/index.ts'
 import { startLoad } from '../../src/cli/index.ts'
 import { seededRandom } from '../harness/random.ts'
@@ -6,7 +6,7 @@ import { cpuTime, residentBytes } from './proc.ts'
 import { rangeKeys } from './target.ts'
 import type { Connections, Operation, Target } from './target.ts'
 
-/** What is asked of a cluster. */
+/** The operation and concurrency of a load. */
 export interface LoadShape {
   readonly operation: Operation
   /** Requests outstanding at any time. */
@@ -14,13 +14,13 @@ export interface LoadShape {
   readonly connections: number
 }
 
-/** How long. */
+/** The durations of a run's two phases. */
 export interface LoadTimes {
   readonly warmupMs: number
   readonly measureMs: number
 }
 
-/** What one member spent on the load. */
+/** The resources that one member used for the load. */
 export interface MemberCost {
   readonly name: string
   readonly leads: boolean
@@ -39,9 +39,9 @@ export interface LoadOutcome extends LoadShape {
   readonly maxMs: number
   readonly failed: number
   readonly members: readonly MemberCost[]
-  /** CPU time of the load itself per request, in microseconds. */
+  /** CPU time of the load generator per request, in microseconds. */
   readonly loadUs: number
-  /** The part of one core the load used: near 1 it is the load that was measured, not the cluster. */
+  /** The fraction of one core that the generator used. Near 1, the generator was the bottleneck and not the cluster. */
   readonly loadShare: number
 }
 
@@ -61,7 +61,7 @@ export async function fillKeys(target: Target): Promise<void> {
   }
 }
 
-/** Runs one load after a warm-up; `during` runs beside the measured part. */
+/** Runs one load after a warm-up. `during` runs concurrently with the measured phase. */
 export async function runLoad(
   target: Target,
   shape: LoadShape,
@@ -111,7 +111,7 @@ function drive(connections: Connections, shape: LoadShape, durationMs: number): 
   const value = random.bytes(valueBytes)
   const { operation, clients } = shape
   const send = connections.send[operation]
-  // operations on several keys find them all
+  // Leave room at the end, so that all keys of a range or transaction exist.
   const numbers = keySpace - rangeKeys
   return startLoad({
     clients,

@@ -1,4 +1,7 @@
-/** Three NitroState servers as real processes, and clients to them. */
+/**
+ * The NitroState target of the cluster benchmarks: starts three server processes (four for BFT) and connects clients to
+ * them.
+ */
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -20,20 +23,20 @@ export interface NitrostateOptions {
   readonly directory: string
   /** The compiled `src/cli/main.js`; another build's can be given to compare the two. */
   readonly mainPath: string
-  /** More arguments of node itself: it has those of the servers of `nitrostate dev`. */
+  /** Node arguments in addition to `serverFlags`. */
   readonly nodeArgs?: readonly string[]
   /** Default `raft`. With `bft` there are four servers. */
   readonly consensus?: 'raft' | 'bft'
   /** Whether all connections are encrypted. Clients then have an identity with the role `root`. */
   readonly isEncrypted?: boolean
-  /** Whether permissions are in force in plain text, too: encrypted clusters have them from the start. */
+  /** Enables authentication on a plain-text cluster. An encrypted cluster always has it enabled. */
   readonly hasPermissions?: boolean
 }
 
-/** Who the clients are: nobody in particular, or a user with the role `root`. */
+/** The clients' credentials: none, or those of a user with the role `root`. */
 type Login = Pick<ConnectOptions, 'identity' | 'token'>
 
-/** The cluster, with its processes for whoever needs their output. */
+/** A running cluster, with access to its processes and their output. */
 export interface NitrostateTarget extends Target {
   readonly processes: readonly ServerProcess[]
   readonly addresses: readonly string[]
@@ -78,7 +81,7 @@ export async function startNitrostate(options: NitrostateOptions): Promise<Nitro
   return { name, members: processes, processes, addresses, login, leader, connect: open, stop }
 }
 
-/** The identity of a user who may do everything, given by the owner. */
+/** Issues an identity with the role `root`, acting as the cluster's owner. */
 async function identityAt(dataDir: string, endpoints: readonly string[]): Promise<Login> {
   const owner = await connect({ endpoints, owner: await ownerOf(dataDir) })
   try {
@@ -90,7 +93,7 @@ async function identityAt(dataDir: string, endpoints: readonly string[]): Promis
   }
 }
 
-/** Puts permissions in force, and logs root in once for all clients. */
+/** Enables authentication and logs in as root. All clients share the token. */
 async function tokenAt(dataDir: string, endpoints: readonly string[]): Promise<Login> {
   const owner = await connect({ endpoints, owner: await ownerOf(dataDir) })
   const password = randomBytes(16).toString('hex')
@@ -118,7 +121,7 @@ async function leaderOf(endpoints: readonly string[], login: Login): Promise<str
   }
 }
 
-/** Clients that follow the leader by themselves; a first read makes sure they have arrived. */
+/** Opens clients that follow the leader. A first read makes sure that each is connected. */
 export async function openClients(endpoints: readonly string[], count: number, login: Login = {}): Promise<Client[]> {
   const options = { endpoints, ...login, timeoutMs: 60_000, connectTimeoutMs: 30_000 }
   const clients = await Promise.all(Array.from({ length: count }, () => connect(options)))

@@ -1,9 +1,12 @@
-/** What the kernel knows about a process: CPU time and memory, from /proc (Linux only). */
+/** Reads the CPU time and memory of benchmarked processes from /proc (Linux only). */
 import { readFileSync, readdirSync } from 'node:fs'
 
 /** Linux counts CPU time in hundredths of a second for user space, whatever the kernel's own tick. */
 const ticksPerSecond = 100
-/** Positions of user and system time after the process's name: its own, and of its ended children. */
+/**
+ * The indexes of user and system time in a stat file, counted after the process name: for the process, and for its
+ * exited children.
+ */
 const ownFields = [11, 12] as const
 const childrenFields = [13, 14] as const
 
@@ -27,7 +30,7 @@ function childrenOf(pid: number): number[] {
   return text.split(' ').filter(Boolean).map(Number)
 }
 
-/** CPU time in seconds of all children of this process that have ended, and of theirs. */
+/** CPU time in seconds of all exited children of this process, including their descendants. */
 export function endedChildrenCpu(): number {
   return statSeconds('/proc/self/stat', childrenFields)
 }
@@ -45,7 +48,7 @@ export function residentBytes(pid: number): number {
   return childrenOf(pid).reduce((sum, child) => sum + residentBytes(child), Number(match?.[1] ?? 0) * 1024)
 }
 
-/** Runnable processes per core over the last minute: above 1, others compete with what is measured. */
+/** The one-minute load average per core. Above 1, other processes compete with the benchmark. */
 export function loadPerCore(): number {
   const average = Number(readFileSync('/proc/loadavg', 'latin1').split(' ')[0])
   return average / coreCount()

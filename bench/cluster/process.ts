@@ -1,4 +1,7 @@
-/** Child processes of a benchmark: started together, ended together, their output kept for when something goes wrong. */
+/**
+ * Starts and kills the server processes of a benchmark, and keeps their last output in case one crashes. Also finds
+ * free ports for them.
+ */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { createServer } from 'node:net'
@@ -34,12 +37,12 @@ export class ServerProcess {
     })
   }
 
-  /** What it has written last, at most 16 KiB. */
+  /** The last 16 KiB of its output. */
   get lastOutput(): string {
     return this.output
   }
 
-  /** Ends it and waits for that. */
+  /** Kills the process and waits until it has exited. */
   async stop(): Promise<void> {
     this.stopping = true
     this.child.kill('SIGKILL')
@@ -47,7 +50,7 @@ export class ServerProcess {
   }
 }
 
-/** Settings of the shell are not for the servers that are measured. */
+/** Removes the shell's NITROSTATE_* and ETCD_* variables, which must not configure the measured servers. */
 function clean(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !/^(?:NITROSTATE|ETCD)_/.test(name)))
 }
@@ -67,7 +70,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports
 }
 
-/** Asks again until there is an answer. Throws the last error after `timeoutMs`. */
+/** Retries `ask` until it succeeds. Throws the last error after `timeoutMs`. */
 export async function eventually<T>(timeoutMs: number, ask: () => Promise<T>): Promise<T> {
   const until = performance.now() + timeoutMs
   for (;;) {

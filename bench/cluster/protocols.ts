@@ -1,4 +1,4 @@
-/** What BFT costs: its loads and its memory beside Raft's, and its rate with one member dead. */
+/** Measures the cost of BFT: its speed and memory compared with Raft, and its throughput with one member dead. */
 import { bft } from '../budgets/limits.ts'
 import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
@@ -10,7 +10,7 @@ import type { NitrostateOptions, NitrostateTarget } from './nitrostate.ts'
 import { residentBytes } from './proc.ts'
 
 export interface ProtocolsOptions {
-  /** Gives a cluster its keys, and its first load. */
+  /** Fills a cluster with keys and warms it up. */
   readonly prepare: (target: NitrostateTarget) => Promise<void>
   readonly start: (name: string, more: Partial<NitrostateOptions>) => Promise<NitrostateTarget>
   readonly shapes: readonly LoadShape[]
@@ -19,7 +19,10 @@ export interface ProtocolsOptions {
   readonly print: (text: string) => void
 }
 
-/** The same loads on three members that run Raft and four that run BFT. Then the greatest load of puts with and without a dead one. */
+/**
+ * Runs the same loads on three Raft members and four BFT members. Then runs the heaviest put load on BFT with and
+ * without a dead member.
+ */
 export async function compareProtocols({
   start,
   prepare,

@@ -1,4 +1,4 @@
-/** The outcomes of cluster loads as tables. */
+/** Renders the results of `npm run bench -- cluster` as Markdown tables. */
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
 import type { FanOutOutcome } from './fan-out.ts'
 import type { LeaseOutcome } from './lease-load.ts'
@@ -61,7 +61,7 @@ export function fanOutTable(outcomes: readonly FanOutOutcome[]): string {
   return markdownTable([...head, 'leader µs/event', 'followers µs/event', 'load µs/event'], rows)
 }
 
-/** A cluster that is only kept alive, with and without leases. Cores are shares of one. */
+/** An otherwise idle cluster, with and without leases. CPU use is a percentage of one core. */
 export function leaseTable(outcomes: readonly LeaseOutcome[]): string {
   const head = ['leases/connections', 'ttl s', 'entries/s', 'leader core', 'followers core', 'load core', 'lost']
   const percent = (share: number): string => `${significant(share * 100)} %`

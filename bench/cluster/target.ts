@@ -1,4 +1,4 @@
-/** What a cluster under load looks like to the load, whoever made the cluster. */
+/** The interface through which benchmarks drive a cluster. It is implemented for NitroState and for etcd. */
 
 /** One member's process. */
 export interface Member {
@@ -10,8 +10,9 @@ export interface Member {
 export const operations = ['put', 'get', 'get committed', 'txn', 'range', 'range committed'] as const
 
 /**
- * What a load asks for. Keys are numbers of {@link keyBytes} digits. A txn has one condition, which holds, and eight puts; a range
- * has {@link rangeKeys} keys. `committed` reads are answered by the node asked, without a barrier: etcd's `serializable`.
+ * The request that a load sends. Keys are numbers of {@link keyBytes} digits. A txn has one condition, which holds, and
+ * eight puts; a range has {@link rangeKeys} keys. `committed` reads are answered locally without a read barrier, like
+ * etcd's `serializable`.
  */
 export type Operation = (typeof operations)[number]
 
@@ -31,9 +32,9 @@ export const rangeKeys = 100
 /** Puts of a transaction. */
 export const txnPuts = 8
 
-/** A running cluster of three. */
+/** A running cluster. */
 export interface Target {
-  /** As it stands in the tables. */
+  /** The name shown in reports. */
   readonly name: string
   readonly members: readonly Member[]
   /** Name of the member that leads now. */

@@ -1,4 +1,4 @@
-/** Figures of several runs, put together. */
+/** Combines the figures of several runs of a CRDT workload into their medians. */
 import type { Figure } from './workload.ts'
 
 /** For each name the figure whose value is the median; the order is that of the first run. */

@@ -1,12 +1,15 @@
-/** What the library wants to be, as ratios of one run: a goal is met or missed, whatever the machine. */
+/**
+ * The performance targets of our CRDTs. Each is a ratio to another library in the same run, so it does not depend on
+ * the machine.
+ */
 import * as limit from '../harness/budget.ts'
 import type { LibraryName } from './library.ts'
 
-/** A figure of ours against one of another library. */
+/** A target for one of our figures, relative to another library. */
 export interface Goal {
   readonly figure: string
   readonly against: LibraryName
-  /** Times smaller (faster, shorter) than the other. */
+  /** The factor by which we must be faster or smaller. */
   readonly atLeast: number
 }
 

@@ -1,8 +1,9 @@
 /**
- * The libraries as one interface, so that a workload is written once and every library does the same work.
+ * The common interface of the CRDT libraries in the benchmark, so that a workload is written once and every library
+ * does the same work.
  *
- * Each driver uses its library the way its documentation tells: the update of a transaction comes from the library's own event
- * or call for it, and the encoded document from its own format for storage.
+ * Each adapter uses its library as documented: a transaction's update comes from the library's own event or method, and
+ * documents are saved in its own storage format.
  */
 
 /** A scalar, or a small object. */
@@ -10,9 +11,9 @@ export type Scalar = number | string | Readonly<Record<string, number | string>>
 
 /** One document on one replica, with a text, a list, a map and a counter. */
 export interface Replica {
-  /** Runs edits as one transaction, of which no update is wanted. */
+  /** Runs edits as one transaction, without returning an update. */
   transact(work: () => void): void
-  /** Runs edits as one transaction and gives the update that others need. */
+  /** Runs edits as one transaction, and returns the update for other replicas. */
   update(work: () => void): Uint8Array
   insertText(position: number, text: string): void
   deleteText(position: number, length: number): void
@@ -24,13 +25,13 @@ export interface Replica {
   map(): Readonly<Record<string, unknown>>
   increment(by: number): void
   counter(): number
-  /** Takes updates of others, as one batch where the library has that. */
+  /** Applies remote updates, as one batch if the library supports that. */
   apply(updates: readonly Uint8Array[]): void
-  /** What this replica knows and the other does not. */
+  /** Encodes the changes that this replica has and `other` lacks. */
   since(other: Replica): Uint8Array
-  /** Takes what `since` gave. */
+  /** Applies the result of `since`. */
   receive(difference: Uint8Array): void
-  /** Gives back memory that the garbage collector does not see. */
+  /** Frees memory outside the JavaScript heap. */
   free(): void
 }
 
@@ -43,17 +44,18 @@ export interface Format {
   load(bytes: Uint8Array): Replica
 }
 
-/** What is compared. */
+/** The adapter for one CRDT library. */
 export interface Library {
   readonly name: LibraryName
-  /** A new document; `number` tells replicas apart and breaks ties. */
+  /** Creates a document. `number` identifies the replica and breaks ties. */
   create(number: number): Replica
   /** The smallest first. */
   readonly formats: readonly Format[]
-  /** A counter of its own type; the others write a register, which loses concurrent increments. */
+  /** Whether the library has a counter type. If not, a register is used, which loses concurrent increments. */
   readonly hasCounter: boolean
   /**
-   * At most so many transactions in a workload of many small ones; the time of all is reckoned from that. Undefined: no limit.
+   * Caps the number of small transactions in a workload, whose total time is then extrapolated. Undefined means no
+   * limit.
    */
   readonly transactionsMax?: number
   /** The same for operations in a map, within one transaction. */
@@ -63,5 +65,4 @@ export interface Library {
 /** All libraries, ours first. */
 export const libraryNames = ['nitrostate', 'yjs', 'automerge', 'loro'] as const
 
-/** One of them. */
 export type LibraryName = (typeof libraryNames)[number]

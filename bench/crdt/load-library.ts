@@ -1,7 +1,9 @@
-/** Loads one library: a process measures one, and must not pay for the others. */
+/**
+ * Imports the adapter of one CRDT library on demand, so that a benchmark process loads only the library that it
+ * measures.
+ */
 import type { Library, LibraryName } from './library.ts'
 
-/** The driver of a library. */
 export async function loadLibrary(name: LibraryName): Promise<Library> {
   switch (name) {
     case 'nitrostate':

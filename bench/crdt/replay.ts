@@ -1,17 +1,20 @@
-/** A concurrent history made anew: each replica sees exactly what its transactions' parents tell, and gives its updates. */
+/**
+ * Replays a concurrent editing trace on a CRDT library to produce its updates. Before each transaction, its replica
+ * receives exactly the ancestors of that transaction.
+ */
 import type { Library, Replica } from './library.ts'
 import type { Trace, TraceTxn } from '../traces/trace.ts'
 import { isPlain, toUnits } from '../traces/units.ts'
 
-/** What came of it. */
+/** The result of a replay. */
 export interface Made {
-  /** One update a transaction, in the trace's order; some may be empty, where a transaction changed nothing. */
+  /** One update per transaction, in the trace's order. It may be empty if the transaction changed nothing. */
   readonly updates: readonly Uint8Array[]
-  /** The text that all of them give. */
+  /** The text after all updates are merged. */
   readonly text: string
 }
 
-/** Lets one replica of `library` for each of the trace make its transactions. */
+/** Replays the trace, with one replica of `library` for each replica in the trace. */
 export function updatesOf(library: Library, trace: Trace): Made {
   const replicas = Array.from({ length: trace.replicas }, (_none, at) => library.create(at + 1))
   const known = replicas.map(() => new Set<number>())
@@ -41,7 +44,7 @@ export function updatesOf(library: Library, trace: Trace): Made {
   return { updates, text }
 }
 
-/** Transactions in the past of `parents` that are not in `seen`, in order; `seen` has them afterwards. */
+/** Returns `parents` and their ancestors that are not in `seen`, in order, and adds them to `seen`. */
 export function missingOf(txns: readonly TraceTxn[], parents: readonly number[], seen: Set<number>): number[] {
   const missing: number[] = []
   const open = [...parents]

@@ -1,4 +1,4 @@
-/** The tables: every figure of every library, the goals, and growth. */
+/** Renders the tables of the CRDT benchmark: all figures by library, the targets, and how time scales with size. */
 import { record } from '../harness/budget.ts'
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
 import { budgetOf, goals } from './goals.ts'
@@ -12,7 +12,7 @@ export type Results = Readonly<Partial<Record<LibraryName, readonly Figure[]>>>
 
 const growth = 'doubling/'
 
-/** One row a figure, one column a library; in brackets how many times ours it is. */
+/** One row per figure and one column per library. The ratio to our figure is in parentheses. */
 export function comparisonTable(results: Results): string {
   const libraries = libraryNames.filter((name) => results[name] !== undefined)
   const names = namesIn(results).filter((name) => !name.startsWith(growth))

@@ -1,4 +1,7 @@
-/** What is measured: a workload runs once on one library and gives figures; what it made is checked, not trusted. */
+/**
+ * The workload interface of the CRDT benchmark, and its timing functions. A workload runs on one library, verifies the
+ * result and returns figures.
+ */
 import { systemClock } from '../../base/index.ts'
 import type { Library, Replica } from './library.ts'
 import type { Trace } from '../traces/trace.ts'
@@ -6,21 +9,21 @@ import type { Trace } from '../traces/trace.ts'
 /** Lower is better in all units. */
 export type Unit = 'ms' | 'bytes'
 
-/** One number. */
+/** One measurement. */
 export interface Figure {
   /** `group/what`; the same for every library. */
   readonly name: string
   readonly value: number
   readonly unit: Unit
-  /** Reckoned up from a part of the work. */
+  /** Extrapolated from a part of the work. */
   readonly scaled?: boolean
 }
 
-/** What a workload may use. */
+/** The inputs available to a workload. */
 export interface Inputs {
-  /** A trace by the name of its file; undefined where the test data is not there. */
+  /** Returns a trace by its file name, or undefined if the test data is missing. */
   readonly trace: (name: string) => Trace | undefined
-  /** A directory of this library that lasts over its processes. */
+  /** A directory that all benchmark processes of this library share. */
   readonly scratch: string
   readonly seed: number
 }
@@ -28,7 +31,10 @@ export interface Inputs {
 /** A piece of work, run in a process of its own. */
 export interface Workload {
   readonly name: string
-  /** How many runs in one process; the median counts. One where a second run would not measure the same. */
+  /**
+   * The number of runs in one process, of which the median is reported. It is 1 if a second run would measure something
+   * different.
+   */
   readonly runs: number
   /** Undefined where an input is missing. */
   readonly run: (library: Library, inputs: Inputs) => readonly Figure[] | undefined
@@ -42,10 +48,10 @@ export function timedMs(work: () => void): number {
   return nowMs() - start
 }
 
-/** Milliseconds by the wall, or of processor time: on a crowded machine only the latter says anything. */
+/** The clock in use: wall time, or CPU time, which is the only meaningful one on a busy machine. */
 let nowMs = (): number => systemClock.monotonicMs()
 
-/** Measures processor time of the whole process from now on, helper threads of the engine included. */
+/** Switches to the CPU time of the whole process, including V8's background threads. */
 export function measureProcessorTime(): void {
   nowMs = () => {
     const { user, system } = process.cpuUsage()
@@ -53,7 +59,7 @@ export function measureProcessorTime(): void {
   }
 }
 
-/** The first of some runs, which also pays for compiling the code, and their median. */
+/** Times several runs. Returns the first, which includes JIT compilation, and the median. */
 export function timedRuns(work: () => void, runs = 5): { readonly firstMs: number; readonly medianMs: number } {
   const all = Array.from({ length: runs }, () => timedMs(work))
   return { firstMs: all[0] ?? 0, medianMs: all.toSorted((a, b) => a - b)[runs >> 1] ?? 0 }
@@ -81,8 +87,8 @@ export function withReplica<T>(replica: Replica, work: (replica: Replica) => T):
 }
 
 /**
- * `count` transactions with their updates; where the library is limited, fewer, and the time is reckoned up.
- * Gives the milliseconds, whether they are reckoned, and the bytes of all updates.
+ * Runs `count` transactions and returns their time and the total size of their updates. If the library has
+ * `transactionsMax`, fewer may run; both figures are then extrapolated and `scaled` is set.
  */
 export function manyTransactions(
   library: Library,
@@ -94,7 +100,7 @@ export function manyTransactions(
   let bytes = 0
   const ms = timedMs(() => {
     for (let at = 0; at < done; at++) bytes += replica.update(() => edit(at)).length
-    // a library may put off the work until somebody reads
+    // A library may defer work until the first read.
     replica.text()
   })
   return { ms: (ms * count) / done, bytes: (bytes * count) / done, scaled: done < count }

@@ -1,4 +1,7 @@
-/** The server of automerge-repo as a process, as its documentation sets one up: `automerge-server.js PORT`. It keeps nothing on disk. */
+/**
+ * An automerge-repo sync server for the document benchmark, set up as its documentation describes: `automerge-server.js
+ * PORT`. It stores nothing on disk.
+ */
 import { Repo } from '@automerge/automerge-repo'
 import { WebSocketServerAdapter } from '@automerge/automerge-repo-network-websocket'
 import { WebSocketServer } from 'ws'
@@ -7,7 +10,7 @@ import { WebSocketServer } from 'ws'
 const keepAliveMs = 60_000
 
 const server = new WebSocketServer({ host: '127.0.0.1', port: Number(process.argv[2]) })
-// A server answers for documents, and does not offer them to everybody.
+// The server responds to requests for documents, but does not announce them to every client.
 new Repo({
   network: [new WebSocketServerAdapter(server as never, keepAliveMs)],
   sharePolicy: () => Promise.resolve(false),

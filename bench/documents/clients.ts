@@ -1,4 +1,4 @@
-/** The clients of one peer as a process: `clients.js PEER ADDRESS...`. */
+/** The child process that runs all clients of one system in the document benchmark: `clients.js PEER ADDRESS...`. */
 import { systemClock } from '../../base/index.ts'
 import { Loads } from './loads.ts'
 import type { Order, Told } from './messages.ts'
@@ -27,8 +27,8 @@ async function carryOut(order: Order): Promise<Told> {
   }
 }
 
-// An error ends the process, which tells the benchmark.
+// An error crashes this process, which the parent then reports.
 process.on('message', (order: Order) => void carryOut(order).then((told) => process.send?.(told)))
-// The benchmark is gone, however it ended.
+// Exit with the parent, however it ended.
 process.once('disconnect', () => process.exit(0))
 process.send?.({ kind: 'ready' } satisfies Told)

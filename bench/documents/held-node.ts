@@ -1,4 +1,7 @@
-/** A node as a process, `held-node.js DIRECTORY ADDRESS`. It answers each message with its thread's longest wait since the last one. */
+/**
+ * A node process that reports its event loop lag to the document benchmark. Its arguments are DIRECTORY and ADDRESS. It
+ * answers each IPC message with the longest lag since the previous one.
+ */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { openNode } from '../../src/node/index.ts'
 

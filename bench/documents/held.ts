@@ -1,4 +1,7 @@
-/** How long a node's thread is held while a text grows to most of its limit, is folded, opened, forgotten and deleted. */
+/**
+ * Measures a node's event loop lag over the life of a large document: the text grows close to its size limit, is folded
+ * (compacted) and opened, has its history dropped, and is deleted.
+ */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -14,10 +17,12 @@ const changes = 1_000
 const editsOfChange = 15
 const editsAtOnce = 5_000
 
-/** For each round, the longest wait of the node's thread by what was done, in ms. Puts show what the machine itself causes. */
+/**
+ * Returns, for each round, the longest lag in ms during each phase. The phase of plain puts is the machine's baseline.
+ */
 export async function measureHolds(directory: string, rounds: number): Promise<Map<string, number>[]> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
-  const program = fileURLToPath(new URL('held-node.js', import.meta.url))
+  const program = fileURLToPath(new URL('./held-node.js', import.meta.url))
   const node = fork(program, [directory, address], { execArgv: [...serverFlags], env: serverEnvironment(process.env) })
   const ended = once(node, 'exit')
   const heard = async (): Promise<number> => {
@@ -30,7 +35,7 @@ export async function measureHolds(directory: string, rounds: number): Promise<M
     await heard()
     await using client = await connect({ endpoints: [address] })
     const all: Map<string, number>[] = []
-    // The first round compiles the code.
+    // The first round warms up the JIT, and is discarded.
     for (let round = 0; round <= rounds; round++) {
       const holds = new Map<string, number>()
       for await (const done of life(client, `held/${round}`)) holds.set(done, await longest())

@@ -1,16 +1,22 @@
-/** What clients do with shared texts. The same code for every peer. */
+/**
+ * The client loads of the document benchmark: edit throughput, propagation delay and time to open. All systems run the
+ * same code.
+ */
 import { below, systemClock } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
 import { seededRandom } from '../harness/random.ts'
 import type { Peer, SharedText, Sharer } from './sharing.ts'
 
-/** Texts that are changed in turn when delays are measured, so that each of them rests for longer than anybody gathers changes. */
+/**
+ * The delay measurement rotates through this many texts, so that each stays idle for longer than any system's batching
+ * interval.
+ */
 const toldTexts = 100
 const restMs = 200
 const writers = 10
-/** The edits of a writer before it is the next one's turn. */
+/** The number of edits that one writer makes before the next takes over. */
 const editsInTurn = 100
-/** A writer goes elsewhere after about so many letters, and takes back one letter of ten. */
+/** A writer moves the caret after about this many letters. One edit in ten is a deletion. */
 const lettersInPlace = 20
 const lettersADeletion = 10
 
@@ -39,7 +45,7 @@ export class Loads {
     this.texts = texts.flat()
   }
 
-  /** The number of changes that counted. */
+  /** Edits all texts for `ms`, with up to `open` pending changes each. Returns the number of acknowledged changes. */
   async change(ms: number, open: number): Promise<number> {
     const endMs = now() + ms
     let changes = 0
@@ -53,7 +59,7 @@ export class Loads {
     return changes
   }
 
-  /** Times from before a change until another client has heard of it. */
+  /** Measures the delays from making a change until another client receives it. */
   async tell(times: number): Promise<readonly number[]> {
     this.pairs ??= await this.openPairs()
     const delays: number[] = []
@@ -77,7 +83,7 @@ export class Loads {
       const first = await writer.open(name)
       await first.edit(0, 0, 'a')
       const second = await reader.open(name)
-      // Some begin to listen only after a while.
+      // In some systems a subscription becomes active only after a delay.
       let isHeard = false
       second.listen(() => void (isHeard = true))
       while (!isHeard) {
@@ -89,7 +95,9 @@ export class Loads {
     return Promise.all(pairs)
   }
 
-  /** Several write in turn, as people do over a day. Resolves with the length of the text. */
+  /**
+   * Several writers edit one text one after the other, as people do over a day. Resolves with the length of the text.
+   */
   async write(name: string, edits: number): Promise<number> {
     const texts: SharedText[] = []
     for (let at = 0; at < writers; at++) {
@@ -110,7 +118,7 @@ export class Loads {
     return length
   }
 
-  /** Times until a text is there whole, each at a new client. */
+  /** Measures the time to load the complete text, each time with a new client. */
   async open(name: string, length: number, times: number): Promise<readonly number[]> {
     const taken: number[] = []
     for (let time = 0; time < times; time++) {
@@ -126,7 +134,7 @@ export class Loads {
   }
 }
 
-/** Types letters here and there, and takes some back. */
+/** Types letters at changing positions, with some deletions. */
 async function type(text: SharedText, random: Random): Promise<void> {
   const edits: Promise<void>[] = []
   let place = text.length

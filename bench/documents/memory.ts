@@ -1,6 +1,7 @@
 /**
- * A node with many documents at rest, as a process: `memory.js fill|start DIRECTORY DOCUMENTS`. `fill` makes them and waits until all are
- * folded; `start` tells the memory of a node that begins with what is there.
+ * The child process that measures the memory of idle documents: `memory.js fill|start DIRECTORY DOCUMENTS`. `fill`
+ * creates the documents and waits until all are folded (compacted). `start` opens a node on the directory and prints
+ * its memory.
  */
 import { utf8 } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
@@ -13,7 +14,7 @@ import type { Memory } from '../million/parts.ts'
 const inFlight = 1_000
 const letters = 'a document at rest '.repeat(10)
 const startTimeoutMs = 600_000
-/** Memory that falls by less is at rest. */
+/** Memory has settled once it falls by less than this between two samples. */
 const settledBytes = 2_000_000
 
 const [part, dataDir = '', count = '0'] = process.argv.slice(2)
@@ -32,7 +33,7 @@ if (part === 'fill') await fill(Number(count))
 else process.stdout.write(JSON.stringify(await memoryAtRest()))
 await node.close()
 
-/** Node returns what a start took to the system over some seconds. */
+/** Waits until memory has settled. Node takes several seconds to return startup memory to the system. */
 async function memoryAtRest(): Promise<Memory> {
   let present = await memory()
   for (let before = Infinity; present.residentBytes < before - settledBytes;) {

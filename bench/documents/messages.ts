@@ -1,15 +1,15 @@
-/** What the benchmark and the processes with its clients tell each other. */
+/** The IPC messages between the document benchmark and its client processes. */
 
 export type Order =
   /** Open a text for each client, over so many connections. */
   | { readonly kind: 'gather'; readonly clients: number; readonly connections: number }
-  /** Each of these clients changes its text without a pause, but never has more than `open` changes that do not count yet. */
+  /** Each client edits its text continuously, with at most `open` unacknowledged changes. */
   | { readonly kind: 'change'; readonly ms: number; readonly open: number }
-  /** Change texts that another client has open, too, and wait until it hears of that. */
+  /** Edit texts that another client has open, and wait until it receives each change. */
   | { readonly kind: 'tell'; readonly times: number }
   /** Let several writers change one text so many times. */
   | { readonly kind: 'write'; readonly name: string; readonly edits: number }
-  /** Open it at a client that has nothing of it. */
+  /** Open the text with a new client that has no copy of it. */
   | { readonly kind: 'open'; readonly name: string; readonly length: number; readonly times: number }
 
 export type Told =

@@ -1,9 +1,12 @@
-/** What is compared, in the order of the tables. */
+/** The systems that the document benchmark compares, in the order of its tables. */
 export const peerNames = ['puts', 'nitrostate', 'yjs', 'automerge'] as const
 
 export type PeerName = (typeof peerNames)[number]
 
-/** How each of them is set up, and when a change counts. What follows from the differences is for the reader to weigh. */
+/**
+ * Describes each system's setup and when it acknowledges a change. The report prints this, because the guarantees
+ * differ.
+ */
 export const setups: Readonly<Record<PeerName, string>> = {
   puts: 'no documents: a put of 256 bytes under a key of its own, on the same three servers',
   nitrostate: 'documents on three servers; a change counts when the disks of two have it',

@@ -1,4 +1,4 @@
-/** Tables of the benchmark: figures of all rounds, and whether ours are what they should be. */
+/** Renders the tables of the document benchmark: the figures of each system, and whether ours meet their budgets. */
 import { record } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
@@ -14,7 +14,7 @@ export interface Line {
   readonly rounds: Rounds
 }
 
-/** What documents are to reach against something else that was measured in the same rounds. */
+/** A budget for our documents, relative to another system in the same rounds. */
 export interface Goal {
   readonly budget: Budget
   readonly rounds: Rounds

@@ -1,23 +1,23 @@
-/** What is compared: ways to share a text with others through a server. */
+/** The interface that each system in the document benchmark implements: a text that clients share through a server. */
 
 /** One client's copy of a text. */
 export interface SharedText {
   readonly length: number
-  /** Changes the text at once, in this process. Resolves when the server has told that it has the change. */
+  /** Changes the local copy at once. Resolves when the server has acknowledged the change. */
   edit(at: number, remove: number, insert: string): Promise<void>
-  /** `heard` is called when a change of somebody else has come. One listener at a time. */
+  /** Sets the one listener, which is called when a remote change arrives. */
   listen(heard: () => void): void
   close(): Promise<void>
 }
 
 /** One client, with its connection. */
 export interface Sharer {
-  /** Opens a text; resolves when everything is here that the server has. One that is missing begins empty. */
+  /** Opens a text, and resolves once it is in sync with the server. A missing text starts empty. */
   open(name: string): Promise<SharedText>
   close(): Promise<void>
 }
 
-/** One way. */
+/** One of the compared systems. */
 export interface Peer {
   /** `addresses` are those of its servers. */
   connect(addresses: readonly string[]): Promise<Sharer>

@@ -1,4 +1,6 @@
-/** One side of the comparison: its servers, and a process with all of its clients. */
+/**
+ * The processes of one system in the document benchmark: its servers, and one child process that runs all its clients.
+ */
 import { fileURLToPath } from 'node:url'
 import { cpuTime } from '../cluster/proc.ts'
 import { ServerProcess, eventually, freePorts } from '../cluster/process.ts'
@@ -8,10 +10,10 @@ import type { PeerName } from './names.ts'
 
 const startTimeoutMs = 10_000
 
-/** What came of changes by many clients. */
+/** The result of a throughput run. */
 export interface Rate {
   readonly perSecond: number
-  /** Processor time of a change in microseconds, of all servers and the clients. */
+  /** CPU time per change in microseconds, summed over the servers and clients. */
   readonly cpuUs: number
 }
 

@@ -1,12 +1,13 @@
 /**
- * etcd's own load tool on both clusters, for rows where our generator is in the way: `etcdctl check perf --load=xl`, which lasts a minute,
- * offers 15,000 puts a second from 1000 clients, with keys of 256 bytes and values of 1024.
+ * Runs etcd's own load tool on a cluster, as a cross-check when our generator is the bottleneck. `etcdctl check perf
+ * --load=xl` runs for a minute and offers 15,000 puts a second from 1000 clients, with keys of 256 bytes and values of
+ * 1024.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { endedChildrenCpu, cpuTime } from '../cluster/proc.ts'
 import type { Target } from '../cluster/target.ts'
 
-/** What the tool says, and what it cost. CPU times are in seconds per 1000 puts. */
+/** The tool's results, and the CPU times in seconds per 1000 puts. */
 export interface CheckPerf {
   readonly system: string
   readonly perSecond: number
@@ -23,14 +24,14 @@ export function hasEtcdctl(): boolean {
   return spawnSync('etcdctl', ['version'], { env: environment() }).status === 0
 }
 
-/** Runs it once on the member at this address. Throws if it says no figures, or that requests failed. */
+/** Runs the tool once against `address`. Throws if it prints no figures or reports too many errors. */
 export async function runCheckPerf(system: string, { members }: Target, address: string): Promise<CheckPerf> {
   const serversSeconds = (): number => members.reduce((sum, { pid }) => sum + cpuTime(pid).total, 0)
   const serversBefore = serversSeconds()
   const toolBefore = endedChildrenCpu()
   const text = await outputOf(['--endpoints', address, 'check', 'perf', '--load=xl'])
   if (text.includes('too many errors')) throw new Error(`etcdctl check perf on ${system}: ${text.slice(-500)}`)
-  // "is", or what it says of a figure that it does not like: "too low:", "too long:", "too high:"
+  // Between label and number the tool prints "is", or for a failed check "too low:", "too long:" or "too high:".
   const figure = (pattern: RegExp): number => {
     const [, digits] = pattern.exec(text) ?? []
     if (digits === undefined) throw new Error(`etcdctl check perf on ${system}: ${text.slice(-500)}`)
@@ -48,7 +49,10 @@ export async function runCheckPerf(system: string, { members }: Target, address:
   }
 }
 
-/** All that it writes; that it ends with an error only means that it does not like its figures. */
+/**
+ * Returns the tool's whole output. The exit code is ignored, because it is also non-zero when a figure misses the
+ * tool's thresholds.
+ */
 function outputOf(args: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn('etcdctl', args, { stdio: ['ignore', 'pipe', 'pipe'], env: environment() })

@@ -1,4 +1,4 @@
-/** Clusters that speak etcd's API, whoever made them, as subjects of a load. */
+/** Wraps a cluster that serves the etcd API, either etcd or NitroState, as a subject of the etcd comparison. */
 import type { EtcdTarget } from '../cluster/etcd.ts'
 import { openGrpc } from './grpc.ts'
 import type { Subject } from './measure.ts'
@@ -19,7 +19,7 @@ export function clusterOf(target: EtcdTarget): Cluster {
   return { target, leaderAddress }
 }
 
-/** The cluster over gRPC: its leader, or all members where the load says so. */
+/** A subject that connects over gRPC to the leader, or to all members if the load specifies that. */
 export function grpcSubject(name: string, { target, leaderAddress }: Cluster): Subject {
   return {
     name,

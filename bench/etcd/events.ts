@@ -1,4 +1,7 @@
-/** Writes whose events are waited for: which of them have come is told by a number at the front of the value. */
+/**
+ * Matches watch events to the writes that caused them, for the watch load of the etcd comparison. Each value begins
+ * with the sequence number of its write.
+ */
 import { valueBytes } from './loads.ts'
 
 interface Expected {
@@ -7,12 +10,12 @@ interface Expected {
   readonly failed: (error: Error) => void
 }
 
-/** One outstanding write a client. */
+/** Tracks one outstanding write per client. */
 export class ExpectedEvents {
   private readonly expected = new Map<number, Expected>()
   private next = 1
 
-  /** Writes as this client with `put`; resolves when the event of just this write has come. */
+  /** Writes a numbered value with `put`, and resolves when the client's watch receives its event. */
   write(client: number, put: (value: Uint8Array) => Promise<unknown>): Promise<void> {
     const number = this.next++
     const value = new Uint8Array(valueBytes)
@@ -31,7 +34,7 @@ export class ExpectedEvents {
     one.arrived()
   }
 
-  /** The watch of this client is over. */
+  /** Rejects the client's outstanding write because its watch has ended. */
   failed(client: number, error: Error): void {
     this.expected.get(client)?.failed(error)
     this.expected.delete(client)

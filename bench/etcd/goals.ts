@@ -1,13 +1,13 @@
-/** What we want to reach against etcd. */
+/** Our performance targets relative to etcd: throughput and latency ratios for each load, and memory limits. */
 import { atLeast, atMost } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
 import { loads } from './loads.ts'
 import type { RaceLoad } from './loads.ts'
 
-/** How we are spoken to. */
+/** The protocol over which the load reaches NitroState. */
 export type Protocol = 'native' | 'gRPC'
 
-/** A limit for one of our figures over etcd's. */
+/** A budget for the ratio of one of our figures to etcd's. */
 export interface Goal {
   readonly figure: 'perSecond' | 'p50Ms' | 'p99Ms'
   readonly budget: Budget
@@ -20,7 +20,9 @@ interface Aim {
   readonly most?: number
 }
 
-/** The least rates, by the titles of loads. Where etcd's API has one, its p99 may not be above etcd's either. */
+/**
+ * The minimum throughput ratios, by the title of the load. Each gRPC entry also requires a p99 no higher than etcd's.
+ */
 const rates: Readonly<Record<Protocol, Readonly<Partial<Record<string, number>>>>> = {
   native: { 'put, 100/10': 5.5, 'put, 1000/100': 7 },
   gRPC: {
@@ -46,7 +48,9 @@ export function goalsOf({ title }: RaceLoad, protocol: Protocol): readonly Goal[
   return protocol === 'native' ? [rate] : [rate, { figure: 'p99Ms', budget: atMost(1, 'x', `${name}: p99`, 'etcd') }]
 }
 
-/** What the native client aims at beyond the budgets, at the leader. The race tells whether it gets there. */
+/**
+ * Stretch goals for the native client at the leader. The report shows whether they are met, but they are not budgets.
+ */
 export function aimsOf({ work, clients, members }: RaceLoad, protocol: Protocol): readonly Aim[] {
   if (members === 'all' || protocol !== 'native') return []
   const rate = (least: number): Aim => ({ figure: 'perSecond', title: `at least ${least}x op/s`, least })
@@ -64,7 +68,7 @@ const memoryAfter = (what: string): Readonly<Record<'leaderBytes' | 'followerByt
 /** Resident memory when the last load has ended. It is higher after more loads. */
 export const memoryGoals = { short: memoryAfter('these loads'), whole: memoryAfter('all loads') }
 
-/** Of `--budgets`. */
+/** The budgets that `--budgets` measures. */
 export const raceBudgets: readonly Budget[] = [
   ...(['native', 'gRPC'] as const).flatMap((protocol) =>
     loads.flatMap((load) => goalsOf(load, protocol).map(({ budget }) => budget)),

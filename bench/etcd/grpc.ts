@@ -1,6 +1,7 @@
 /**
- * The load over etcd's gRPC API. It is the same code for etcd and for our servers: it knows an address, not who listens there. Requests are
- * encoded for each call; answers are decoded where something in them is needed, and once before each load, to see that they are right.
+ * Drives the loads of the etcd comparison over etcd's gRPC API, with the same code for etcd and for our servers.
+ * Requests are encoded for each call. Responses are decoded only where their content is needed, and once before each
+ * load to verify them.
  */
 import { codecOf } from '../../src/platform/gateway/etcd/schema/messages.ts'
 import { connectGrpc, openConnections } from '../cluster/etcd.ts'
@@ -35,7 +36,7 @@ const keepAliveResponse = codecOf('LeaseKeepAliveResponse')
 const watchRequest = codecOf('WatchRequest')
 const watchResponse = codecOf('WatchResponse')
 
-/** Clients of the load, connected to each of these addresses in turn. Throws if an answer is not the right one. */
+/** Opens the load's clients, round-robin over the addresses. Throws if the first response is wrong. */
 export async function openGrpc(addresses: readonly string[], load: RaceLoad): Promise<Driver> {
   if (load.work === 'keep-alive') return openKeepAlives(addresses, load)
   if (load.work === 'watch') return openWatches(addresses, load)
@@ -47,7 +48,7 @@ export async function openGrpc(addresses: readonly string[], load: RaceLoad): Pr
   return driver
 }
 
-/** Forgets all history up to now, and waits for that. */
+/** Compacts all history up to the current revision, and waits until that is done. */
 export async function compactHistory(address: string): Promise<void> {
   const connection = await GrpcConnection.open(address)
   try {
@@ -94,7 +95,7 @@ async function openKeepAlives(addresses: readonly string[], { clients, connectio
     }),
   )
   const grant = async (client: number): Promise<number> => {
-    // an id of our own: etcd's may be larger than a double holds
+    // Choose the id here, because the ids that etcd assigns may not fit in a double.
     const request = grantRequest.encode({ TTL: leaseTtlSeconds, ID: client + 1 })
     return grantResponse.decode(await at(client).call(paths.grant, request)).ID
   }
@@ -113,7 +114,7 @@ async function openKeepAlives(addresses: readonly string[], { clients, connectio
   }
 }
 
-/** One stream of watches a connection, one watch a client; its id is the client's number and one. */
+/** One watch stream per connection and one watch per client. The watch id is the client's number plus one. */
 async function openWatches(addresses: readonly string[], { clients, connections }: RaceLoad): Promise<Driver> {
   const open = await openConnections(addresses, connections)
   const events = new ExpectedEvents()

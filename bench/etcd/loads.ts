@@ -1,55 +1,54 @@
-/** What the race consists of. */
+/** Defines the loads of the etcd comparison: their operations, concurrency and keys. */
 import { below } from '../../base/index.ts'
 import type { Connections, Operation } from '../cluster/target.ts'
 import { keyBytes, rangeKeys } from '../cluster/target.ts'
 import { seededRandom } from '../harness/random.ts'
 
-/** Parts of the race that can be chosen. */
+/** The sections that `--only` can select. */
 export const sections = ['put', 'range', 'txn', 'lease', 'watch'] as const
 
-/** One of them. */
 export type Section = (typeof sections)[number]
 
 /**
- * What a client does again and again: one of the operations on keys; `keep-alive`, the renewal of a lease of its own; or `watch`, a put to
- * a key of its own that is over when the event has come to its own watch of that key.
+ * The action that each client repeats: a key operation; `keep-alive`, which renews its own lease; or `watch`, which
+ * puts its own key and waits for the event on its watch of that key.
  */
 export type Work = Operation | 'keep-alive' | 'watch'
 
 /** One load. */
 export interface RaceLoad {
   readonly section: Section
-  /** As it stands in the tables. */
+  /** The name shown in reports. */
   readonly title: string
   readonly work: Work
   /** Requests outstanding at any time. */
   readonly clients: number
   readonly connections: number
   /**
-   * Whom the connections go to. Etcd's Go client spreads its requests over all. Our own client finds the leader, so such a load is not
-   * for it.
+   * The members to connect to. etcd's Go client spreads its requests over all members. Our client follows the leader,
+   * so it skips such loads.
    */
   readonly members: 'leader' | 'all'
 }
 
-/** Clients of a subject that are ready to begin. */
+/** The connected clients of a subject. */
 export interface Driver {
   /** Does the work once as client number `client`. */
   readonly send: (client: number) => Promise<unknown>
   readonly close: () => Promise<void>
 }
 
-/** Keys that are there before the race begins: the decimal numbers below it. */
+/** The number of keys that are written beforehand. They are the decimal numbers below this one. */
 export const keySpace = 10_000
 /** Bytes of every value. */
 export const valueBytes = 256
-/** Seconds that leases live: longer than any load, so that only renewals that are measured are made. */
+/** Longer than any load, so that the only renewals are the measured ones. */
 export const leaseTtlSeconds = 600
 
 const few = [1, 1] as const
 const some = [100, 10] as const
 const many = [1000, 100] as const
-/** As many clients, as programs have them that share a few connections. */
+/** As many clients as `many`, sharing a few connections as applications do. */
 const manyOverFew = [1000, 10] as const
 
 /** The loads, in the order of the tables. */
@@ -67,7 +66,7 @@ export const loads: readonly RaceLoad[] = [
   ...each('watch', 'put until its event', 'watch', few, some),
 ]
 
-/** What each subject does before anything is measured, and for which part of the time. */
+/** The warm-up loads, each with its fraction of the warm-up time. */
 export const warmupLoads: readonly { readonly load: RaceLoad; readonly part: number }[] = [
   { load: one('put', 'warm-up of puts', 'put', many), part: 1 / 2 },
   { load: one('range', 'warm-up of reads', 'get', many), part: 1 / 4 },
@@ -93,12 +92,12 @@ export function writes({ work }: RaceLoad): boolean {
   return work === 'put' || work === 'txn' || work === 'watch'
 }
 
-/** A driver of an operation on keys, over connections of either protocol; every subject meets the same sequence of keys. */
+/** Creates the driver for a key operation over either protocol. Every subject gets the same sequence of keys. */
 export function keyDriver(connections: Connections, operation: Operation, load: RaceLoad): Driver {
   const random = seededRandom(load.clients)
   const value = random.bytes(valueBytes)
   const send = connections.send[operation]
-  // operations on several keys find them all
+  // Leave room at the end, so that all keys of a range or transaction exist.
   const numbers = keySpace - rangeKeys
   return {
     send: (client) => send(client % load.connections, below(random, numbers), value),
@@ -106,7 +105,7 @@ export function keyDriver(connections: Connections, operation: Operation, load: 
   }
 }
 
-/** The key that a client of the load `watch` has to itself; never one of the numbers. */
+/** The key of one client in the `watch` load. It never collides with the numbered keys. */
 export function watchedKey(client: number): Uint8Array {
   return Buffer.from(`w${String(client).padStart(keyBytes - 1, '0')}`, 'latin1')
 }

@@ -1,19 +1,22 @@
-/** One load on one subject, once: throughput, latency, and what it cost whom. */
+/**
+ * Runs one round of a load in the etcd comparison, and measures throughput, latency, memory and the CPU time of servers
+ * and generator.
+ */
 import { systemClock } from '../../base/index.ts'
 import { startLoad } from '../../src/cli/index.ts'
 import { coreCount, cpuTime, residentBytes } from '../cluster/proc.ts'
 import type { Member, Target } from '../cluster/target.ts'
 import type { Driver, RaceLoad } from './loads.ts'
 
-/** A system, and a way to speak to it. */
+/** A cluster together with the protocol that drives it. */
 export interface Subject {
-  /** As it stands in the tables. */
+  /** The name shown in reports. */
   readonly name: string
   readonly target: Target
   readonly open: (load: RaceLoad) => Promise<Driver>
 }
 
-/** What came of one load in one round. CPU times are in seconds per 1000 operations, of all threads. */
+/** The results of one load in one round. CPU times are in seconds per 1000 operations, over all threads. */
 export interface Figures {
   readonly perSecond: number
   readonly p50Ms: number
@@ -28,7 +31,7 @@ export interface Figures {
   readonly generatorShare: number
   /** The part of one core that the generator used: it has one thread for all its clients. */
   readonly generatorCore: number
-  /** CPU time of generator and servers as a part of all cores; what is missing was idle or somebody else's. */
+  /** CPU time of generator and servers as a fraction of all cores. The rest was idle or used by other processes. */
   readonly machineShare: number
   readonly leaderBytes: number
   /** Of the larger follower. */
@@ -90,13 +93,13 @@ export async function memoryOf(
   return { leaderBytes: most(true), followerBytes: most(false) }
 }
 
-/** How long. */
+/** The durations of a run's two phases. */
 export interface Times {
   readonly warmupMs: number
   readonly measureMs: number
 }
 
-/** Rejects when the load has not ended long after its time: an answer or an event never came. */
+/** Rejects if the load has not ended after `timeoutMs`, which means that a response or event was lost. */
 async function answered<T>(result: Promise<T>, timeoutMs: number, name: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_, reject) => {

@@ -1,4 +1,4 @@
-/** The load over our own protocol, with the client library. */
+/** Drives the loads of the etcd comparison over NitroState's native protocol, using the client library. */
 import type { Entry, Op, PutResult, RangeResult, TxnOutcome, Watch } from '../../src/api/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import { openClients } from '../cluster/nitrostate.ts'
@@ -9,7 +9,7 @@ import { ExpectedEvents } from './events.ts'
 import { keyDriver, leaseTtlSeconds, valueBytes, watchedKey } from './loads.ts'
 import type { Driver, RaceLoad } from './loads.ts'
 
-/** Clients of the load; they find the leader. Throws if the first answer is not the right one. */
+/** Opens the load's clients, which follow the leader. Throws if the first response is wrong. */
 export async function openNative(target: NitrostateTarget, load: RaceLoad): Promise<Driver> {
   if (load.work === 'keep-alive') return openKeepAlives(target, load)
   if (load.work === 'watch') return openWatches(target, load)

@@ -1,4 +1,4 @@
-/** The race as tables. */
+/** Renders the results of the etcd comparison as Markdown tables. */
 import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { median, spread } from '../harness/spread.ts'
@@ -14,11 +14,14 @@ export interface LoadRounds {
   readonly rounds: ReadonlyMap<string, readonly Figures[]>
 }
 
-/** Where the generator takes more of the CPU time than this, or of its one core than that, the row says as much of it as of the servers. */
+/**
+ * A row is generator-bound if the generator uses more than `shareMax` of all CPU time, or more than `coreMax` of its
+ * core.
+ */
 const shareMax = 0.4
 const coreMax = 0.9
 
-/** Whether the generator, and not the servers, may have set the figures. */
+/** Whether the load generator, and not the servers, may have been the bottleneck. */
 export function isGeneratorBound(figures: readonly Figures[]): boolean {
   const over = (column: 'generatorShare' | 'generatorCore', most: number): boolean =>
     median(figures.map((one) => one[column])) > most
@@ -59,7 +62,7 @@ export function costTable(all: readonly LoadRounds[]): string {
   )
 }
 
-/** Our subjects over etcd, formed within each round; `protocols` tells which subjects are ours. */
+/** The ratios of our subjects to etcd, computed within each round. The keys of `protocols` are our subjects. */
 export function ratioTable(all: readonly LoadRounds[], etcd: string, protocols: ReadonlyMap<string, Protocol>): string {
   const head = ['load', 'to etcd', 'op/s', 'p50', 'p99', 'CPU of servers', 'goal', 'note']
   const rows = all.flatMap(({ load, rounds }) =>
@@ -130,7 +133,7 @@ function rowsOf(all: readonly LoadRounds[], cells: (figures: readonly Figures[])
   )
 }
 
-/** Three digits of however small a number. */
+/** Formats a number with three significant digits, however small it is. */
 function precise(value: number): string {
   return String(Number(value.toPrecision(3)))
 }

@@ -1,4 +1,4 @@
-/** The app that is called: `app.js NODE PORT`. */
+/** The echo service that the gateway benchmark calls: `app.js NODE PORT`. */
 import { createApp } from '../../src/platform/service/index.ts'
 
 const [node = '', port] = process.argv.slice(2)

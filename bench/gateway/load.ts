@@ -1,4 +1,7 @@
-/** Callers that send what `curl --json` sends, each on a connection that stays open. They cost little themselves. */
+/**
+ * A minimal HTTP load generator for the gateway benchmark. Each caller sends the same request as `curl --json` over a
+ * keep-alive connection.
+ */
 import { connect } from 'node:net'
 import { systemClock } from '../../base/index.ts'
 

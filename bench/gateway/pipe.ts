@@ -1,4 +1,7 @@
-/** The least that a proxy in Node can do: `pipe.js PORT TARGET` passes bytes on, and reads none of them. */
+/**
+ * A minimal TCP proxy, the baseline of the gateway benchmark: `pipe.js PORT TARGET` forwards bytes without parsing
+ * them.
+ */
 import { connect, createServer } from 'node:net'
 
 const [port, target] = process.argv.slice(2).map(Number)

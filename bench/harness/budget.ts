@@ -1,33 +1,37 @@
-/** A limit for a figure, and the way by which a benchmark hands that figure to `npm run bench -- budgets`. */
+/**
+ * Defines a performance budget, which is a limit on a measured figure, and lets benchmarks report their figures to `npm
+ * run bench -- budgets`.
+ */
 import { appendFileSync } from 'node:fs'
 import { median } from './spread.ts'
 
 type Unit = 'x' | '%' | '/s' | 'ms' | 's' | 'KiB' | 'MiB' | 'MB' | 'files' | 'times'
 
 export interface Budget {
-  /** As it stands in the table; no two of a group have the same. */
+  /** The name shown in the report. It must be unique within its group. */
   readonly name: string
   readonly bound: 'at least' | 'at most' | 'below'
   readonly limit: number
   readonly unit: Unit
-  /** What the figure is a ratio to, or lies above. */
+  /** The baseline, if the figure is a ratio to something or a difference from it. */
   readonly peer?: string
   /**
-   * For ratios of pairs that are expected at the limit itself: so many standard errors of their mean count as noise.
+   * For paired ratios that are expected to equal the limit: this many standard errors of their mean are tolerated as
+   * noise.
    */
   readonly standardErrors?: number
 }
 
-/** What was measured for a budget, in its unit. */
+/** The measurements for a budget, in its unit. */
 export interface Reading {
   readonly name: string
   /** One for each round. */
   readonly values: readonly number[]
-  /** Such as the figures that a ratio was formed of. */
+  /** Context for the report, such as the two figures behind a ratio. */
   readonly remark: string
 }
 
-/** The variable that names the file for readings, which has one as JSON on each line. */
+/** The environment variable with the path of the readings file, which has one JSON reading per line. */
 export const readingsVariable = 'BENCH_READINGS'
 
 const withBound =
@@ -44,7 +48,7 @@ export const atLeast = withBound('at least')
 export const atMost = withBound('at most')
 export const below = withBound('below')
 
-/** Whether the median of the rounds keeps the limit. What is no number keeps none. */
+/** Whether the median of the rounds is within the limit. NaN never is. */
 export function isKept({ bound, limit }: Budget, values: readonly number[]): boolean {
   const figure = median(values)
   if (bound === 'at least') return figure >= limit
@@ -61,8 +65,8 @@ export function withUnit(number: string, unit: Unit): string {
 }
 
 /**
- * Hands a figure over if `npm run bench -- budgets` has started this process. Returns limit and outcome, for the benchmark's own
- * table.
+ * Appends a reading to the readings file, if `npm run bench -- budgets` started this process. Returns the limit and the
+ * verdict as text for the benchmark's own table.
  */
 export function record(budget: Budget, values: readonly number[], remark = ''): string {
   const path = process.env[readingsVariable]

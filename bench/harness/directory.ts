@@ -1,9 +1,9 @@
-/** A directory on the real disk that is gone afterwards. */
+/** A temporary directory for a benchmark's data, which is removed afterwards. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** Runs `work` with a new directory, in the system's place for temporary files (`TMPDIR` chooses another disk). */
+/** Runs `work` with a new directory in the system's temporary directory. Set `TMPDIR` to use another disk. */
 export async function withDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
   const directory = await mkdtemp(join(tmpdir(), 'nitrostate-bench-'))
   try {

@@ -1,9 +1,9 @@
-/** A process that helps a benchmark: it carries out one order at a time and answers. */
+/** A forked worker process of a benchmark, which handles one IPC request at a time and replies to each. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
-/** A message, told from others by its kind. */
+/** An IPC message, discriminated by `kind`. */
 interface Message {
   readonly kind: string
 }
@@ -20,7 +20,7 @@ export class Helper<Order extends Message, Told extends Message> {
     return this.child.pid ?? 0
   }
 
-  /** Sends an order and waits for its answer. */
+  /** Sends a request and waits for its reply. */
   ask<Kind extends Told['kind']>(order: Order, answer: Kind): Promise<Extract<Told, { kind: Kind }>> {
     const told = this.next(answer)
     this.child.send(order)

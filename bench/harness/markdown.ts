@@ -1,4 +1,4 @@
-/** Tables that can be read in a terminal and pasted into the docs. */
+/** Formats benchmark results as Markdown tables that can be read in a terminal and pasted into the docs. */
 
 /** A Markdown table; the first column is text, the others are figures and aligned to the right. */
 export function markdownTable(head: readonly string[], rows: readonly (readonly string[])[]): string {

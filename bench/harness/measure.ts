@@ -1,11 +1,11 @@
 /**
- * One way to measure everything: tinybench calls a case until a time is over, a case does a known number of operations per
- * call, and every figure is per operation.
+ * Measures a micro-benchmark case with tinybench, which calls it repeatedly for a fixed time. Each call performs a
+ * known number of operations, and all figures are per operation.
  */
 import { Bench } from 'tinybench'
 import { systemClock } from '../../base/index.ts'
 
-/** Something to measure. */
+/** One micro-benchmark. */
 export interface Case {
   /** `module.operation/key=value,...`: names stay the same from version to version, so that results can be compared. */
   readonly name: string
@@ -18,14 +18,14 @@ export interface Case {
   readonly after?: () => void | Promise<void>
 }
 
-/** What came of a case. Times are in nanoseconds per operation. */
+/** The result of a case. Times are in nanoseconds per operation. */
 export interface Row {
   readonly name: string
   readonly medianNs: number
-  /** Of the calls' means: with many operations per call the tail of a single one does not show. */
+  /** The p99 of the per-call means. With many operations per call, it hides the tail latency of a single operation. */
   readonly p99Ns: number
   readonly perSecond: number
-  /** Bytes allocated per operation, heap and array buffers; undefined when the garbage collector is out of reach. */
+  /** Bytes allocated per operation, in the heap and in array buffers. Undefined without `--expose-gc`. */
   readonly bytes: number | undefined
 }
 
@@ -70,7 +70,7 @@ export async function measureCase(subject: Case, options: MeasureOptions): Promi
   return { name, medianNs: (p50 * 1e6) / ops, p99Ns: (p99 * 1e6) / ops, perSecond: (ops * 1000) / mean, bytes }
 }
 
-/** Calls in which a collection ran in between show too little, so the median of a few calls is taken. */
+/** Takes the median of a few calls, because a garbage collection during a call hides its allocations. */
 async function allocatedBytes({ ops, run, before, after }: Case): Promise<number | undefined> {
   const collect = (globalThis as { readonly gc?: () => void }).gc
   if (collect === undefined) return undefined

@@ -1,4 +1,7 @@
-/** Services of `.proto` files, for clients of gRPC and Connect, without generated code. */
+/**
+ * Loads a service from a `.proto` file at run time, so that benchmarks and tests can use gRPC and Connect without
+ * generated code.
+ */
 import { createFileRegistry, fromBinary } from '@bufbuild/protobuf'
 import type { DescService } from '@bufbuild/protobuf'
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'

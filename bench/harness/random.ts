@@ -1,4 +1,7 @@
-/** A cheap generator with a seed: every run does the same work, and drawing a key costs the load next to nothing. */
+/**
+ * A cheap seeded random number generator for benchmarks, so that every run does the same work and choosing a key adds
+ * almost no cost.
+ */
 import type { Random } from '../../base/index.ts'
 
 /** Mulberry32 (Tommy Ettinger, public domain). */

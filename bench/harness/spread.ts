@@ -1,7 +1,7 @@
-/** Figures of several rounds as one. */
+/** Summarizes a figure over several benchmark rounds by its median and range. */
 import { significant } from './markdown.ts'
 
-/** The middle of the values; the mean of the two in the middle of an even number of them. */
+/** For an even number of values, returns the mean of the middle two. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b)
   const middle = sorted.length >> 1

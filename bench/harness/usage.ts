@@ -1,16 +1,22 @@
-/** The command lines of scripts for contributors. The comment at the beginning of a script is its help. */
+/**
+ * Parses the command lines of development scripts, such as the benchmarks. A script's header comment is its `--help`
+ * text.
+ */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import type { ParseArgsConfig } from 'node:util'
 
-/** Prints the help of a script and ends the process if somebody asks for it. `script` is its path from the project's top folder. */
+/**
+ * Prints a script's help and exits if the arguments include `--help` or `-h`. `script` is its path from the project's
+ * top folder.
+ */
 export function answerHelp(script: string, args: readonly string[] = process.argv.slice(2)): void {
   if (!args.includes('--help') && !args.includes('-h')) return
   process.stdout.write(helpOf(readFileSync(script, 'utf8')))
   process.exit(0)
 }
 
-/** As `parseArgs`, but answers `--help`, and ends the process with one line and exit code 2 if the command line is wrong. */
+/** Like `parseArgs`, but handles `--help`. For an invalid command line it prints one line and exits with code 2. */
 export function scriptArgs<T extends ParseArgsConfig>(script: string, config: T): ReturnType<typeof parseArgs<T>> {
   answerHelp(script)
   try {
@@ -23,7 +29,7 @@ export function scriptArgs<T extends ParseArgsConfig>(script: string, config: T)
   }
 }
 
-/** What is wrong with a command line, if that is what `parseArgs` threw. */
+/** Returns the first sentence of a `parseArgs` error, or undefined for any other error. */
 export function wrongUsage(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error) || !String(error.code).startsWith('ERR_PARSE_ARGS'))
     return undefined

@@ -1,13 +1,15 @@
 /**
- * etcd's locks through its client for Node, etcd3. Its `lock` makes a lease for each acquisition and does not wait; its `election`, the
- * recipe of etcd's own Go client, waits in a queue, each candidate for the one before it. A third way does what clients do that keep
- * a lease: a transaction that puts the lock's key if it is not there, and a delete.
+ * The lock benchmark's adapter for etcd, through the Node client etcd3. It locks in three ways:
+ *
+ * - `lock` creates a lease for each acquisition, and does not wait.
+ * - `election`, the recipe of etcd's Go client, queues: each candidate waits for its predecessor.
+ * - A client that reuses one lease acquires with a put-if-absent transaction, and releases with a delete.
  */
 import { Etcd3 } from 'etcd3'
 import type { EtcdTarget } from '../cluster/etcd.ts'
 import type { Held, LockClients, LockTarget } from './target.ts'
 
-/** The ways of locking in this cluster. */
+/** Returns two targets: one with a lease per acquisition, and one that reuses a lease. */
 export function etcdLocks(target: EtcdTarget): readonly LockTarget[] {
   const { name, members, addresses } = target
   const leaderAddress = async (): Promise<string> => {

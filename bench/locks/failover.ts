@@ -1,4 +1,4 @@
-/** A holder that dies: a process of its own is ended by SIGKILL, and one who waits has the lock some time later. */
+/** Measures lock failover: the time from killing the holder's process with SIGKILL until a waiter has the lock. */
 import { spawn } from 'node:child_process'
 import { systemClock } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
@@ -6,7 +6,7 @@ import { openEtcd } from './etcd.ts'
 import { openNitrostate } from './nitrostate.ts'
 import type { LockTarget } from './target.ts'
 
-/** What is done. */
+/** The parameters of a failover run. */
 export interface FailoverPlan {
   readonly ttlMs: number
   readonly random: Random
@@ -14,15 +14,15 @@ export interface FailoverPlan {
   readonly script: string
 }
 
-/** What came of it. */
+/** The result of a failover run. */
 export interface Failover {
-  /** From the death of the holder to the next one's having the lock. */
+  /** The time from the kill until the waiter has the lock. */
   readonly afterMs: number
 }
 
 /**
- * Measures one death. The holder lives for a random part of the time between two renewals first: how long its lease lasts after its
- * death depends on when it last renewed.
+ * Measures one failover. The holder is killed at a random point in its renewal interval, because the remaining lease
+ * time depends on when it last renewed.
  */
 export async function runFailover(target: LockTarget, name: string, plan: FailoverPlan): Promise<Failover> {
   const { ttlMs, random, script } = plan
@@ -53,7 +53,7 @@ export async function runFailover(target: LockTarget, name: string, plan: Failov
   }
 }
 
-/** The holder's process: takes the lock, says so, and stays until its standard input ends. */
+/** The holder's process: acquires the lock, prints `held`, and runs until its standard input ends. */
 export async function hold([system = '', addresses = '', name = '', ttl = '']: readonly string[]): Promise<void> {
   const clients =
     system === 'etcd'

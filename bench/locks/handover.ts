@@ -1,6 +1,6 @@
 /**
- * One lock that many wait for. Whoever has it gives it back at once, and joins the end of the queue again, so the queue keeps
- * its length. A handover is the time from the call that gives the lock back to the next one's having it.
+ * Measures the handover of a contended lock: the time from the release call until the next waiter has the lock. Each
+ * holder releases at once and queues again, so the length of the queue stays constant.
  */
 import { createHistogram } from 'node:perf_hooks'
 import { systemClock } from '../../base/index.ts'
@@ -8,7 +8,7 @@ import { recordLatency } from '../../src/cli/index.ts'
 import type { LockTarget } from './target.ts'
 import { serversCpu } from './uncontended.ts'
 
-/** How many wait, and how long that is watched. */
+/** The parameters of a handover run. */
 export interface HandoverShape {
   readonly waiters: number
   readonly connections: number
@@ -16,7 +16,7 @@ export interface HandoverShape {
   readonly handovers: number
 }
 
-/** What came of it. */
+/** The results of a handover run. */
 export interface Handovers {
   readonly perSecond: number
   readonly p50Ms: number
@@ -26,7 +26,7 @@ export interface Handovers {
   readonly loadUs: number
 }
 
-/** So many handovers before those that count, as a share of them. */
+/** Warm-up handovers, as a fraction of the measured ones. */
 const warmupShare = 0.2
 
 /** Measures one queue. */

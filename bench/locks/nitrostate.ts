@@ -1,4 +1,7 @@
-/** Our locks: a session for each client and time to live, a command to acquire, a command to release. */
+/**
+ * The lock benchmark's adapter for NitroState. Each client has one session per TTL, and needs one command to acquire
+ * and one to release.
+ */
 import { openClients } from '../cluster/nitrostate.ts'
 import type { NitrostateTarget } from '../cluster/nitrostate.ts'
 import type { Held, LockClients, LockTarget } from './target.ts'

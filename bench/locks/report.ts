@@ -1,4 +1,6 @@
-/** Rounds as tables: medians over the rounds with their spread, and ratios of the rounds. */
+/**
+ * Renders the tables of the lock benchmark: the median and range over the rounds, and our ratios to the other systems.
+ */
 import { markdownTable } from '../harness/markdown.ts'
 import { spread } from '../harness/spread.ts'
 
@@ -18,7 +20,7 @@ export function roundsTable(measure: string, rounds: Rounds, columns: Readonly<R
   return markdownTable(head, rows)
 }
 
-/** Ours over each other system's, round by round. */
+/** The ratios of our figures to each other system's, computed within each round. */
 export function ratiosTable(measure: string, rounds: Rounds, columns: Readonly<Record<string, string>>): string {
   const [ours, ...others] = [...rounds]
   if (ours === undefined || others.length === 0) return ''

@@ -1,4 +1,4 @@
-/** What locks of a cluster look like to the load, whoever made the cluster. */
+/** The interface through which the lock benchmark drives a cluster. It is implemented for NitroState and for etcd. */
 import type { Member } from '../cluster/target.ts'
 
 /** A lock that is held. */
@@ -8,19 +8,22 @@ export interface Held {
 
 /** Clients of a cluster, connected to its leader. */
 export interface LockClients {
-  /** Takes a free lock and gives it back, over connection number `at`. */
+  /** Acquires and releases a free lock over connection number `at`. */
   readonly cycle: (at: number, name: string) => Promise<void>
   /** Waits in the queue of a lock for as long as it takes. */
   readonly queue: (at: number, name: string) => Promise<Held>
   readonly close: () => Promise<void>
 }
 
-/** A way of locking. */
+/** A lock implementation on a running cluster. */
 export interface LockTarget {
-  /** As it stands in the tables. */
+  /** The name shown in reports. */
   readonly name: string
   readonly members: readonly Member[]
   readonly open: (connections: number, ttlMs: number) => Promise<LockClients>
-  /** Arguments after which this script holds a lock in a process of its own; undefined if it has no queue of its own. */
+  /**
+   * Returns the arguments for the `--hold` process of the failover run. Undefined if the implementation has no queue of
+   * waiters.
+   */
   readonly holderArgs: ((name: string, ttlMs: number) => Promise<readonly string[]>) | undefined
 }

@@ -1,10 +1,10 @@
-/** Locks nobody else wants: each client takes one of its own and gives it back, again and again. */
+/** Measures uncontended locks: each client repeatedly acquires and releases its own lock. */
 import { systemClock } from '../../base/index.ts'
 import { startLoad } from '../../src/cli/index.ts'
 import { cpuTime } from '../cluster/proc.ts'
 import type { LockTarget } from './target.ts'
 
-/** Who locks, and for how long. */
+/** The parameters of an uncontended run. */
 export interface UncontendedShape {
   readonly clients: number
   readonly connections: number
@@ -13,7 +13,7 @@ export interface UncontendedShape {
   readonly measureMs: number
 }
 
-/** What came of it; a cycle is an acquisition and its release. */
+/** The results of a run. A cycle is an acquisition and its release. */
 export interface Cycles {
   readonly perSecond: number
   readonly p50Ms: number

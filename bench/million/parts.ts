@@ -1,4 +1,4 @@
-/** The parts of the benchmark of a node with many keys, each on a node of its own. */
+/** The two phases of the million-key benchmark, each run in its own process: filling a node, and restarting it. */
 import { createWriteStream } from 'node:fs'
 import { once } from 'node:events'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
@@ -21,14 +21,14 @@ export interface Plan {
 export interface Memory {
   readonly residentBytes: number
   readonly heapBytes: number
-  /** Buffers beside the heap: blocks in the cache, records not flushed yet. */
+  /** Off-heap buffers: cached blocks, and records that are not flushed yet. */
   readonly bufferBytes: number
 }
 
 /** Writes, and what they cost. */
 export interface Writes {
   readonly perSecond: number
-  /** CPU time of the whole process per write, in microseconds; the load is in it. */
+  /** CPU time of the whole process per write, in microseconds, including the load generator. */
   readonly cpuUs: number
   readonly p50Ms: number
   readonly p99Ms: number
@@ -36,10 +36,10 @@ export interface Writes {
   readonly longestTurnMs: number
 }
 
-/** A node that was filled. */
+/** The results of the `load` phase. */
 export interface LoadedPart {
   readonly seconds: number
-  /** The first and the last tenth of the keys, which meet an almost empty and an almost full store. */
+  /** The writes of the first and the last tenth of the keys, into an almost empty and an almost full store. */
   readonly first: Writes
   readonly last: Writes
   readonly overwritten: Writes
@@ -48,7 +48,7 @@ export interface LoadedPart {
   readonly snapshotBytes: number
 }
 
-/** A node that was started with what is in its directory. */
+/** The results of the `start` phase, which opens a node on existing data. */
 export interface StartedPart {
   readonly seconds: number
   readonly keys: number
@@ -87,7 +87,7 @@ async function load(node: Node, dataDir: string, plan: Plan): Promise<LoadedPart
   return { seconds, first, last, overwritten, memory: held, ...(await saveSnapshot(node, `${dataDir}.snapshot`)) }
 }
 
-/** Writes keys number `from` to `from + count`, in an order that is none. */
+/** Writes `count` keys of a scrambled key order, starting at position `from`. */
 async function write(node: Node, plan: Plan, from: number, count: number): Promise<Writes> {
   const value = seededRandom(from + 1).bytes(plan.valueBytes)
   const turns = monitorEventLoopDelay({ resolution: 1 })
@@ -114,7 +114,7 @@ async function write(node: Node, plan: Plan, from: number, count: number): Promi
   }
 }
 
-/** Everything applied is in the state directory. */
+/** Waits until all applied entries are flushed to the state directory. */
 async function flushed(node: Node): Promise<void> {
   for (;;) {
     const { appliedIndex, durableAppliedIndex } = node.status()
@@ -135,7 +135,7 @@ async function saveSnapshot(node: Node, path: string): Promise<{ snapshotSeconds
   return { snapshotSeconds: (systemClock.monotonicMs() - started) / 1000, snapshotBytes }
 }
 
-/** A second collection takes what the first one has only just let go. */
+/** Measures memory after two garbage collections. The second frees objects that the first only released. */
 export async function memory(): Promise<Memory> {
   const collect = (globalThis as { readonly gc?: () => void }).gc
   if (collect === undefined) throw new Error('needs --expose-gc')

@@ -1,8 +1,8 @@
-/** A node with many keys as a table. */
+/** Renders the results of the million-key benchmark as a table. */
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
 import type { LoadedPart, Memory, Plan, StartedPart, Writes } from './parts.ts'
 
-/** Everything measured; memory per key is what there is more than in an empty node. */
+/** Memory per key is computed from the difference to an empty node. */
 export function millionTable(plan: Plan, empty: StartedPart, loaded: LoadedPart, started: StartedPart): string {
   const { keys, keyBytes, valueBytes } = plan
   return markdownTable(

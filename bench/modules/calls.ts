@@ -1,4 +1,7 @@
-/** What a call of a module costs within one process. */
+/**
+ * Measures the in-process cost of calling a WebAssembly program: the overhead of metering, and a deployed counter
+ * against one in TypeScript.
+ */
 import { encodeValue, latin1, systemWasm, utf8 } from '../../base/index.ts'
 import type { Value, Wasm } from '../../base/index.ts'
 import { ProgramError, decodeGetResult, decodeResult, encodeCommand } from '../../execution/index.ts'
@@ -13,7 +16,10 @@ import type { Pair } from './pairs.ts'
 export const callsPerEntry = 100
 const wasm = systemWasm() as Wasm
 
-/** A method with its fuel, its marks and the wiping after it, beside the same method as the compiler has made it. */
+/**
+ * Compares an instrumented method, including fuel metering, write tracking and the memory reset after the call, with
+ * the compiler's original.
+ */
 export function meteredAndPlain(module: Uint8Array<ArrayBuffer>, method: string, rounds: number): Pair[] {
   const plain = new wasm.Instance(new wasm.Module(module), {}).exports[method] as () => void
   const { instance } = moduleMaker(wasm)(module) as ModuleProgram
@@ -25,7 +31,7 @@ export function meteredAndPlain(module: Uint8Array<ArrayBuffer>, method: string,
   return inPairs(rounds, 150, call, plain)
 }
 
-/** It stores what the module stores, under the same key. */
+/** The TypeScript equivalent of the counter module. It writes the same value under the same key. */
 const counter: Program = {
   name: 'counter',
   version: 1,
@@ -46,7 +52,10 @@ function entry(count: number, program: string, method: string, args: Value, logT
   return entryOf(count, (writer) => encodeCommand(writer, { program, method, args: encodeValue(args) }), logTime)
 }
 
-/** Entries of a deployed counter, beside those of the same in code. Throws unless both have counted each call. */
+/**
+ * Compares applying entries to a deployed counter and to the TypeScript one. Throws unless both have counted every
+ * call.
+ */
 export function deployedAndInCode(module: Uint8Array, rounds: number): Pair[] {
   const deployed = new Stage([], { modules: moduleMaker(wasm) })
   const inCode = new Stage([counter], { guard: methodGuard })

@@ -1,4 +1,7 @@
-/** Modules from their sources, with the commands of the manual. Paths are from the project's top folder. */
+/**
+ * Compiles WebAssembly modules for benchmarks, with the compiler commands from the manual. Paths are relative to the
+ * project's top folder.
+ */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -6,10 +9,10 @@ import { languages } from '../../test/guest/compilers.ts'
 
 export const counters = { c: 'guest/counter.c', rust: 'guest/counter.rs', assemblyScript: 'guest/counter.ts' }
 
-/** Rust's is stripped, so that its size is the one that a cluster keeps. */
+/** Extra flags by language. Rust modules are stripped, so that they have the size that a cluster stores. */
 const added = { c: ['-I', 'guest'], rs: ['-C', 'strip=symbols'], ts: [] }
 
-/** Throws what the compiler has said, or that there is none. `flags` come after the usual ones. */
+/** Returns the compiled module. Throws if the compiler is missing or fails. `flags` come after the usual ones. */
 export function compiled(source: string, directory: string, ...flags: string[]): Uint8Array<ArrayBuffer> {
   const language = languages.find(({ ending }) => source.endsWith(`.${ending}`))
   if (language?.compiler === undefined) throw new Error(`${source} needs ${language?.needs ?? 'another ending'}`)

@@ -7,7 +7,7 @@ use nitro::*;
 use std::collections::{BTreeMap, HashMap};
 use std::{fmt::Debug, hash::Hash, str::FromStr};
 
-/// The length of a report on how often each word that is a `T` stands in the text.
+/// The length of a report on how often each word that is a `T` occurs in the text.
 fn report<T: FromStr + Ord + Hash + Clone + Debug>(text: &str) -> i64 {
     let mut counts = HashMap::<T, usize>::new();
     for word in text.split(' ').filter_map(|word| word.parse().ok()) {

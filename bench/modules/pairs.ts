@@ -1,13 +1,16 @@
-/** Two ways to do the same work, in turn. */
+/** Times two implementations of the same work in alternating runs, for the WebAssembly benchmarks. */
 import { performance } from 'node:perf_hooks'
 
-/** The least time in milliseconds that each has taken in a round. */
+/** The fastest run of each implementation in one round, in milliseconds. */
 export interface Pair {
   readonly ours: number
   readonly other: number
 }
 
-/** The least of many short runs is the undisturbed one. A first round, in which the engine compiles, is dropped. */
+/**
+ * Takes the minimum of many short runs, which is the least disturbed one. An extra first round warms up the JIT and is
+ * dropped.
+ */
 export function inPairs(
   rounds: number,
   runs: number,

@@ -1,4 +1,7 @@
-/** How late the ticks of real servers are while something goes on. */
+/**
+ * Measures the event loop lag of server processes during an operation, such as deploying a module, by polling how late
+ * their ticks are.
+ */
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.ts'
@@ -10,11 +13,13 @@ const askEveryMs = 10
 /** The worst of all members, in milliseconds. */
 export interface Delays {
   readonly tickMs: number
-  /** The processor time of its thread between two answers. Others add to it only by delaying the asking. */
+  /** The main thread's CPU time between two polls. Other processes affect it only by delaying a poll. */
   readonly busyMs: number
 }
 
-/** Asks for each tick during the work, and for two more: `worstLateMs` would include the minute before. */
+/**
+ * Polls during `work` and for two more ticks. `worstLateMs` cannot be used, because it includes the preceding minute.
+ */
 export async function delaysDuring(
   { addresses, members }: NitrostateTarget,
   work: () => Promise<unknown>,

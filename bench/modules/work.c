@@ -1,4 +1,5 @@
-// Work without the host, each within the fuel of one call. Volatile ends keep the compiler from dropping it.
+// CPU-bound functions for the metering benchmark. They make no host calls, and each fits in the fuel of one call.
+// Volatile variables keep the compiler from optimizing the work away.
 #include "nitro.h"
 
 #define COUNT 100000

@@ -1,4 +1,4 @@
-/** Profiles as tables: the CPU budget, files, functions. */
+/** Renders CPU profiles as tables: time by stage against its budget, by file, and by function. */
 import type { MemberCost } from '../cluster/measure.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { budgetUs, outside, outsideGoalUs, stages } from './stages.ts'
@@ -12,7 +12,10 @@ export interface ProfiledServer {
 
 const rowsMax = 25
 
-/** What leader and followers (mean) spend per request in each stage; with the budget's goals if they are `puts`. */
+/**
+ * The CPU time per request in each stage, for the leader and the mean of the followers. With `puts`, it also shows the
+ * budget.
+ */
 export function budgetTable(servers: readonly ProfiledServer[], puts: boolean): string {
   const leaders = servers.filter(({ cost }) => cost.leads)
   const followers = servers.filter(({ cost }) => !cost.leads)
@@ -32,14 +35,14 @@ export function budgetTable(servers: readonly ProfiledServer[], puts: boolean): 
   return markdownTable(['stage', ...(puts ? ['goal µs'] : []), 'leader µs', 'follower µs'], rows)
 }
 
-/** Project files with what they called outside the project. */
+/** Time by project file, including its calls into code outside the project. */
 export function fileTable(summary: ProfileSummary, requestUs?: number): string {
   const files = [...summary.byFile].sort((a, b) => b[1] - a[1]).slice(0, rowsMax)
   const rows = files.map(([file, us]) => [file, ...figures(summary, us, requestUs)])
   return markdownTable(heads('file', requestUs), rows)
 }
 
-/** Functions by time of their own. */
+/** Functions by self time. */
 export function functionTable(summary: ProfileSummary, requestUs?: number): string {
   const rows = summary.functions.slice(0, rowsMax).map(({ name, file, line, selfUs }) => {
     const place = file === '' ? '' : ` (${file}:${line})`

@@ -1,21 +1,21 @@
 /**
- * The stages of a put on a server, and which stage a function belongs to.
+ * Attributes the functions in a CPU profile to the stages of a put on a server.
  *
- * A function of this project belongs to the stage of its file. Everything else (base/, Node, libraries, natives) belongs to its
- * caller, so that hashing in apply is apply, and a system call of the socket is the socket.
+ * A function of this project belongs to the stage of its file. Everything else (base/, Node, libraries, native code) is
+ * charged to its caller, so that hashing during apply counts as apply, and a socket's system call counts as the socket.
  */
 import type { ProfileNode } from './inspector.ts'
 
 /** One row of the CPU budget. */
 export interface Stage {
   readonly name: string
-  /** What a put may cost here, in microseconds: the split of the budget of 3 µs per put and server. */
+  /** This stage's share of the budget of 3 µs per put and server, in microseconds. */
   readonly goalUs: number
-  /** Files, from the project's folder on. */
+  /** Matches paths relative to the project's top folder. */
   readonly files: RegExp
 }
 
-/** In the order of a put's way; the first that matches a file is the file's. */
+/** In the order in which a put passes them. A file belongs to the first stage that matches it. */
 export const stages: readonly Stage[] = [
   { name: 'socket: links, WebSocket, streams', goalUs: 0.4, files: /^net\/|\/ws\/(?:lib|wrapper)/ },
   { name: 'decode: batches, envelopes', goalUs: 0.1, files: /^src\/wire\// },
@@ -43,7 +43,7 @@ export const stages: readonly Stage[] = [
   { name: 'server: metrics, logs, health', goalUs: 0, files: /^src\/server\/|\/(?:prom-client|pino)\// },
 ]
 
-/** Time that is nobody's frame. */
+/** The categories of time that belongs to no stage. */
 export const outside = {
   collector: 'garbage collection',
   program: 'native code outside any frame',
@@ -59,20 +59,20 @@ export const outsideGoalUs: Readonly<Record<string, number>> = {
   [outside.threads]: 0.2,
 }
 
-/** The file of a frame: from the project's folder on, or as it stands for Node and libraries. */
+/** Returns a frame's file: relative to the project or to `node_modules`, and unchanged for Node's own files. */
 export function fileOf({ callFrame }: ProfileNode): string {
   const { url } = callFrame
   const project = /\/dist\/((?:base|consensus|crdt|execution|net|src)\/.*)\.js$/.exec(url)?.[1]
   return project ?? /\/node_modules\/(.*)$/.exec(url)?.[1]?.replace(/^/, '/') ?? url
 }
 
-/** The stage that a frame's own file belongs to, if it is any stage's. */
+/** Returns the stage of the frame's own file, if it has one. */
 export function stageOf(node: ProfileNode): string | undefined {
   const file = fileOf(node)
   return stages.find(({ files }) => files.test(file))?.name
 }
 
-/** What a put may cost a server in all, in microseconds. */
+/** The total CPU budget of a put on one server, in microseconds. */
 export const budgetUs = [...stages.map(({ goalUs }) => goalUs), ...Object.values(outsideGoalUs)].reduce(
   (a, b) => a + b,
   0,

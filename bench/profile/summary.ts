@@ -1,9 +1,9 @@
-/** Sums a CPU profile up: by stage and by function. */
+/** Aggregates a CPU profile by stage, file and function. */
 import { present } from '../../base/index.ts'
 import type { CpuProfile, ProfileNode } from './inspector.ts'
 import { fileOf, outside, stageOf } from './stages.ts'
 
-/** Time of one function itself, all its places in the call tree together. */
+/** The self time of a function, summed over the call tree. */
 export interface FunctionTime {
   readonly name: string
   readonly file: string
@@ -17,9 +17,9 @@ export interface ProfileSummary {
   readonly busyUs: number
   readonly idleUs: number
   readonly byStage: ReadonlyMap<string, number>
-  /** By project file, each with what it called outside the project. */
+  /** By project file, including its calls into code outside the project. */
   readonly byFile: ReadonlyMap<string, number>
-  /** Functions with the most time of their own first. */
+  /** Sorted by self time, highest first. */
   readonly functions: readonly FunctionTime[]
 }
 

@@ -1,4 +1,6 @@
-/** How many times as many calls a second as a peer our services make at least, with so many callers. */
+/**
+ * The targets of the RPC benchmark: the minimum ratio of our call rate to each other library's, by number of callers.
+ */
 import { atLeast } from '../harness/budget.ts'
 import type { Budget } from '../harness/budget.ts'
 import type { PeerName } from './names.ts'

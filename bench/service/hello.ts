@@ -1,4 +1,4 @@
-/** The service of `hello.proto`. */
+/** Loads and types the Greeter service of `hello.proto`, for gRPC and Connect in the RPC benchmark. */
 import type { Message } from '@bufbuild/protobuf'
 import type { GenMessage, GenService } from '@bufbuild/protobuf/codegenv2'
 import { protoService } from '../harness/proto.ts'

@@ -1,9 +1,9 @@
-/** What the benchmark and its processes tell each other. */
+/** The IPC messages between the RPC benchmark and its server and caller processes. */
 
 export type Order =
-  /** Call without a pause, as so many callers who wait for their answers. */
+  /** Run this many closed-loop callers for `ms`. */
   | { readonly kind: 'load'; readonly callers: number; readonly ms: number }
-  /** Tell what processor time was used so far. */
+  /** Report the CPU time used so far. */
   | { readonly kind: 'usage' }
 
 export type Told =

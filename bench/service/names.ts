@@ -1,9 +1,9 @@
-/** The peers by name, in the order of the table. */
+/** The libraries that the RPC benchmark compares, in the order of its table. */
 export const peerNames = ['nitrostate', 'moleculer', 'grpc-js', 'connect', 'http'] as const
 
 export type PeerName = (typeof peerNames)[number]
 
-/** How each of them is set up: as fast as its own options make it. */
+/** Describes each library's setup, which uses its fastest options. */
 export const setups: Readonly<Record<PeerName, string>> = {
   nitrostate: 'own frames, MessagePack, one link; the instance is found by name in a fixed list',
   moleculer: 'TCP transporter with static peers, JSON; no logs, metrics, tracing, or internal services',

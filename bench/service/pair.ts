@@ -1,4 +1,7 @@
-/** The two processes of one peer, and what a load costs them. */
+/**
+ * Starts the server and caller processes of one library in the RPC benchmark, and measures their call rate and CPU
+ * time.
+ */
 import { fileURLToPath } from 'node:url'
 import { Helper } from '../harness/helper.ts'
 import type { Order, Told } from './messages.ts'
@@ -8,7 +11,7 @@ const program = fileURLToPath(new URL('process.js', import.meta.url))
 
 type End = Helper<Order, Told>
 
-/** What came of one load. */
+/** The results of one load. */
 export interface Outcome {
   readonly perSecond: number
   /** Processor time of a call, in microseconds. */

@@ -1,9 +1,12 @@
-/** One end of a peer as a process: `process.js PEER` answers calls, `process.js PEER PORT` makes them. Started by `pair.ts`. */
+/**
+ * A child process of the RPC benchmark, started by `pair.ts`. `process.js PEER` serves calls, and `process.js PEER
+ * PORT` makes them.
+ */
 import { systemClock } from '../../base/index.ts'
 import type { Order, Told } from './messages.ts'
 import type { Hello, Peer } from './peer.ts'
 
-/** Letters that travel both ways. */
+/** The payload of both request and response. */
 const name = 'abcdefghij'.repeat(10)
 
 const [peerName, port] = process.argv.slice(2)
@@ -36,7 +39,7 @@ process.on('message', (order: Order) => {
     void load(hello, order.callers, order.ms)
   }
 })
-// The benchmark is gone, however it ended.
+// Exit with the parent, however it ended.
 process.once('disconnect', () => process.exit(0))
 
 if (port === undefined) {

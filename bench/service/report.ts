@@ -1,4 +1,6 @@
-/** Tables of the benchmark: what calls cost, and whether ours are as fast as they want to be. */
+/**
+ * Renders the tables of the RPC benchmark: the call rate and CPU time of each library, and whether we meet our targets.
+ */
 import { record } from '../harness/budget.ts'
 import { formatCount, markdownTable, significant } from '../harness/markdown.ts'
 import { median } from '../harness/spread.ts'
@@ -27,7 +29,7 @@ export function peerTable(callers: number, rounds: Rounds): string {
   return markdownTable([...head, 'ours: calls/s', 'ours: CPU'], rows)
 }
 
-/** One row a goal that could be judged. */
+/** One row for each target whose libraries were both measured. */
 export function goalTable(byCallers: ReadonlyMap<number, Rounds>): string {
   const rows = goals.flatMap(({ callers, against, budget }) => {
     const rounds: Rounds = byCallers.get(callers) ?? new Map()

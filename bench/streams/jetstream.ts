@@ -1,11 +1,14 @@
-/** JetStream: three `nats-server -js` with a folder each, streams in files with three replicas, and the client of npm's `nats`. */
+/**
+ * The stream benchmark's adapter for NATS JetStream: three `nats-server -js` processes, file-backed streams with three
+ * replicas, and the npm client `nats`.
+ */
 import { spawnSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { ServerProcess, eventually, freePorts } from '../cluster/process.ts'
 import type { Servers, System } from './system.ts'
 
-/** What is used of a connection of `nats`. */
+/** The part of a `nats` connection that is used here. */
 interface Connection {
   jetstreamManager(options: object): Promise<{
     readonly streams: {
@@ -30,14 +33,14 @@ interface Message {
 
 const require = createRequire(import.meta.url)
 
-/** The client is loaded only where there is a server for it. */
+/** Loads the client lazily, so that it is needed only if the server is installed. */
 function connect(options: { readonly servers: readonly string[] }): Promise<Connection> {
   return (require('nats') as { readonly connect: typeof connect }).connect(options)
 }
 
 const names = ['n1', 'n2', 'n3']
 const patienceMs = 60_000
-/** Debian puts it where only root looks. */
+/** Debian installs it in /usr/sbin, which only root has in PATH. */
 const programs = ['nats-server', '/usr/sbin/nats-server']
 /** Events that a consumer asks for at once. */
 const pullEvents = 5_000

@@ -1,4 +1,4 @@
-/** A process of the load: it appends or consumes as it is told, by either system. */
+/** A load process of the stream benchmark. It appends or consumes events on request, on NitroState or JetStream. */
 import { randomBytes } from 'node:crypto'
 import { median } from '../harness/spread.ts'
 import { connectJetStream } from './jetstream.ts'

@@ -1,4 +1,4 @@
-/** Our streams, as apps use them. */
+/** The stream benchmark's adapter for our streams, used through an app. */
 import { createApp } from '../../src/platform/service/index.ts'
 import { openClients, startNitrostate } from '../cluster/nitrostate.ts'
 import { eventually } from '../cluster/process.ts'

@@ -1,10 +1,16 @@
-/** What both systems of streams do for the benchmark, in a process that loads them. */
+/**
+ * The interfaces that NitroState and JetStream implement in the stream benchmark, and the IPC messages of its load
+ * processes.
+ */
 
 export type SystemName = 'NitroState' | 'JetStream'
 
 /** One connection. */
 export interface System {
-  /** Gives a function that appends an event, and resolves when the servers have acknowledged it. Each lane has a key of its own. */
+  /**
+   * Returns a function that appends an event and resolves when the servers have acknowledged it. Each lane (closed-loop
+   * sender) uses its own key.
+   */
   appender(stream: string): (lane: number, value: Uint8Array) => Promise<unknown>
   /** Handles the first events of a stream in a new group, and resolves when the servers have acknowledged that all are handled. */
   consume(stream: string, events: number): Promise<void>
@@ -15,7 +21,7 @@ export interface System {
 export interface Servers {
   readonly name: SystemName
   readonly pids: readonly number[]
-  /** Makes a stream, and gives the addresses that its users connect to. */
+  /** Creates a stream, and returns the addresses that its clients connect to. */
   make(stream: string): Promise<readonly string[]>
   remove(stream: string): Promise<void>
   stop(): Promise<void>
@@ -27,7 +33,7 @@ interface Target {
   readonly stream: string
 }
 
-/** What a process of the load is asked for. An append ends after `events`, or after `measureMs`. */
+/** A request to a load process. Appending ends after `events`, or after `measureMs`. */
 export type Order =
   | (Target & { readonly kind: 'connect' })
   | {

@@ -1,4 +1,4 @@
-/** The machine alone: entries in, results out, and the lazy flush. */
+/** Micro-benchmarks of the state machine alone: applying entries, queries, and preparing a flush. */
 import { decodeValue, encodeValue } from '../../base/index.ts'
 import type { ByteWriter, Value } from '../../base/index.ts'
 import { encodeCommand, writePut } from '../../execution/index.ts'
@@ -58,7 +58,7 @@ async function programs(measure: Measure, stage: Stage): Promise<void> {
   await entryCase(measure, stage, 'apply.increment/program=user', (writer) => encodeCommand(writer, command))
 }
 
-/** Building the entry is not measured: another node did it. */
+/** Building the entry is not timed, because that is the proposer's work. */
 function entryCase(measure: Measure, stage: Stage, name: string, command: (writer: ByteWriter) => void): Promise<void> {
   let entry: Uint8Array | undefined
   return measure({

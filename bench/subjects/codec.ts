@@ -1,4 +1,7 @@
-/** The codecs on the way of a command: encoding, finding its parts, entries, peer messages, batches, canonical values. */
+/**
+ * Micro-benchmarks of the codecs that a command passes through: commands, batches, log entries, Raft messages and
+ * canonical values.
+ */
 import { ByteReader, ByteWriter, decodeValue, encodeValue, hash128Into } from '../../base/index.ts'
 import { decodeMessage, encodeMessage, newMessage } from '../../consensus/index.ts'
 import { CommandHeader, EntryBuilder, decodeCommandHeader, readEntryHeader, writePut } from '../../execution/index.ts'

@@ -1,4 +1,7 @@
-/** Documents: what a merge costs the machine, and what a fold costs it and the thread that makes it. */
+/**
+ * Micro-benchmarks of documents: applying merges in the state machine, and computing, verifying and applying a fold
+ * (compaction).
+ */
 import { utf8 } from '../../base/index.ts'
 import type { ByteWriter } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
@@ -8,12 +11,12 @@ import type { Measure, Subject } from '../harness/measure.ts'
 import { Stage, entryOf } from './stage.ts'
 
 const commandsPerEntry = 256
-/** As many as clients in the benchmarks of clusters. */
+/** One document for each client of the cluster benchmarks. */
 const documents = 1_000
 const foldEdits = 1_000
 const wallMs = (): number => 1_700_000_000_000
 
-/** Merges beside puts (`apply.put`), and folds of a document that was typed letter by letter. */
+/** Merges, comparable with `apply.put`, and folds of a document that was typed letter by letter. */
 export const documentsSubject: Subject = {
   name: 'documents',
   async run(measure) {
@@ -42,13 +45,13 @@ async function merges(measure: Measure): Promise<void> {
   })
 }
 
-/** Merges a letter more. */
+/** Encodes a merge command that appends one letter. */
 function mergeCommand(writer: ByteWriter, key: Uint8Array, doc: Doc): void {
   const args = encodeMergeArgs({ key, created: 0, fresh: 1, only: 0, lease: 0, update: typed(doc) })
   encodeCommand(writer, { program: 'nitro documents', method: 'merge', args })
 }
 
-/** A letter more at the end. */
+/** Appends one letter and returns the update. */
 function typed(doc: Doc): Uint8Array {
   const text = doc.text('body')
   text.insert(text.length, 'a')
@@ -74,7 +77,7 @@ async function folds(measure: Measure): Promise<void> {
   await appliedFolds(measure, folded)
 }
 
-/** The machine checks a new base and puts it in the place of the old one. It opens neither. */
+/** Measures how the state machine checks a new base and replaces the old one. It decodes neither. */
 async function appliedFolds(measure: Measure, document: Uint8Array): Promise<void> {
   const stage = new Stage()
   const key = utf8('document')

@@ -1,4 +1,4 @@
-/** Appends to the durable log: one write of one entry, synced, on the real disk and in memory. */
+/** Micro-benchmarks of the write-ahead log: synced appends on the real disk and in memory. */
 import { systemClock, systemScheduler } from '../../base/index.ts'
 import type { Files } from '../../base/index.ts'
 import type { Entry } from '../../consensus/index.ts'

@@ -1,4 +1,7 @@
-/** The core alone: three members in one process over memory storage, messages delivered at once. */
+/**
+ * Micro-benchmarks of the Raft core alone: three members in one process, with memory storage and instant message
+ * delivery.
+ */
 import { assert } from '../../base/index.ts'
 import { MemoryStorage, RawNode, emptyConfState } from '../../consensus/index.ts'
 import type { Message } from '../../consensus/index.ts'

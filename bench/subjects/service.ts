@@ -1,4 +1,7 @@
-/** Calls of an app to its own service, which go the whole way but the network. */
+/**
+ * Micro-benchmarks of the service layer without a network: calls from an app to its own service, stream events and
+ * configuration merges.
+ */
 import { z } from 'zod'
 import { createApp, defaults } from '../../src/platform/service/index.ts'
 import type { App, ConfigSource } from '../../src/platform/service/index.ts'

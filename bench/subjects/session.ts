@@ -1,4 +1,7 @@
-/** The client's command session over a channel that answers everything at the end of the turn: what a put costs a client. */
+/**
+ * Micro-benchmark of a put's cost in the client: a command session over a fake channel that answers at the end of each
+ * event loop turn.
+ */
 import { ByteWriter, systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
 import { encodePutArgs, okResult } from '../../execution/index.ts'
 import { CommandSession } from '../../src/wire/index.ts'

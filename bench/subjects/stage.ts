@@ -1,4 +1,4 @@
-/** A machine without a log and a disk. */
+/** An in-memory state machine without log or disk, to which benchmarks apply entries directly. */
 import { ByteWriter, latin1 } from '../../base/index.ts'
 import { EntryBuilder, Machine, answerLength, blockKey } from '../../execution/index.ts'
 import type { Flush, MachineOptions, Program } from '../../execution/index.ts'

@@ -1,4 +1,4 @@
-/** The embedded node: one member, in memory and durable, through the public store. */
+/** Micro-benchmarks of the public store API on an embedded single node, in memory and on disk. */
 import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { numberedKey } from '../../src/cli/index.ts'

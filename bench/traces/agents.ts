@@ -1,13 +1,15 @@
 /**
- * From agents to replicas. An agent's transactions, in the order of its sequence numbers, are cut wherever one does not have
- * the one before it in its past; each piece is a replica. Pieces are numbered by (agent, sequence number).
+ * Maps the agents of an editing trace to CRDT replicas. A version vector needs each replica's transactions to be
+ * totally ordered, but an agent may be concurrent with itself. An agent's transactions, in sequence order, are
+ * therefore split wherever one does not descend from the previous one. Each piece becomes a replica, numbered in the
+ * order of (agent, sequence number).
  *
- * A transaction of a replica may then name its predecessor among its past without a version vector having a hole.
+ * For example, if a2 and a3 both have a1 as their only parent, then a1 and a2 become replica 0, and a3 replica 1.
  */
 
 interface Made<Agent> {
   readonly agent: Agent
-  /** Grows with the agent's own order. */
+  /** Orders the transactions of one agent. */
   readonly sequence: number
   readonly parents: readonly number[]
 }
@@ -18,7 +20,7 @@ export interface Split {
   readonly replicaOf: readonly number[]
 }
 
-/** Cuts agents into totally ordered replicas; `compare` is the order of agents in which ties fall. */
+/** Splits agents into totally ordered replicas. `compare` is the order of agents that breaks ties. */
 export function splitAgents<Agent>(txns: readonly Made<Agent>[], compare: (a: Agent, b: Agent) => number): Split {
   const order = txns.map((_txn, at) => at)
   order.sort((a, b) => {

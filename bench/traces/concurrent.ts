@@ -1,13 +1,12 @@
 /**
- * The concurrent form: `{kind: 'concurrent', endContent, txns: [{parents, agent, patches}]}`. Parents are indexes of earlier
- * transactions, agents are numbers.
+ * Reads editing traces in the concurrent format: `{kind: 'concurrent', endContent, txns: [{parents, agent, patches}]}`.
+ * Parents are indexes of earlier transactions, and agents are numbers.
  */
 import { countAt, countsAt, objectsOf, readPatches, stringAt } from './json.ts'
 import { splitAgents } from './agents.ts'
 import type { Trace } from './trace.ts'
 import { TraceFormatError } from './trace.ts'
 
-/** Reads the concurrent form. */
 export function readConcurrent(name: string, file: Readonly<Record<string, unknown>>): Trace {
   const read = objectsOf(file['txns'], 'txns').map((txn, at) => {
     const parents = countsAt(txn, 'parents')

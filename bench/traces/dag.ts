@@ -1,8 +1,8 @@
 /**
- * The DAG form of conformance sets: a list of histories `{txns: [{span: [from, to], parents, agent, seqStart, ops}],
- * endContent}`. A local version numbers each inserted or deleted code point; `span` is the transaction's, `parents` are single
- * local versions that need not end a transaction, and an agent may be concurrent with itself. An op of `ops` inserts or
- * deletes, never both.
+ * Reads editing traces in the DAG format of conformance sets: a list of histories `{txns: [{span: [from, to], parents,
+ * agent, seqStart, ops}], endContent}`. Each inserted or deleted code point has a number, its local version, and `span`
+ * is a transaction's range of them. `parents` are local versions, which may be in the middle of a transaction. An agent
+ * may be concurrent with itself. Each op inserts or deletes, never both.
  */
 import { splitAgents } from './agents.ts'
 import { countAt, countsAt, objectsOf, readPatches, stringAt } from './json.ts'
@@ -57,12 +57,12 @@ function readSpan(txn: Readonly<Record<string, unknown>>): Span {
   return { agent: String(agent), sequence: countAt(txn, 'seqStart'), from, to, parents: countsAt(txn, 'parents'), ops }
 }
 
-/** Local versions that an op takes. */
+/** The number of local versions that an op covers. */
 function lengthOf([, deleted, inserted]: Patch): number {
   return deleted + codePoints(inserted)
 }
 
-/** Spans in pieces, so that every version that is somebody's parent ends a piece. */
+/** Splits spans so that every version that is used as a parent ends a span. */
 function cutAtParents(spans: readonly Span[]): Span[] {
   const parents = [...new Set(spans.flatMap((span) => span.parents))].sort((a, b) => a - b)
   let next = 0

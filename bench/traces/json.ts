@@ -1,4 +1,4 @@
-/** Reading what `JSON.parse` gave without trusting it. */
+/** Validates the fields of a parsed editing trace. Each function throws `TraceFormatError` for a wrong type. */
 import type { Patch } from './trace.ts'
 import { TraceFormatError } from './trace.ts'
 
@@ -9,7 +9,7 @@ export function stringAt(of: Readonly<Record<string, unknown>>, field: string): 
   return value
 }
 
-/** A field that counts something. */
+/** A field with a non-negative integer. */
 export function countAt(of: Readonly<Record<string, unknown>>, field: string): number {
   return readCount(of[field], field)
 }

@@ -1,4 +1,7 @@
-/** Trace files: JSON, gzipped, Brotli-compressed or plain, in any of the three forms. */
+/**
+ * Reads files of editing traces. It detects the compression (none, gzip or Brotli) and the JSON format (sequential,
+ * concurrent or DAG).
+ */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
@@ -41,7 +44,7 @@ function parseOne(name: string, file: Readonly<Record<string, unknown>>): Trace 
   throw new TraceFormatError(`${name} has none of the three forms`)
 }
 
-/** Gzip says so in its first bytes; Brotli says nothing, so its file ending must. */
+/** Gzip is recognized by its magic bytes. Brotli has none, so the file extension decides. */
 function unpack(path: string, bytes: Buffer): string {
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) return gunzipSync(bytes).toString('utf8')
   return (path.endsWith('.br') ? brotliDecompressSync(bytes) : bytes).toString('utf8')

@@ -1,4 +1,7 @@
-/** The sequential form: `{startContent, endContent, txns: [{patches}]}`, edits of one person in the order they were made. */
+/**
+ * Reads editing traces in the sequential format, `{startContent, endContent, txns: [{patches}]}`: one person's edits in
+ * order.
+ */
 import type { Trace } from './trace.ts'
 import { TraceFormatError } from './trace.ts'
 import { readPatches, stringAt } from './json.ts'

@@ -1,13 +1,13 @@
 /**
- * An editing history in one form, whatever form the file had: a list of transactions, each made by one replica on the merge
- * of its parents.
+ * The common representation of editing traces, whatever their file format: a list of transactions, each made by one
+ * replica on the merge of its parents.
  *
- * A replica is totally ordered here: each of its transactions has the one before it in its past. Where a file lets an agent be
- * concurrent with itself, the agent becomes several replicas whose numbers keep the file's order of (agent, sequence number),
- * so that ties between concurrent insertions fall as they would have fallen there.
+ * A replica is totally ordered: each of its transactions descends from the previous one. An agent that is concurrent
+ * with itself becomes several replicas. Their numbers keep the file's order of (agent, sequence number), so that ties
+ * between concurrent insertions break the same way as in the original.
  */
 
-/** At `position`, `deleted` UTF-16 units go and then `inserted` comes. */
+/** Deletes `deleted` UTF-16 units at `position`, then inserts `inserted` there. */
 export type Patch = readonly [position: number, deleted: number, inserted: string]
 
 /** Edits that one replica made in a row. */
@@ -19,7 +19,7 @@ export interface TraceTxn {
   readonly patches: readonly Patch[]
 }
 
-/** A history and what all of it must give. */
+/** An editing history and its expected final text. */
 export interface Trace {
   readonly name: string
   readonly replicas: number
@@ -27,12 +27,12 @@ export interface Trace {
   readonly endContent: string
 }
 
-/** A file that is no trace. */
+/** The file is not a valid trace. */
 export class TraceFormatError extends Error {
   override readonly name = 'TraceFormatError'
 }
 
-/** Units inserted or deleted: what one unit of time buys in the literature's tables. */
+/** Counts the inserted and deleted units, which is how published benchmarks measure the size of a trace. */
 export function unitsOf(trace: Trace): number {
   let units = 0
   for (const { patches } of trace.txns) {
@@ -41,7 +41,7 @@ export function unitsOf(trace: Trace): number {
   return units
 }
 
-/** Patches, each an edit a person or a program made. */
+/** Counts the patches. Each is one edit by a person or a program. */
 export function patchesOf(trace: Trace): number {
   return trace.txns.reduce((sum, { patches }) => sum + patches.length, 0)
 }

@@ -1,6 +1,6 @@
 /**
- * Positions in trace files count code points, in this project UTF-16 units. The two differ only in texts with characters
- * beyond the basic plane, and then the text of the version the patch was made on is needed to tell one from the other.
+ * Converts positions in editing traces from code points to the UTF-16 units that our texts use. The two differ only for
+ * characters outside the Basic Multilingual Plane. The conversion then needs the text on which the patch was made.
  */
 import type { Patch, Trace, TraceTxn } from './trace.ts'
 import { TraceFormatError } from './trace.ts'
@@ -15,12 +15,12 @@ export function codePoints(text: string): number {
   return count
 }
 
-/** Whether positions of this trace mean the same in both countings. */
+/** Whether code points and UTF-16 units give the same positions throughout the trace. */
 export function isPlain(trace: Pick<Trace, 'txns'>): boolean {
   return trace.txns.every(({ patches }) => patches.every(([, , inserted]) => !surrogate.test(inserted)))
 }
 
-/** A patch in UTF-16 units, for the text it was made on. Throws `TraceFormatError` where it lies outside. */
+/** Converts a patch to UTF-16 units, given the text it was made on. Throws `TraceFormatError` if it is out of range. */
 export function toUnits([position, deleted, inserted]: Patch, text: string): Patch {
   const from = unitAt(text, 0, position)
   const to = unitAt(text, from, deleted)

@@ -1,4 +1,7 @@
-/** Is loaded into a gateway, and tells its memory after a full collection at each SIGUSR2. */
+/**
+ * Preloaded into the gateway by the Yjs benchmark. On each SIGUSR2 it runs a full garbage collection and prints the
+ * process's memory.
+ */
 let told = 0
 process.on('SIGUSR2', () => {
   for (let i = 0; i < 2; i++) globalThis.gc?.()

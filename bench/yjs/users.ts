@@ -1,16 +1,19 @@
-/** Users for editors. They log in as devices, because a thousand passwords would take minutes to hash. */
+/**
+ * Creates the users of the Yjs benchmark. They log in with device keys, because hashing a thousand passwords would take
+ * minutes.
+ */
 import { join } from 'node:path'
 import { connect } from '../../src/client/index.ts'
 import { deviceKeysIn } from '../../src/identity/index.ts'
 import type { NitrostateTarget } from '../cluster/nitrostate.ts'
 
 export interface Users {
-  /** For gateways. */
+  /** The gateway's invite. */
   readonly invite: string
   readonly tokens: readonly string[]
 }
 
-/** All of them, and `public`, may edit the documents under `notes/`. */
+/** Creates `count` users. They and the user `public` may edit the documents under `notes/`. */
 export async function makeUsers(cluster: NitrostateTarget, directory: string, count: number): Promise<Users> {
   const { addresses: endpoints, login } = cluster
   const root = await connect({ endpoints, ...login })

@@ -1,7 +1,7 @@
 /**
- * How large an Automerge document is before it deflates its columns. It offers no such form itself, so the container is walked:
- * magic, checksum, type and length of the chunk; actors and heads; two tables of columns, each a specification with a deflate
- * bit and a length; then the columns (Automerge binary format, "document chunk").
+ * Computes the uncompressed size of a saved Automerge document, for the CRDT benchmark. Automerge has no API for it, so
+ * this parses the container: magic, checksum, type and length of the chunk; actors and heads; two tables of columns,
+ * each a specification with a deflate bit and a length; then the columns (Automerge binary format, "document chunk").
  */
 import { inflateRawSync } from 'node:zlib'
 

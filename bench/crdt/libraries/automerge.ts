@@ -1,6 +1,7 @@
 /**
- * Automerge 3. Documents are immutable values; a replica holds the newest. Its changes cost milliseconds where the others need
- * microseconds, so that long workloads of small transactions are cut short and reckoned up.
+ * The CRDT benchmark's adapter for Automerge 3. Its documents are immutable, and a replica holds the newest one. A
+ * change takes milliseconds where the other libraries need microseconds, so long workloads of small transactions are
+ * shortened and their time is extrapolated.
  */
 import * as automerge from '@automerge/automerge'
 import type { Doc } from '@automerge/automerge'
@@ -111,7 +112,6 @@ const format: Format = {
   load: (bytes) => new AutomergeReplica(automerge.load<Root>(bytes)),
 }
 
-/** The library. */
 export const automergeLibrary: Library = {
   name: 'automerge',
   create: (number) =>

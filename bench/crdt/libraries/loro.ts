@@ -1,4 +1,7 @@
-/** Loro (WebAssembly). The snapshot is its format for storage, `update` the history alone. */
+/**
+ * The CRDT benchmark's adapter for Loro (WebAssembly). `snapshot` is its storage format, and `update` has only the
+ * history.
+ */
 import { LoroDoc } from 'loro-crdt'
 import type { LoroCounter, LoroList, LoroMap, LoroText } from 'loro-crdt'
 import type { Format, Library, Replica, Scalar } from '../library.ts'
@@ -103,7 +106,6 @@ function formatOf(name: string, mode: 'snapshot' | 'update'): Format {
   }
 }
 
-/** The library. */
 export const loro: Library = {
   name: 'loro',
   create: (number) => new LoroReplica(number),

@@ -1,4 +1,7 @@
-/** This project. An update is what `commit` gives; a stored document is `encode` without a compressor. */
+/**
+ * The CRDT benchmark's adapter for our own CRDTs. An update is the result of `commit`, and a stored document is
+ * `encode` without a compressor.
+ */
 import { Doc } from '../../../crdt/index.ts'
 import type { DocOptions } from '../../../crdt/index.ts'
 import type { Value } from '../../../base/index.ts'
@@ -81,7 +84,7 @@ class NitroReplica implements Replica {
   }
 
   free(): void {
-    // The garbage collector sees all of it.
+    // Nothing to free: all memory is garbage-collected.
   }
 }
 
@@ -91,7 +94,7 @@ const format: Format = {
   load: (bytes) => new NitroReplica(Doc.decode(bytes, reader)),
 }
 
-/** The library, with its documents opened as is said. */
+/** Returns an adapter that opens its documents with the given options. */
 export function nitrostateWith(options: (replica: number) => DocOptions): Library {
   return {
     name: 'nitrostate',
@@ -101,5 +104,4 @@ export function nitrostateWith(options: (replica: number) => DocOptions): Librar
   }
 }
 
-/** The library. */
 export const nitrostate: Library = nitrostateWith((replica) => ({ replica }))

@@ -1,4 +1,7 @@
-/** Yjs. Format V2 is smaller, V1 is faster; both are measured. Updates are V1, as its providers send them. */
+/**
+ * The CRDT benchmark's adapter for Yjs. Format V2 is smaller and V1 is faster, so both are measured. Updates use V1, as
+ * its providers do.
+ */
 import { Doc, applyUpdate, applyUpdateV2, encodeStateAsUpdate, encodeStateAsUpdateV2, encodeStateVector } from 'yjs'
 import type { Array as YArray, Map as YMap, Text as YText } from 'yjs'
 import type { Format, Library, Replica, Scalar } from '../library.ts'
@@ -109,7 +112,6 @@ const v2: Format = {
   },
 }
 
-/** The library. */
 export const yjs: Library = {
   name: 'yjs',
   create: (number) => new YjsReplica(number),

@@ -1,4 +1,4 @@
-/** Every workload, in the order of the table. */
+/** All workloads of the CRDT benchmark, in the order of the report. */
 import type { Workload } from '../workload.ts'
 import { b1 } from './b1.ts'
 import { b2 } from './b2.ts'
@@ -9,7 +9,7 @@ import { mapWorkloads } from './map.ts'
 import { mergeOfBranches } from './merge.ts'
 import { paperInOneGo, paperMemory, paperPerEdit, paperStored } from './paper.ts'
 
-/** `paper-memory` reads what `paper-stored` has left. */
+/** `paper-memory` reads the file that `paper-stored` writes. */
 export const workloads: readonly Workload[] = [
   paperInOneGo,
   paperPerEdit,

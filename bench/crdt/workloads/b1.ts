@@ -1,4 +1,7 @@
-/** B1 of crdt-benchmarks, written anew: one replica edits, another gets every update at once. N = 6,000. */
+/**
+ * A reimplementation of workload B1 of crdt-benchmarks: one replica edits, and another receives each update
+ * immediately. N = 6,000.
+ */
 import type { Random } from '../../../base/index.ts'
 import { seededRandom } from '../../harness/random.ts'
 import type { Replica } from '../library.ts'
@@ -7,7 +10,7 @@ import type { Figure, Workload } from '../workload.ts'
 
 const full = 6000
 
-/** Makes its transactions, n or two, through `step`. */
+/** One case of B1. It calls `step` for each of its transactions. */
 type Case = (step: (edit: (replica: Replica) => void) => void, random: Random, n: number) => void
 
 const letter = (random: Random): string => String.fromCharCode(97 + (random.u32() % 26))
@@ -15,7 +18,7 @@ const word = (random: Random): string => Array.from({ length: 3 + (random.u32() 
 const letters = (random: Random, count: number): string => Array.from({ length: count }, () => letter(random)).join('')
 const numbers = (random: Random, count: number): number[] => Array.from({ length: count }, () => random.u32() >>> 1)
 
-/** Random places in a text that grows by what is inserted. */
+/** Inserts `n` strings at random positions of the growing text. */
 function insertAtRandom(step: Parameters<Case>[0], random: Random, n: number, next: () => string): void {
   let length = 0
   for (let at = 0; at < n; at++) {
@@ -76,7 +79,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
 }
 
-/** All of B1 in one process. Where a library is limited, N is smaller and the time reckoned up. */
+/** All of B1 in one process. For a library with `transactionsMax`, N is smaller and the time is extrapolated. */
 export const b1: Workload = {
   name: 'B1',
   runs: 1,

@@ -1,4 +1,7 @@
-/** B2 of crdt-benchmarks, written anew: two replicas edit the same text without knowing of each other, then meet. N = 6,000. */
+/**
+ * A reimplementation of workload B2 of crdt-benchmarks: two replicas edit the same text concurrently, then merge. N =
+ * 6,000.
+ */
 import type { Random } from '../../../base/index.ts'
 import { seededRandom } from '../../harness/random.ts'
 import type { Replica } from '../library.ts'

@@ -1,4 +1,7 @@
-/** B3 of crdt-benchmarks, written anew: 20·√N replicas make one change each at the same time, and one gets them all. */
+/**
+ * A reimplementation of workload B3 of crdt-benchmarks: 20·√N replicas make one concurrent change each, and another
+ * replica applies them all.
+ */
 import { check, timedMs } from '../workload.ts'
 import type { Replica } from '../library.ts'
 import type { Figure, Workload } from '../workload.ts'

@@ -1,9 +1,9 @@
-/** Two people write in one text at the same time, 26,078 transactions (friendsforever). */
+/** CRDT workload from the friendsforever trace: two people edit one text concurrently, in 26,078 transactions. */
 import { updatesOf } from '../replay.ts'
 import { check, timedRuns } from '../workload.ts'
 import type { Workload } from '../workload.ts'
 
-/** A third one gets all their updates, stores the result and loads it. */
+/** A third replica applies all their updates, then saves and loads the result. */
 export const concurrentTrace: Workload = {
   name: 'concurrent',
   runs: 1,

@@ -1,4 +1,4 @@
-/** The same work twice as large, again and again: what grows faster than the work shows here. */
+/** CRDT workload that repeats the same operations at doubling sizes, to reveal superlinear costs. */
 import { seededRandom } from '../../harness/random.ts'
 import type { Library, Replica } from '../library.ts'
 import { check, timedMs } from '../workload.ts'
@@ -61,7 +61,7 @@ const kinds: Readonly<Record<string, (library: Library, size: number, seed: numb
   },
 }
 
-/** Single characters anywhere, a fifth of the edits a deletion. */
+/** Inserts single characters at random positions. A fifth of the edits are deletions. */
 function scatter(replica: Replica, edits: number, start: number, seed: number): void {
   const random = seededRandom(seed)
   let length = start
@@ -76,7 +76,7 @@ function scatter(replica: Replica, edits: number, start: number, seed: number): 
   }
 }
 
-/** Only for libraries without a limit: the others would take hours. */
+/** Skipped for libraries with `transactionsMax`, which would take hours. */
 export const doubling: Workload = {
   name: 'doubling',
   runs: 1,

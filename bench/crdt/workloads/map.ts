@@ -1,4 +1,7 @@
-/** 100,000 sets in a map and 100,000 increments, in one transaction and each in its own. */
+/**
+ * CRDT workloads for maps and counters: 100,000 sets or increments, first in one transaction and then in one
+ * transaction each.
+ */
 import type { Library, Replica } from '../library.ts'
 import { check, manyTransactions, timedMs, withReplica } from '../workload.ts'
 import type { Figure, Workload } from '../workload.ts'
@@ -62,7 +65,6 @@ function each(library: Library, { name, edit, verify }: Kind): Figure[] {
   })
 }
 
-/** One workload a kind. */
 export const mapWorkloads: readonly Workload[] = kinds.map((kind) => ({
   name: kind.name.split(',')[0]?.replaceAll(/[/ ]/g, '-') ?? kind.name,
   runs: 3,

@@ -1,4 +1,7 @@
-/** Two people edit a text of 10,000 edits apart from each other, 10,000 edits each, and meet again. */
+/**
+ * CRDT workload that merges two branches. Starting from a text of 10,000 edits, two replicas make 10,000 edits each and
+ * then synchronize.
+ */
 import { seededRandom } from '../../harness/random.ts'
 import type { Replica } from '../library.ts'
 import { check, timedMs } from '../workload.ts'
@@ -6,7 +9,7 @@ import type { Workload } from '../workload.ts'
 
 const edits = 10_000
 
-/** Types words, and deletes now and then, at places that wander. */
+/** Types letters with occasional deletions and random jumps of the caret. */
 function editText(replica: Replica, count: number, seed: number): void {
   const random = seededRandom(seed)
   let length = replica.text().length
@@ -28,7 +31,7 @@ function editText(replica: Replica, count: number, seed: number): void {
   })
 }
 
-/** Both directions: what the other lacks is encoded, sent and applied. */
+/** Times the synchronization in both directions: encoding the missing changes and applying them. */
 export const mergeOfBranches: Workload = {
   name: 'merge-of-branches',
   runs: 3,
@@ -46,7 +49,7 @@ export const mergeOfBranches: Workload = {
       two.receive(forTwo)
       one.receive(forOne)
       bytes = forOne.length + forTwo.length
-      // reading is part of it: some libraries order a text only then
+      // Reading is timed too, because some libraries order the text only then.
       one.text()
       two.text()
     })

@@ -1,4 +1,4 @@
-/** The LaTeX source of a paper, typed by one person: 259,778 edits (automerge-perf). */
+/** CRDT workloads from the automerge-perf trace: one person types the LaTeX source of a paper, in 259,778 edits. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { deflateRawSync } from 'node:zlib'
@@ -35,7 +35,7 @@ export const paperInOneGo: Workload = {
     if (paper === undefined) return undefined
     const patches = patchesIn(paper)
     return withReplica(library.create(1), (replica) => {
-      // Reading belongs to it: a library may put off the work until then.
+      // Reading is timed too, because a library may defer work until then.
       const ms = timedMs(() => {
         replayInOneGo(replica, patches)
         replica.text()
@@ -67,7 +67,7 @@ export const paperPerEdit: Workload = {
   },
 }
 
-/** Storing the finished document, and loading it. A library with several formats has its best in each row. */
+/** Saves and loads the finished document. For a library with several formats, each row shows the best one. */
 export const paperStored: Workload = {
   name: 'paper-stored',
   runs: 3,
@@ -118,8 +118,8 @@ function storeAndLoad(
 }
 
 /**
- * What a loaded document holds, in a process that has done nothing else. Resident memory is that of ten documents: with one it is mostly
- * what the engine took to compile the code, and the length of the path of the script alone made it 4 or 8 MB.
+ * The memory of a loaded document, in a fresh process. Resident memory is measured for ten documents. For one it is
+ * dominated by JIT compilation, and varies between 4 and 8 MB with nothing but the length of the script's path.
  */
 export const paperMemory: Workload = {
   name: 'paper-memory',

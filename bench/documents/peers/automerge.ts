@@ -1,4 +1,4 @@
-/** Automerge with its repository. */
+/** The document benchmark's adapter for automerge-repo over WebSockets. */
 import { decodeSyncMessage, getHeads, splice } from '@automerge/automerge'
 import { Repo } from '@automerge/automerge-repo'
 import type { AutomergeUrl, DocHandle } from '@automerge/automerge-repo'
@@ -9,14 +9,14 @@ interface Root {
   body: string
 }
 
-/** Documents are found by addresses that the repository draws; all clients of a name are in this process. */
+/** Maps names to the random URLs that the repository assigns. This works because all clients run in this process. */
 const addressOf = new Map<string, AutomergeUrl>()
 
 class AutomergeText implements SharedText {
   private readonly handle: DocHandle<Root>
   private readonly adapter: WebSocketClientAdapter
   private heard: () => void = () => undefined
-  /** Edits that the server has not named yet, the oldest first. */
+  /** Edits that have not appeared in the server's heads yet, oldest first. */
   private waiting: { readonly head: string; readonly done: () => void }[] = []
 
   constructor(handle: DocHandle<Root>, adapter: WebSocketClientAdapter) {
@@ -44,7 +44,7 @@ class AutomergeText implements SharedText {
   }
 
   listen(heard: () => void): void {
-    // Own changes are told, too, but whoever listens here makes none.
+    // The event also fires for local changes, but a listening client makes none.
     this.handle.off('change', this.heard)
     this.handle.on('change', (this.heard = heard))
   }

@@ -1,4 +1,4 @@
-/** Our own documents. */
+/** The document benchmark's adapter for our own documents. */
 import type { LiveDocument } from '../../../src/api/index.ts'
 import { openClients } from '../../cluster/nitrostate.ts'
 import type { Peer, SharedText } from '../sharing.ts'
@@ -44,7 +44,8 @@ export const peer: Peer = {
   async connect(addresses) {
     const [client] = await openClients(addresses, 1)
     if (client === undefined) throw new Error('no client')
-    // A client that has come to a follower goes on dialing the leader, which would count as a part of what it does first.
+    // Wait until the client has moved from a follower to the leader, so that reconnecting is not part of the first
+    // measurement.
     const signal = AbortSignal.timeout(arrivalTimeoutMs)
     while ((await client.admin.status()).role !== 'leader') signal.throwIfAborted()
     return {

@@ -1,4 +1,7 @@
-/** Strong keys, to measure documents by: a text is a key, an edit puts a new value, and others hear of it by a watch. */
+/**
+ * The baseline of the document benchmark, built on plain keys: a text is a key, an edit puts a new value, and other
+ * clients receive it through a watch.
+ */
 import type { Store } from '../../../src/api/index.ts'
 import { openClients } from '../../cluster/nitrostate.ts'
 import { seededRandom } from '../../harness/random.ts'

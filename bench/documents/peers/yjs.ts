@@ -1,10 +1,10 @@
-/** Yjs with its provider y-websocket, which has a connection for each document. */
+/** The document benchmark's adapter for Yjs with y-websocket, which opens one connection per document. */
 import { WebSocket } from 'ws'
 import { WebsocketProvider, messageSync } from 'y-websocket'
 import { Doc } from 'yjs'
 import type { Peer, SharedText } from '../sharing.ts'
 
-// Each copy listens to the end of the process.
+// Each provider adds an exit listener to the process.
 process.setMaxListeners(0)
 
 class YjsText implements SharedText {
@@ -18,7 +18,7 @@ class YjsText implements SharedText {
   constructor(address: string, name: string) {
     this.provider = new WebsocketProvider(`ws://${address}`, name, this.doc, {
       WebSocketPolyfill: WebSocket as unknown as typeof globalThis.WebSocket,
-      // Else copies in one process would tell each other, without the server.
+      // Otherwise copies in one process would synchronize directly, bypassing the server.
       disableBc: true,
     })
     const handle = this.provider.messageHandlers[messageSync]
@@ -28,7 +28,7 @@ class YjsText implements SharedText {
       this.doc.once('update', note)
       handle?.(...given)
       this.doc.off('update', note)
-      // The server sends an update to everybody, also to whom it came from.
+      // The server also echoes an update to its sender, which serves as the acknowledgement.
       if (isNew) this.heard()
       else this.waiting.shift()?.()
     }

@@ -1,4 +1,4 @@
-/** Connect 2 on HTTP/2: one connection, binary messages. */
+/** The RPC benchmark's adapter for Connect 2: binary messages on one HTTP/2 connection. */
 import { once } from 'node:events'
 import { createServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
@@ -12,7 +12,7 @@ export const peer: Peer = {
     const { forConnect } = greeter()
     const answer = connectNodeAdapter({
       routes: (router) => void router.service(forConnect, { hello: ({ name }) => ({ message: name }) }),
-      // Messages this small would not be compressed, but each call would be asked.
+      // Messages this small would not be compressed, but each call would still negotiate it.
       acceptCompression: [],
     })
     const server = createServer(answer).listen(0, '127.0.0.1')

@@ -1,4 +1,4 @@
-/** `@grpc/grpc-js`: one channel, which is one connection. */
+/** The RPC benchmark's adapter for `@grpc/grpc-js`: one channel, which is one connection. */
 import { credentials, Server, ServerCredentials } from '@grpc/grpc-js'
 import type { sendUnaryData, ServerUnaryCall, ServiceError } from '@grpc/grpc-js'
 import { greeter } from '../hello.ts'

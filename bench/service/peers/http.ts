@@ -1,4 +1,4 @@
-/** JSON over HTTP/1.1 with what Node has: connections stay open, one for each caller. */
+/** The RPC benchmark's adapter for plain `node:http`: JSON over HTTP/1.1, with one keep-alive connection per caller. */
 import { once } from 'node:events'
 import { Agent, createServer, request } from 'node:http'
 import type { IncomingMessage } from 'node:http'

@@ -1,4 +1,7 @@
-/** Moleculer with its TCP transporter. The processes find each other in a list, so nothing is sent to the network. */
+/**
+ * The RPC benchmark's adapter for Moleculer with its TCP transporter. It uses a static list of peers, so no discovery
+ * packets reach the network.
+ */
 import { Server } from 'node:net'
 import { ServiceBroker, Transporters } from 'moleculer'
 import type { Peer } from '../peer.ts'
@@ -7,7 +10,7 @@ const host = '127.0.0.1'
 const serverId = 'server'
 const startTimeoutMs = 20_000
 
-/** The transporter as it is, but on this machine only: its own options can't keep it from listening everywhere. */
+/** The TCP transporter, bound to loopback. It has no option for that, and would listen on all interfaces. */
 class LocalTransporter extends Transporters.TCP {
   override getNodeAddress(): string {
     return host

@@ -1,4 +1,4 @@
-/** Our services, between apps as `createApp` makes them. */
+/** The RPC benchmark's adapter for our services: two apps made with `createApp`. */
 import { createApp, fixed } from '../../../src/platform/service/index.ts'
 import type { Peer } from '../peer.ts'
 
