@@ -11,13 +11,13 @@
 import { ProgramError, defineProgram, recordsOf } from 'nitrostate'
 import type { ReadView, Transaction } from 'nitrostate'
 
-/** Money comes in. */
+/** Adds money to an account. */
 export type Deposit = { readonly to: string; readonly amount: number }
-/** Money moves. */
+/** Moves money between two accounts. */
 export type Transfer = { readonly from: string; readonly to: string; readonly amount: number }
-/** Money is held back for so long; unless it is paid by then, it is available again. */
+/** Reserves money for `ttlMs`. Unless it is paid by then, it becomes available again. */
 export type Hold = { readonly from: string; readonly amount: number; readonly ttlMs: number }
-/** Held money goes to somebody. */
+/** Pays the money of a hold into an account. */
 export type Payment = { readonly from: string; readonly hold: number; readonly to: string }
 
 const text = new TextDecoder()
@@ -41,7 +41,10 @@ export const bank = defineProgram({
       return { from: balanceOf(tx, from), to: balanceOf(tx, to) }
     },
 
-    /** Returns the hold's number. It ends with its lease: its key goes, and with it the claim on the money. */
+    /**
+     * Returns the hold's id, which is a lease. When the lease expires, the hold's key is deleted and the money is
+     * available again.
+     */
     hold(tx, args: Hold) {
       const { from, amount } = { from: nameOf(args.from), amount: amountOf(args.amount) }
       if (availableOf(tx, from) < amount) throw new ProgramError('NotEnough', { available: availableOf(tx, from) })
@@ -67,7 +70,7 @@ export const bank = defineProgram({
   },
 })
 
-/** Arguments come from any client: their types are a promise, not a fact. */
+/** Any client can send any arguments, so they must be validated at run time despite their types. */
 function nameOf(value: unknown): string {
   if (typeof value !== 'string' || !/^[a-z]{1,32}$/.test(value)) throw new ProgramError('BadArguments')
   return value

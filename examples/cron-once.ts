@@ -1,6 +1,6 @@
 /**
- * A job by a schedule, once in the whole cluster for each time: three instances take part, one of them runs it; when it leaves,
- * another goes on, and no time is run twice.
+ * A cron job that runs once per scheduled time in the whole cluster. One of three instances runs it. When that one
+ * leaves, another takes over, and no scheduled time runs twice.
  */
 import { connect, openNode, put } from 'nitrostate'
 
@@ -12,7 +12,7 @@ let runs = 0
 const jobs = instances.map(({ sync, store }, at) =>
   sync.once({ name: 'report', cron: '* * * * * *', missed: 'skip' }, async ({ scheduledMs, guard }) => {
     const time = new Date(scheduledMs).toISOString()
-    // If this instance had lost its place meanwhile, nothing would be written.
+    // The guard makes the write fail if another instance has taken over the job.
     const { succeeded } = await store.txn().if(guard()).then(put('report/last', time)).commit()
     console.log(`instance ${at} ran ${time}${succeeded ? '' : ', too late'}`)
     runs++

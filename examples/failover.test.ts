@@ -1,6 +1,6 @@
 /**
- * A test of one's own against a virtual cluster: paste it into a vitest suite. Minutes of cluster time take a moment, and a
- * seed that fails fails again in the same way.
+ * A failover test against a simulated cluster, to paste into your own vitest suite. Minutes of cluster time take a
+ * moment, and a failing seed always fails in the same way.
  */
 import { checkHistory, cluster, recordStore } from 'nitrostate/testing'
 import { expect, test } from 'vitest'
@@ -10,12 +10,12 @@ test.each([1, 2, 3])('nothing acknowledged is lost when the leader is cut off an
   three.startAll()
   expect(await three.until(() => three.converged(), 10_000)).toBe(true)
 
-  // A client with a process of its own. Time passes only where the test says so: `answer` lets it, until there is one.
+  // A client in its own simulated process. Time is virtual: `answer` advances it until the promise settles.
   const alice = await three.answer(three.client('alice').connect())
   const store = recordStore(three, 'alice', alice.store)
   await three.answer(store.put('colour', 'blue'))
 
-  // The leader hears nobody and nobody hears it; its clients find the one that takes its place.
+  // Isolate the leader from the other members and the client. The client finds the new leader.
   const first = three.leader() ?? ''
   const others = three.names.filter((name) => name !== first)
   three.partition(first, [...others, 'alice'], 'blackhole')
@@ -30,6 +30,6 @@ test.each([1, 2, 3])('nothing acknowledged is lost when the leader is cut off an
   expect((await three.answer(store.get('colour')))?.text()).toBe('green')
   expect(await three.until(() => three.converged(), 10_000)).toBe(true)
 
-  // Every checker of the simulator has watched: one leader in a term, equal states, a history that is linearizable, ...
+  // Collect the findings of the simulator's checkers: one leader per term, equal states, a linearizable history, ...
   expect(await checkHistory(three)).toEqual([])
 })

@@ -1,19 +1,19 @@
 /**
- * A plain Fastify service of three instances. All of them answer requests; exactly one runs the job. When that one is closed, another goes
- * on with it, and no time of the schedule is run twice.
+ * A plain Fastify service with three instances. All of them answer requests, and exactly one runs a periodic job. When
+ * that one is closed, another takes over, and no scheduled time runs twice.
  */
 import Fastify from 'fastify'
 import type { FastifyInstance } from 'fastify'
 import { connect, openNode, put } from 'nitrostate'
 
-/** What an instance says of itself. */
+/** The status that an instance returns from `GET /`. */
 interface Answer {
   readonly instance: string
   readonly runsJob: boolean
   readonly lastRun: string | undefined
 }
 
-/** One instance, listening. `endpoints` are those of a cluster that stands elsewhere. */
+/** Starts one instance, as a client of the cluster at `endpoints`. */
 async function startService(endpoints: readonly string[], instance: string): Promise<FastifyInstance> {
   const client = await connect({ endpoints })
   const { store, sync } = client
@@ -32,7 +32,7 @@ async function startService(endpoints: readonly string[], instance: string): Pro
     const last = await store.get('report/last')
     return { instance, runsJob: job.isRunner, lastRun: last?.text() }
   })
-  // Closing hands the job over at once. An instance that dies hands it over when its time to live is over.
+  // Closing hands the job over at once. After a crash, it moves when the instance's lease expires.
   app.addHook('onClose', async () => {
     await job.stop()
     await client.close()
@@ -47,7 +47,7 @@ await node.ready()
 
 let services = await Promise.all(['a', 'b', 'c'].map((instance) => startService([node.address], instance)))
 
-/** Asks all instances until one of them has run the job `times` times. */
+/** Polls until the job has run `times` times in total, and returns the instance that runs it. */
 async function runnerAfter(times: number): Promise<FastifyInstance> {
   for (;;) {
     const answers = await Promise.all(services.map(async (service) => (await service.inject('/')).json<Answer>()))

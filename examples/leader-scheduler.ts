@@ -1,6 +1,6 @@
 /**
- * A scheduler that runs where the leader is: candidates wait in line, the leader says where it can be reached, and everybody else
- * follows who leads. Resigning hands over at once.
+ * Leader election for a scheduler. Candidates wait in a queue, the leader publishes its address, and another client
+ * observes each change. When the leader resigns, the next candidate takes over at once.
  */
 import { connect, openNode } from 'nitrostate'
 import type { Client } from 'nitrostate'

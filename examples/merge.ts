@@ -1,6 +1,6 @@
 /**
- * Values that merge: two people edit a document apart from each other, meet, and have the same. No cluster is needed for this;
- * it runs in browsers, too.
+ * Mergeable values (CRDTs): two people edit a document offline, exchange their changes, and end up with the same
+ * content. This needs no cluster, and also runs in browsers.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { Doc } from 'nitrostate/crdt'
@@ -26,7 +26,7 @@ grace.counter('votes').add(3)
 grace.addWinsSet('guests').remove('Ada')
 grace.commit()
 
-// What each lacks is a few bytes; the order in which they arrive does not matter.
+// Each sends only the changes that the other lacks. The order of arrival does not matter.
 const before = ada.version()
 const forAda = grace.since(ada.version())
 const forGrace = ada.since(grace.version())
@@ -37,7 +37,7 @@ show('ada', ada)
 show('grace', grace)
 console.log(`${forAda.length} bytes told Ada of ${patches.length} changes`)
 
-// Yesterday is still there, and all of it fits in a file.
+// Earlier versions stay readable, and the whole history can be saved as bytes.
 console.log('before they met:', ada.at(before).text('note').toString())
 const deflate = { method: 'deflate', compress: (bytes: Uint8Array) => deflateRawSync(bytes) }
 const inflate = { method: 'deflate', decompress: (bytes: Uint8Array) => inflateRawSync(bytes) }

@@ -1,7 +1,8 @@
 /**
- * State code of one's own: a program runs inside the replicated machine, on every node alike, once per command.
+ * Calls a program: your own code that runs inside the replicated state machine, once per command on every node.
  *
- * Here: accounts (bank.ts). A transfer is one atomic step in the log; it is refused with an error of its own code.
+ * The program here is the bank in bank.ts. A transfer is one atomic command, which the program can refuse with its own
+ * error code.
  */
 import { isNitroError, openNode } from 'nitrostate'
 import type { Value } from 'nitrostate'

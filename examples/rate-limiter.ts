@@ -1,6 +1,6 @@
 import { ProgramError, defineProgram, openNode } from 'nitrostate'
 
-/** A call takes one of `limit` places; each is free again after its share of `perMs`. */
+/** A token bucket for each user: it holds `limit` tokens, and refills completely in `perMs`. */
 type Take = { readonly who: string; readonly limit: number; readonly perMs: number }
 
 const limiter = defineProgram({
@@ -12,7 +12,7 @@ const limiter = defineProgram({
       if (typeof who !== 'string' || !(limit >= 1) || !(perMs >= 1)) throw new ProgramError('BadArguments')
       const key = `limiter/${who}`
       const record = tx.getRecord(key)
-      // All that is kept is the time at which every place is free again.
+      // The only state is the time at which the bucket will be full again.
       const freeAt = record === undefined ? 0 : Number(new TextDecoder().decode(record.value))
       const next = Math.max(freeAt, tx.logTime) + perMs / limit
       const waitMs = Math.ceil(next - perMs - tx.logTime)

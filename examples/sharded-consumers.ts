@@ -1,6 +1,6 @@
 /**
- * Partitions that are shared out among consumers: each is consumed by one at a time, and they move when consumers come and go.
- * A consumer finishes what it has begun before its partition moves.
+ * Assigns partitions to a group of consumers. Each partition has one consumer at a time, and partitions are rebalanced
+ * when consumers join or leave. A consumer finishes its current work before its partition moves.
  */
 import { connect, openNode } from 'nitrostate'
 import type { Assignment, Client } from 'nitrostate'

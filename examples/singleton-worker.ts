@@ -1,6 +1,6 @@
 /**
- * Three instances of a service, of which exactly one works through a queue. What the worker writes is guarded: an instance that was
- * stopped for too long, and goes on, can't write over what its successor has done.
+ * Three instances of a service, of which only the holder of a lock works. Its writes are fenced with the lock's guard,
+ * so an instance that resumes after a long pause cannot overwrite its successor's work.
  */
 import { connect, isNitroError, openNode, put } from 'nitrostate'
 import type { Client } from 'nitrostate'
@@ -42,7 +42,7 @@ const instances = await Promise.all(
   }),
 )
 
-/** One after the other stops: each time the counter has gone on by ten. */
+/** Stop the current worker each time the counter has advanced by ten. */
 for (let wanted = 10; wanted <= 30; wanted += 10) {
   while (Number((await node.store.get('counter'))?.text()) < wanted) {
     await new Promise((resolve) => setTimeout(resolve, 50))

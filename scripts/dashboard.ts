@@ -6,7 +6,7 @@ import type { Metafile } from 'esbuild'
 const source = 'src/platform/dashboard'
 export const dashboardFolder = 'dist/src/platform/dashboard'
 
-/** Also writes esbuild's account of what the bundle contains to `metafilePath`. */
+/** Also writes esbuild's metafile, which lists the bundle's contents, to `metafilePath`. */
 export async function bundleDashboard(metafilePath: string): Promise<void> {
   rmSync(dashboardFolder, { recursive: true, force: true })
   const { metafile } = await build({

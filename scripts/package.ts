@@ -8,7 +8,10 @@ import { filesUnder } from './files.ts'
 
 const inputFolders = ['base', 'consensus', 'crdt', 'execution', 'net', 'src', 'scripts']
 
-/** What builds remember. It lies in `dist/` so that removing that folder starts afresh, and is not packed. */
+/**
+ * The state of incremental builds. It is in `dist/` so that removing that folder forces a full build, and it is not
+ * packed.
+ */
 const stateFolder = 'dist/.tsbuildinfo'
 const inputsPath = `${stateFolder}/inputs`
 const outputsPath = `${stateFolder}/outputs`
@@ -17,7 +20,8 @@ const outputsPath = `${stateFolder}/outputs`
 export async function buildPackage(): Promise<void> {
   // Taken first, so that a source that is edited during the build causes another build.
   const inputs = fingerprintOfInputs()
-  // The compiler trusts its record of what it has written, also after a build was killed or an output was edited or deleted.
+  // Discard the state if the outputs have changed. The compiler would trust it even after a killed build, or an edited
+  // or deleted output.
   if (!existsSync(outputsPath) || readFileSync(outputsPath, 'utf8') !== fingerprintOfOutputs()) {
     rmSync(stateFolder, { recursive: true, force: true })
   }

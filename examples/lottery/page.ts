@@ -1,5 +1,8 @@
 /// <reference lib="dom" />
-/** The page is told no name and no winner. It computes both, and checks the draw against the key in its link. */
+/**
+ * The web page of the lottery example. It computes the draw's name and the winner itself, and verifies the draw with
+ * the public key in its URL.
+ */
 import { pick, verifyDraw } from 'nitrostate/draws'
 import { nameOf, type Lottery } from './rules.ts'
 
@@ -8,7 +11,7 @@ const key = location.hash.slice(1)
 find('#key').textContent = key || 'There is none. Open the link that the organiser has published.'
 addEventListener('hashchange', () => location.reload())
 
-/** The name that this page has seen while there was no value. */
+/** The draw's name, if this page saw it before the value was published. */
 let announced: string | undefined
 
 function tell(state: 'waiting' | 'checked' | 'refused', text: string): void {
@@ -17,7 +20,7 @@ function tell(state: 'waiting' | 'checked' | 'refused', text: string): void {
 
 async function show({ entrants, isClosed, draw }: Lottery): Promise<void> {
   const name = isClosed ? await nameOf(entrants) : undefined
-  // Entrants come from others: they only ever become text, never HTML.
+  // Entrants are untrusted input, so they are rendered as text, never as HTML.
   const items = entrants.map((entrant) => Object.assign(document.createElement('li'), { textContent: entrant }))
   find('#entrants').replaceChildren(...items)
   find('form').hidden = isClosed

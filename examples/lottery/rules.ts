@@ -1,7 +1,7 @@
-/** What the organiser and the page agree on. */
+/** The lottery rules that the organiser and the page share: the public state, and how the draw's name is derived. */
 import type { ShownDraw } from 'nitrostate/draws'
 
-/** All that is public, in the order in which it becomes so. The key is not here: it is in the link. */
+/** The public state, in the order in which it is published. The key is published separately, in the link. */
 export interface Lottery {
   readonly entrants: string[]
   isClosed: boolean
@@ -11,8 +11,9 @@ export interface Lottery {
 export const hex = (bytes: Uint8Array): string => [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
 
 /**
- * The name follows from the list alone. So nobody can choose it, and the value fits no other list, nor another order.
- * If you hold several lotteries, announce a number for each with the key, and put that in, too.
+ * Derives the draw's name from a hash of the list, so that nobody can choose it, and the value is valid for no other
+ * list or order. If you hold several lotteries, publish a number for each together with the key, and include it in the
+ * name.
  */
 export async function nameOf(entrants: readonly string[]): Promise<string> {
   const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(JSON.stringify(entrants)))

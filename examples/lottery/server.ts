@@ -34,7 +34,7 @@ const files = new Map<string | undefined, readonly [type: string, content: Uint8
   ['/page.js', ['text/javascript', outputFiles[0]?.contents]],
 ])
 
-/** Takes an entrant, and gives the reason if it does not. */
+/** Adds an entrant. Returns the reason for a refusal, or an empty string. */
 async function enter(request: IncomingMessage): Promise<string> {
   if (!(Number(request.headers['content-length']) <= 160)) return 'This name is too long.'
   const entrant = (await text(request)).trim()
@@ -73,8 +73,8 @@ const key = await client.draws.key()
 await once(server.listen(port, '127.0.0.1'), 'listening')
 console.log(`Give this link to all who take part:\n\n  http://localhost:${port}/#${key}\n`)
 
-// 2. The list is closed and shown, and with it the name, while nobody has the value. People must believe that last
-// part; "Fix the name first" in docs/coding/draws.md says how to do without.
+// 2. Close and publish the list, which fixes the name, before anybody knows the value. Entrants must trust that the
+//    organiser has not drawn yet; "Fix the name first" in docs/coding/draws.md explains how to avoid that.
 do await pressed('close the list, once somebody has entered')
 while (lottery.entrants.length === 0)
 lottery.isClosed = true

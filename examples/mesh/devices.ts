@@ -19,7 +19,7 @@ function write(list: LiveDocument, words: string): void {
   list.change((doc) => doc.text('body').insert(doc.text('body').length, words))
 }
 
-/** The text, as soon as it has a word. */
+/** Resolves with the text as soon as it contains `word`. */
 function textWith(list: LiveDocument, word: string): Promise<string> {
   return new Promise((resolve) => {
     const look = (): void => {

@@ -1,6 +1,9 @@
 import { defineGossip } from 'nitrostate/mesh'
 
-/** Everybody learns the highest number. The same file runs in Node, in a web page and in the simulator. */
+/**
+ * A gossip protocol in which every member learns the highest number. It runs unchanged in Node, in a web page and in
+ * the simulator.
+ */
 export const loudest = defineGossip({
   name: 'loudest',
   version: 1,

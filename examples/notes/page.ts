@@ -1,5 +1,8 @@
 /// <reference lib="dom" />
-/** The page: one document has all notes, each as a text. `storage` keeps it in this browser, so it opens and takes changes offline. */
+/**
+ * The web page of the notes example. One document holds all notes, each as a text. `storage` saves it in the browser,
+ * so it can be opened and edited offline.
+ */
 import { connect, type DocumentChange } from 'nitrostate'
 import type { Anchor } from 'nitrostate/crdt'
 
@@ -18,13 +21,13 @@ void navigator.serviceWorker?.register('/worker.js')
 
 let name = ''
 let shown = ''
-/** Edits of others that the page does not show yet: while a word is being composed, nobody may touch the text area. */
+/** Remote edits that are not shown yet, because the text area must not change during IME composition. */
 let late: Edit[] = []
 let isComposing = false
 let isTyping = false
 let history = notes.undoStack()
 
-/** Where a position is after an edit of somebody else. */
+/** Maps a position through a remote edit. */
 function moved(at: number, { position, removed, inserted }: Edit): number {
   if (at <= position) return at
   return Math.max(position, at - removed) + (inserted as string).length
@@ -46,7 +49,7 @@ function take(): void {
   while (start < shown.length && shown[start] === typed[start]) start++
   let rest = 0
   while (rest < Math.min(shown.length, typed.length) - start && shown.at(-1 - rest) === typed.at(-1 - rest)) rest++
-  // An emoji is two characters, which stay together.
+  // Do not split a surrogate pair, such as an emoji.
   if (/[\ud800-\udbff]/.test(shown[start - 1] ?? '')) start--
   if (/[\udc00-\udfff]/.test(shown[shown.length - rest] ?? '')) rest--
   const [from = 0, to = 0] = [start, shown.length - rest].map((at) => late.reduce(moved, at))
@@ -83,7 +86,7 @@ notes.on('deleted', () => location.reload())
 
 // --- the list of notes ---
 
-/** Names come from others: they only ever become text, never HTML. */
+/** Renders the list of notes. Their names are untrusted input, so they are rendered as text, never as HTML. */
 function list(): void {
   const names = [...new Set([...Object.keys(notes.value() as object), name])].sort()
   const links = names.map((one) => {
@@ -123,14 +126,19 @@ function tell(text: string): void {
   if (state.textContent !== text) state.textContent = text
 }
 
-/** Tells the others who writes here, and where. An anchor stays at its letter, whatever is typed before it. */
+/**
+ * Publishes this user's name and cursor as presence. An anchor stays at its character when text is inserted before it.
+ */
 function greet(): void {
-  // Until the document has what is typed, positions in the text area are not its own.
+  // Positions in the text area are valid in the document only once it has all typed text.
   if (isComposing || area.value !== shown) return
   notes.presence.set({ who: me.value, note: name, cursor: notes.text(name).anchorAt(area.selectionEnd, 'after') })
 }
 
-/** Others may show anything. Who is in another note has no position, nor has a cursor that came before its letter. */
+/**
+ * Validates another user's presence value. It has no position if that user is in another note, or if the cursor's
+ * character has not arrived yet.
+ */
 function visitor(value: unknown): { who: string; at?: number | undefined } {
   const { who, note, cursor } = Object(value) as { who: unknown; note: unknown; cursor: Anchor }
   const named = { who: typeof who === 'string' ? who.slice(0, 20) : 'somebody' }
@@ -141,7 +149,10 @@ function visitor(value: unknown): { who: string; at?: number | undefined } {
   }
 }
 
-/** A text area shows no cursors but its own, so each of the others stands in an invisible copy of the text above it. */
+/**
+ * Draws the other users' cursors. A text area cannot show them, so each is placed in an invisible copy of the text on
+ * top of it.
+ */
 function draw(): void {
   const others = [...notes.presence.others().values()].map(visitor)
   const names = [me.value, ...others.map(({ who }) => who)].join(', ')
@@ -162,6 +173,6 @@ for (const type of ['input', 'hashchange', 'resize']) addEventListener(type, dra
 area.addEventListener('scroll', draw)
 notes.on('change', draw)
 notes.presence.watch(draw)
-// Nothing tells when the connection comes or goes.
+// Poll, because there is no event for going online or offline.
 setInterval(draw, 1_000)
 greet()

@@ -1,4 +1,4 @@
-/** Notes that many people write at once, offline too: a node of NitroState that also serves the page. */
+/** The server of the collaborative notes example: an embedded NitroState node that also serves the web page. */
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,5 +1,8 @@
 /// <reference lib="dom" />
-/** Keeps the files of the page, so that it opens without a network. What people write is kept by `connect`, see page.ts. */
+/**
+ * The service worker of the notes example. It caches the page's files so that it opens offline. The notes themselves
+ * are stored by `connect`; see page.ts.
+ */
 interface WorkerEvent extends Event {
   readonly request: Request
   waitUntil(work: Promise<unknown>): void
