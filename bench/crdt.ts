@@ -83,7 +83,7 @@ if (values.json !== undefined) {
 process.stdout.write(
   `\nNode ${process.version}, ${cpus()[0]?.model ?? 'unknown processor'}, ${availableParallelism()} processors; ` +
     `medians of ${rounds} rounds, ${values.clock === 'cpu' ? 'processor' : 'wall'} time; ` +
-    `in brackets how many times ours; * reckoned up from a part\n\n` +
+    `in brackets how many times ours; * extrapolated\n\n` +
     `${comparisonTable(results)}\n\n${goalTable(results)}\n\n${growthTable(results)}\n`,
 )
 

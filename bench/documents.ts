@@ -160,7 +160,7 @@ function printTables(sides: readonly Side[], lines: readonly Line[], goals: read
 function printHolds(all: readonly ReadonlyMap<string, number>[]): void {
   const rows = [...(all[0]?.keys() ?? [])].map((what) => [what, spread(all.map((holds) => holds.get(what) ?? 0))])
   const longest = all.map((holds) => Math.max(...[...holds].map(([what, ms]) => (what === 'puts' ? 0 : ms))))
-  const table = markdownTable(['during', "longest wait of a node's thread, ms"], rows)
+  const table = markdownTable(['during', 'longest event loop lag, ms'], rows)
   print(`\n${table}\n\nThe longest for a document: ${spread(longest)} ms; ${record(limits.documents.thread, longest)}.`)
 }
 

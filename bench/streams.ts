@@ -70,7 +70,7 @@ async function measure(directory: string): Promise<void> {
     const rows: string[][] = []
     for (const load of loads) rows.push(rowOf(load, await inRounds(load, systems)))
     const columns = systems.flatMap(({ name }) => [`${name} /s`, 'p50 ms', 'CPU µs'])
-    print(markdownTable(['under way/processes', ...columns, ...(nats === undefined ? [] : ['ratio', 'goal'])], rows))
+    print(markdownTable(['in flight/processes', ...columns, ...(nats === undefined ? [] : ['ratio', 'goal'])], rows))
   } finally {
     await Promise.all(systems.map((system) => system.stop()))
   }

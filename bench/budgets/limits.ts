@@ -27,7 +27,7 @@ export const valuesAgainstRelease: Budget = {
 
 export const embedded = {
   opening: atMost(40, 'ms', 'the first node in memory of a process opens and takes a put'),
-  guests: atMost(0, 'files', 'loaded of guests, server and command line'),
+  guests: atMost(0, 'files', 'loaded from the platform, server and command line'),
   certificates: atMost(0, 'files', 'loaded for encryption and certificates'),
   bft: atMost(0, 'files', 'loaded of BFT'),
 }
@@ -94,7 +94,7 @@ export const documents = {
   opening: atMost(1 / 3, 'x', 'opening after 10,000 edits', 'y-websocket'),
   memory: atMost(60, 'MB', 'memory of 100,000 documents at rest'),
   openings: atMost(60, 's', 'time of 20,000 openings of a text of 4,000 characters'),
-  thread: atMost(10, 'ms', "the longest that a document holds a member's thread"),
+  thread: atMost(10, 'ms', 'the longest event loop lag that a document causes'),
 }
 
 export const slowBody = below(50, 'ms', 'delay of /health by a body in chunks of one byte')

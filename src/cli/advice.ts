@@ -26,11 +26,11 @@ const seeMembers = 'see "nitrostate member list"'
 const seeUsers = 'see "nitrostate user list"'
 const seeRoles = 'see "nitrostate role list"'
 const seePrograms =
-  'see the programs in force with "nitrostate program list"; "nitrostate server --programs FILE" loads one'
+  'see the active programs with "nitrostate program list"; "nitrostate server --programs FILE" loads one'
 const tooLarge = `send less at a time; ${seeHelp}`
 const anotherIdentity =
   'get another identity with "nitrostate login INVITE"; a member makes invites with "nitrostate invite --user NAME --data-dir DIR"'
-const replace = 'give its place to a member with an empty directory: "nitrostate member replace NAME"'
+const replace = 'replace the member with one that has an empty directory: "nitrostate member replace NAME"'
 const mayHaveHappened = 'the write may or may not have happened: find out with "nitrostate get KEY"'
 
 /**
@@ -50,7 +50,7 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   UnknownProgram: seePrograms,
   UnknownMethod: seePrograms,
   ProgramError: `nothing was changed; ${seeHelp}`,
-  NonDeterministic: 'mend the program, and load it as a new version with "nitrostate server --programs FILE"',
+  NonDeterministic: 'fix the program, and load it as a new version with "nitrostate server --programs FILE"',
   NotFound: seeHelp,
   Compacted: 'history does not go back that far: ask for a later revision; the newest is in "nitrostate status"',
   FutureRevision: 'the newest revision is in "nitrostate status"',
@@ -89,7 +89,7 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   AuthFailed:
     'the password is read from NITROSTATE_PASSWORD; if root has lost it: "nitrostate user passwd root --data-dir DIR"',
   NoPasswordUser: 'the owner can set the first password: "nitrostate user passwd NAME --data-dir DIR"',
-  AuthNotEnabled: 'leave --user out, or put permissions in force with "nitrostate auth enable"',
+  AuthNotEnabled: 'leave --user out, or enable authentication with "nitrostate auth enable"',
   InvalidAuthToken: 'give another token to "nitrostate login --with-token"',
   AuthOldRevision: 'the password has changed, or the identity was revoked: log in again; see "nitrostate login --help"',
 
@@ -131,7 +131,7 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
   EndpointNotFound: '"nitrostate call SERVICE" lists the endpoints',
   ServiceError: '"nitrostate call SERVICE ENDPOINT --help" shows what it takes',
   HandlerFailed: 'see why with "nitrostate logs SERVICE"',
-  BuildFailed: 'mend it, and try again with "nitrostate run"',
+  BuildFailed: 'fix it, and try again with "nitrostate run"',
   ReleaseFailed: 'the whole output is in "nitrostate logs SERVICE"',
   NoRoom: 'the change is kept, and takes effect as soon as it can; see "nitrostate service host list"',
 

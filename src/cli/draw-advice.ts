@@ -29,7 +29,7 @@ export function drawHint({ code, details }: NitroError, [first]: readonly string
     return 'names are never deleted, so new ones need another cluster; old ones still answer'
   if (code === 'ProtocolMismatch') return 'draws need a cluster that runs Raft; see "nitrostate server --help"'
   return code === 'Unavailable' && details['reason'] === 'draws'
-    ? 'see who is away or holds no share with "nitrostate status --cluster"; to ask again is safe'
+    ? 'see which members are down or hold no share with "nitrostate status --cluster"; retrying is safe'
     : undefined
 }
 

@@ -52,7 +52,7 @@ export async function readEnvironments(context: Variables): Promise<Environments
     throw new Error('it is no list of environments')
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return none
-    throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}; mend or delete it`, {
+    throw new NitroError('InvalidArgument', `cannot read ${path}: ${messageOf(error)}; fix or delete it`, {
       cause: error,
     })
   }

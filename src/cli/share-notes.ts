@@ -38,5 +38,5 @@ function whyNoShare({ draws, role }: NodeStatus, { holders, threshold }: DrawsSt
   if (draws.hasShare || threshold === 0) return undefined
   if (role === 'learner') return 'only voters do'
   if (holders.length >= drawLimits.holders) return `at most ${drawLimits.holders} voters do`
-  return holders.length < threshold ? "it can't be dealt again" : 'the next dealing gives one'
+  return holders.length < threshold ? "the key can't be reshared" : 'the next resharing provides one'
 }

@@ -68,7 +68,7 @@ describe('draw', () => {
     for (const name of ['a', 'b', 'c']) {
       cluster.habits.set(name, (honest) => ({ deal: (task) => cluster.world.pass(2000).then(() => honest.deal(task)) }))
     }
-    expect((await run('draw --new-key --timeout 1s')).err).toMatch(/^hint: "npx nitrostate draw --key" tells whether/m)
+    expect((await run('draw --new-key --timeout 1s')).err).toMatch(/^hint: "npx nitrostate draw --key" shows whether/m)
     await cluster.stop('b')
     await cluster.stop('c')
     for (const line of ['draw two', 'draw --key']) {
@@ -194,7 +194,7 @@ describe('the notes of status', () => {
 
   test('give each member without a share its reason', () => {
     expect(shareNotes([node('c', {}), node('d', {}), node('e', {}, { role: 'learner' })], [])).toEqual([
-      'c, d hold no share of the key of draws: the next dealing gives one.',
+      'c, d hold no share of the key of draws: the next resharing provides one.',
       'e holds no share of the key of draws: only voters do.',
     ])
     const holders = Array.from({ length: 15 }, (_, at) => `n${at}`)
@@ -205,7 +205,7 @@ describe('the notes of status', () => {
     expect(
       shareNotes([node('a', { hasShare: true }), node('b', { holders: ['a'] }, { appliedIndex: 11 })], []),
     ).toEqual([
-      "b holds no share of the key of draws: it can't be dealt again.",
+      "b holds no share of the key of draws: the key can't be reshared.",
       'A draw needs 2 holders of the key, and only a is left.',
       'hint: "nitrostate draw --new-key" makes another key',
     ])

@@ -229,7 +229,7 @@ test('a deploy has the long deadline of admin, unless one is typed', async () =>
     },
   }
   await runBoxed(['--timeout', '2s', 'program', 'deploy', counter], { admin })
-  const err = expect.stringContaining('look before you ask again')
+  const err = expect.stringContaining('check before you retry')
   expect(await runBoxed(['program', 'deploy', counter], { admin })).toMatchObject({ code: 5, err })
   expect(deadlines).toEqual([2000, undefined])
 })

@@ -39,7 +39,7 @@ test('flags count before nitrostate.json, which may be saved as Windows saves fi
   const folder = folderWith({ 'nitrostate.json': file, 'package.json': '{ "name": "@acme/My_Shop" }' })
   const { code, out, err } = await cli('run', folder, '--env', 'B=a=b', '--unset', 'C', '--instances', 'each')
   expect([code, out]).toEqual([1, expect.stringMatching(/^release 1: 2 files, \d+ B; failed\n$/)])
-  expect(err).toMatch(/taken for a program that listens on PORT.*\nerror: NoRoom: no runner is there/)
+  expect(err).toMatch(/assumed to be a program that listens on PORT.*\nerror: NoRoom: no runner is there/)
   expect((await cli('services')).out).toMatch(/^my-shop +waiting +0 of 0 \(each host\) /m)
   const shop = placeOf('my-shop')
   expect(readWanted(await valueAt(wantedKey(shop)))).toMatchObject({
@@ -111,7 +111,7 @@ test('a release that fails is told with its last lines', () => {
     details: { lines: ['npm error 404'] },
   })
   expect(errorText(error)).toBe(
-    'error: BuildFailed: npm ci ended with exit code 1\n  | npm error 404\nhint: mend it, and try again with "nitrostate run"\n',
+    'error: BuildFailed: npm ci ended with exit code 1\n  | npm error 404\nhint: fix it, and try again with "nitrostate run"\n',
   )
 })
 

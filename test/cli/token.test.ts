@@ -37,7 +37,7 @@ test('what is no token, or is over, is refused', async () => {
     const { code, err } = await run('login --with-token', { input })
     expect([code, err]).toEqual([2, expect.stringContaining(why)])
   }
-  expect((await run('login nsi1.x --with-token')).err).toContain('stands alone')
+  expect((await run('login nsi1.x --with-token')).err).toContain('cannot be combined')
 })
 
 test('an invite is not used up where no identity can be kept', async () => {

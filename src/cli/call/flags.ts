@@ -80,8 +80,7 @@ function unknown(root: Shape, name: string): NitroError {
   if (root.types.size > 0 && !root.types.has('object')) return refused('the input has no fields: give it with --json')
   const names = fieldsOf(root).map((field) => field.name)
   const nearest = nearestName(name, names)
-  const advice =
-    nearest === undefined ? 'options of nitrostate stand before the endpoint' : `did you mean --${nearest}?`
+  const advice = nearest === undefined ? 'options of nitrostate go before the endpoint' : `did you mean --${nearest}?`
   return refused(`the input has no field "${name}"; ${advice}`)
 }
 

@@ -22,7 +22,7 @@ export function endpointHelp(
       ...aligned([
         ...flags,
         ...(shape.isOpen && shape.types.size === 0
-          ? [['--<name> <text>', 'any field; the service tells no types'] as const]
+          ? [['--<name> <text>', 'any field; the service has no schema'] as const]
           : []),
         ...(shape.names.includes('json') ? [] : [['--json <file>', `${whole}; - is standard input`] as const]),
       ]),

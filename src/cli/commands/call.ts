@@ -7,7 +7,7 @@ import { usesService } from '../namespace.ts'
 import { usesCall } from '../service-words.ts'
 
 const examples = `
-After the endpoint every flag is a field of its input; options of nitrostate stand before it.
+After the endpoint every flag is a field of its input; options of nitrostate go before it.
 The word "call" may be left out, unless a built-in command has the name of the service.
 Exit code 3 means that there is no such service or endpoint.
 

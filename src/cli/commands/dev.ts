@@ -50,7 +50,7 @@ Examples:
   nitrostate dev
   nitrostate dev --data-dir data/dev      # keep the data for the next start
   nitrostate dev --nodes 5 --port 9001    # five nodes, on ports 9001 to 9005
-  nitrostate dev --consensus bft          # four nodes, of which one may lie
+  nitrostate dev --consensus bft          # four nodes, of which one may be Byzantine
   nitrostate dev --allow-origin http://localhost:5173    # let a web page in`
 
 export function devCommand(context: CliContext): Command {
@@ -71,7 +71,7 @@ export function devCommand(context: CliContext): Command {
       ).argParser(homePath),
     )
     .addOption(
-      new Option('--consensus <protocol>', 'what orders the log: with bft, one of four nodes may lie').choices(
+      new Option('--consensus <protocol>', 'consensus protocol; bft tolerates one Byzantine node in four').choices(
         protocols,
       ),
     )

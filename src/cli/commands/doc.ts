@@ -95,7 +95,7 @@ async function writeLine(context: CliContext, text: string): Promise<void> {
 }
 
 const watchHelp = `
-A writer is one opening of the document in one process, named by a random number.
+A writer is one open handle of the document in one process, named by a random number.
 
 Examples:
   nitrostate doc watch notes/7
@@ -108,7 +108,7 @@ function watchCommand(context: CliContext): Command {
   }
   return usesCluster(new Command('watch'))
     .description('print who changes what in documents as it happens, until Ctrl-C')
-    .argument('[key]', 'key of the document; it may begin later')
+    .argument('[key]', 'key of the document; it need not exist yet')
     .option('--prefix <prefix>', 'watch all documents whose keys begin with this prefix')
     .addOption(new Option('--limit <count>', 'stop after this many changes').argParser(integer(1)))
     .addHelpText('after', watchHelp)

@@ -32,7 +32,7 @@ export function drawCommand(context: CliContext): Command {
     .description('print the random value of a name, which anybody can check')
     .argument('[name]', 'name to draw for; it needs write permission on the key of that name')
     .option('--key', 'print the public key that checks draws; it is made if there is none')
-    .option('--new-key', 'give the present key up for good, and print a new one; for root')
+    .option('--new-key', 'discard the current key permanently, and print a new one; for root')
     .addHelpText('after', examples)
     .action(async (name: string | undefined, { key, newKey }: Options, command: Command) => {
       if ([name, key, newKey].filter((given) => given !== undefined).length !== 1)
@@ -55,5 +55,5 @@ export function drawCommand(context: CliContext): Command {
 /** Adds a hint if the outcome is unknown, because a blind retry might discard a key that was just created. */
 function withDoubt(error: unknown): never {
   if (!isNitroError(error) || error.executed !== 'maybe') throw error
-  throw withHint(error, '"nitrostate draw --key" tells whether the key has changed; look before you ask again')
+  throw withHint(error, '"nitrostate draw --key" shows whether the key has changed; check before you retry')
 }

@@ -69,7 +69,7 @@ function useCommand(context: CliContext): Command {
       await note(context, `All commands use ${name}.`)
       for (const variable of ['NITROSTATE_ENV', 'NITROSTATE_IDENTITY', 'NITROSTATE_ENDPOINTS']) {
         if (context.environment[variable])
-          await note(context, `But in this shell ${variable} is set, which comes first.`)
+          await note(context, `But in this shell ${variable} is set, which takes precedence.`)
       }
     })
 }

@@ -53,7 +53,7 @@ function httpCommand(context: CliContext): Command {
     option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(wordList),
     option('--cert-file <file>', 'certificate that browsers know, PEM; read again every 10 s'),
     option('--key-file <file>', 'its private key, PEM (default: it stands in the same file)'),
-    option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and believe X-Forwarded-*'),
+    option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and trust X-Forwarded-*'),
     option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(
       listenAddress,
     ),

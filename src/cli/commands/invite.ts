@@ -34,7 +34,7 @@ export function inviteCommand(context: CliContext): Command {
     .option('--service <namespace/name>', 'for this service, any number of times until it is revoked')
     .option('--learner', 'for a machine that becomes a member without a vote')
     .option('--uses <count>', 'how many may use it (default: 1)', integer(1, 1000))
-    .option('--ttl <time>', 'how long it counts, such as 30m or 24h (default: 1h)', duration)
+    .option('--ttl <time>', 'how long it is valid, such as 30m or 24h (default: 1h)', duration)
     .addHelpText('after', examples)
     .action(({ role, service, learner, uses, ttl }: InviteFlags, command: Command) => {
       // The root command has a --user, too, which gets the value.
@@ -48,8 +48,9 @@ export function inviteCommand(context: CliContext): Command {
         if (output !== undefined && output !== 'table')
           return printRecord(context, output, { invite, number }, 'invite')
         await writeText(context, `${lineFor(context, wish, invite)}\n`)
-        const ends = service === undefined ? `counts for ${exactTime(ttl ?? 3_600_000)}` : 'counts until you revoke it'
-        await note(context, `Invite ${number} ${ends}. To take it back: ${context.invocation} trust revoke ${number}`)
+        const ends =
+          service === undefined ? `is valid for ${exactTime(ttl ?? 3_600_000)}` : 'is valid until you revoke it'
+        await note(context, `Invite ${number} ${ends}. To revoke it: ${context.invocation} trust revoke ${number}`)
       })
     })
 }

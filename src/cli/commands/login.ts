@@ -23,14 +23,14 @@ import { writeText } from '../output.ts'
 
 const examples = `
 The identity is kept in a file that only you can read, and renewed by itself. Give the invite as
-@FILE, or - for standard input, to keep it out of the list of processes. A token, such as one of a
-company's login service, is kept beside the identity, and used until it ends or an invite is used.
+@FILE, or - for standard input, to keep it out of the list of processes. A token, such as one from
+an OIDC provider, is stored next to the identity, and used until it expires or an invite is used.
 
 Examples:
   nitrostate login nsi1.AbC...                    # use an invite
   eval "$(nitrostate login --etcd certs)"         # the same identity for etcdctl
   nitrostate login nsi1.AbC... --identity ci.json # in a file of its own
-  nitrostate login --with-token < token.txt       # a token of a company's login service`
+  nitrostate login --with-token < token.txt       # a token from an OIDC provider`
 
 interface LoginFlags {
   readonly identity?: string
@@ -43,13 +43,13 @@ export function loginCommand(context: CliContext): Command {
     .description('use an invite: get an identity, which all commands use from then on')
     .argument('[invite]', 'the invite; @FILE or - reads it from a file or standard input')
     .option('--identity <file>', 'keep the identity in this file (env: NITROSTATE_IDENTITY)')
-    .option('--with-token', 'log in with the token on standard input, such as one of a company')
+    .option('--with-token', 'log in with the token on standard input, such as one from an OIDC provider')
     .option('--etcd <dir>', 'write certificates and key for etcdctl, and print the variables that it needs')
     .addHelpText('after', examples)
     .action(async (invite: string | undefined, { identity: given, etcd, withToken }: LoginFlags) => {
       if (withToken === true) {
         if (invite === undefined && etcd === undefined) return keepToken(context, given)
-        throw new NitroError('InvalidArgument', '--with-token stands alone: a token is no certificate')
+        throw new NitroError('InvalidArgument', '--with-token cannot be combined with an invite or --etcd')
       }
       if (invite === undefined && etcd === undefined) {
         throw new NitroError(

@@ -24,7 +24,7 @@ export function meshCommand(context: CliContext): Command {
       .argument('<mesh>', 'name of the mesh')
       .option('--join <host:port,...>', 'addresses of members; one that answers is enough', endpointList)
       .option('--identity <file>', 'identity file, for a mesh whose members have them (default: none)')
-      .option('--users <name,...>', "who is let in beside the identity's user; shop/ for a namespace", wordList)
+      .option('--users <name,...>', "users to admit besides the identity's; shop/ for a namespace", wordList)
       .option('--insecure', 'allow plain text beyond loopback')
       // Loaded here, because no other command needs gossip.
       .action(async () => (await import('../mesh.ts')).meshActions[name](context, command))

@@ -23,7 +23,7 @@ The code is TypeScript if this Node runs it (from 22.18 on), else JavaScript.
 Examples:
   nitrostate new helloworld               # an app with one endpoint
   nitrostate new site --template http     # a program that listens on PORT
-  nitrostate new mailer --template worker # a program that nobody calls
+  nitrostate new mailer --template worker # a background program
   nitrostate new helloworld --link        # after "git clone": let tests and editors find nitrostate`
 
 export function newCommand(context: CliContext, root: Command): Command {

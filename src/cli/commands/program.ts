@@ -88,7 +88,7 @@ const listed = (methods: readonly string[]): string => methods.join(', ') || 'no
 
 function deployCommand(context: CliContext): Command {
   return waitsForSwitch('deploy')
-    .description('make a module the next version of a program; ends when that is in force')
+    .description('make a module the next version of a program; waits until it is active')
     .argument('<file>', 'module of WebAssembly, a .wasm file')
     .option('--name <name>', 'name of the program (default: that of the file, without .wasm)')
     .option('--check', 'only let a node check the module; nothing is changed')
@@ -162,7 +162,7 @@ export async function programsIn(admin: Admin, timeoutMs: number): Promise<reado
 
 function listCommand(context: CliContext): Command {
   return usesCluster(new Command('list'))
-    .description('list the programs in force, with their versions and methods')
+    .description('list the active programs, with their versions and methods')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
         const rows = (await programsIn(admin, timeoutMs)).map((one): Row => {

@@ -22,7 +22,7 @@ interface RunFlags extends SettingFlags {
 }
 
 const examples = `
-The flags may also stand in nitrostate.json beside the code. What neither mentions stays as it was.
+The flags may also be set in nitrostate.json beside the code. What neither mentions stays as it was.
 
 Examples:
   nitrostate run .                                      # this folder; again for each update
@@ -52,7 +52,7 @@ export function runCommand(context: CliContext, childWords: number): Command {
       if (extra !== undefined) {
         throw new NitroError(
           'InvalidArgument',
-          `"${extra}" is one word too many: a command stands after --, a name after --name`,
+          `"${extra}" is one word too many: a command goes after --, a name after --name`,
         )
       }
       const wish = {

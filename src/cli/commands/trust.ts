@@ -15,20 +15,20 @@ Examples:
   nitrostate trust status              # who has the cluster secret, and who is still plain
   nitrostate trust status -o value     # the id of the authority, for NITROSTATE_TRUST
   nitrostate trust revoke ada          # revoke what was issued to ada, open connections included
-  nitrostate trust revoke 12           # take invite 12 back
+  nitrostate trust revoke 12           # revoke invite 12
   nitrostate trust require             # end plain text, once every member runs with --tls both
   nitrostate trust operator-key op.key # make the key that changes the members of a BFT cluster`
 
 export function trustCommand(context: CliContext): Command {
   return new Command('trust')
-    .description('see and change whom the cluster trusts, and whether plain text is taken')
+    .description('see and change whom the cluster trusts, and whether plain text is accepted')
     .addHelpText('after', examples)
     .addCommand(statusCommand(context))
     .addCommand(invitesCommand(context))
     .addCommand(revokeCommand(context))
     .addCommand(requireCommand(context, 'require', true, 'end plain text on all members, whatever their settings say'))
     .addCommand(
-      requireCommand(context, 'allow-plain', false, 'let members take plain text again, if their settings do'),
+      requireCommand(context, 'allow-plain', false, 'let members accept plain text again, if their settings do'),
     )
     .addCommand(operatorKeyCommand(context))
 }
@@ -58,7 +58,7 @@ function statusCommand(context: CliContext): Command {
           'name',
         )
         if (!isTable) return
-        const encryption = isRequired ? 'plain text is refused' : 'members decide whether they take plain text'
+        const encryption = isRequired ? 'plain text is refused' : 'members decide whether they accept plain text'
         await note(
           context,
           authority === '' ? 'The cluster has no authority yet.' : `Authority ${authority}; ${encryption}.`,
@@ -114,6 +114,6 @@ function operatorKeyCommand(context: CliContext): Command {
       const { publicKey } = await makeOperatorKey(homePath(file))
       const { output = 'value' } = command.optsWithGlobals<{ readonly output?: OutputFormat }>()
       await printRecord(context, output, { operator: publicKey }, 'operator')
-      await note(context, 'Found the cluster with it: give each member --operator and this text.')
+      await note(context, 'Create the cluster with it: give each member --operator and this text.')
     })
 }

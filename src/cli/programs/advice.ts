@@ -9,7 +9,7 @@ import { exitCodes } from '../exit-codes.ts'
 import { failed, withHint } from '../failure.ts'
 
 const seeList = 'see "nitrostate program list"; "nitrostate program deploy FILE" adds a program'
-const mend = 'mend the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
+const mend = 'fix the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
 
 /** Hints by the code with which the WebAssembly host aborted a call. */
 const afterFailure: ReadonlyMap<unknown, string> = new Map([
@@ -79,7 +79,7 @@ export async function changeFailure(context: CliContext, name: string, error: un
   if (details['isInCode'] === true) return withHint(error, '"nitrostate program deploy FILE --name NAME" takes another')
   if (details['name'] === 'deployedPrograms') return withHint(error, '"nitrostate program remove NAME" makes room')
   if (code === 'Timeout' && executed !== 'no')
-    return withHint(error, '"nitrostate program list" tells which version is in force; look before you ask again')
+    return withHint(error, '"nitrostate program list" shows which version is active; check before you retry')
   return withGrants(error, [
     ['readwrite', name, '--program'],
     ['readwrite', `${name}/`, '--prefix'],

@@ -93,7 +93,7 @@ function settingsRow(wanted: Wanted | undefined): Row {
  */
 function problemOf({ progress, revision, instances, wanted }: ServiceState, registered = 0): string | undefined {
   if (wanted?.running === true && instances.length === 0 && registered > 0)
-    return `${registered} registered, but no runner reports them; is one away?`
+    return `${registered} registered, but no runner reports them; is a runner down?`
   if (progress?.revision !== revision) return 'no runner has taken up the last change yet'
   const crashing = instances.find(({ state }) => state === 'crashing' || state === 'unbuilt')
   const why = crashing?.last === undefined ? 'does not start' : `ends with ${causeOf(crashing.last)}`

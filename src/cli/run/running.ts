@@ -68,7 +68,7 @@ async function release(
   checkPlace(service)
   const isNew = guess !== undefined && (await readService(site.client.store, service)).revision === 0
   if (isNew && guess === 'port')
-    await note(context, `${service.name} is taken for a program that listens on PORT; --kind says otherwise.`)
+    await note(context, `${service.name} is assumed to be a program that listens on PORT; use --kind to change that.`)
   let sentKb = 0
   const sent = (bytes: number): void => {
     sentKb = Math.ceil(bytes / 1000)

@@ -51,9 +51,9 @@ export function usesSettings(command: Command): Command {
     .option('--memory <size>', 'restart an instance that grows beyond, such as 512M or 2G; 0 for no limit', memory)
     .addOption(oneOf(new Option('--kind <kind>', 'an app, a program that listens on PORT, or a worker'), kinds))
     .option('--health <path>', 'it is ready when this path answers 2xx')
-    .option('--no-health', 'ask no path any more')
+    .option('--no-health', 'remove the health check')
     .option('--domain <name>', 'a name under which the gateway serves a program that listens on PORT')
-    .option('--no-domain', 'give the name up')
+    .option('--no-domain', 'remove the domain')
     .option('--no-wait', 'end when the change is written, not when it has taken effect')
 }
 

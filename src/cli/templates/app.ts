@@ -10,7 +10,7 @@ const service = ({ name, language }: Project): string => `\
 import { service${language === 'ts' ? ', type App' : ''} } from 'nitrostate/service'
 import { z } from 'zod'
 
-// What callers may ask. Flags of the command line and the gateway's OpenAPI are made of this.
+// The service's contract. The command line's flags and the gateway's OpenAPI are derived from it.
 export const contract = service('${name}', {
   call: {
     doc: 'Greets somebody.',

@@ -4,7 +4,7 @@ import type { Project, Template } from './template.ts'
 const server = (): string => `\
 import { createServer } from 'node:http'
 
-// Any program that listens on PORT can stand here: Fastify, Hono, Next.
+// Any server that listens on PORT works here: Fastify, Hono, Next.
 export const server = createServer((request, response) => {
   const [path, query] = (request.url ?? '/').split('?', 2)
   response.setHeader('content-type', 'text/plain; charset=utf-8')
@@ -20,7 +20,7 @@ import { server } from './server.${language}'
 const port = Number(process.env.PORT ?? 3000)
 server.listen(port, '127.0.0.1', () => console.log(\`listening on port \${port}\`))
 
-// Requests under way are answered before the program ends.
+// Requests in flight are answered before the program ends.
 process.once('SIGTERM', () => server.close())
 `
 

@@ -28,7 +28,7 @@ ${language === 'ts' ? typed : documented} {
 const main = ({ name, language }: Project): string => `\
 import { work } from './worker.${language}'
 
-// The round under way is finished before the program ends.
+// The current round is finished before the program ends.
 const ending = new AbortController()
 process.once('SIGTERM', () => ending.abort())
 

@@ -87,7 +87,7 @@ function resumeCommand(context: CliContext): Command {
           ...(name === undefined ? [] : [`${name} takes instances again.`]),
           ...(restored ? ['The services of this restored backup start.'] : []),
         ]
-        const nothing = 'The cluster does not stand still. To resume a drained host, name it.'
+        const nothing = 'The cluster is not paused after a restore. To resume a drained host, name it.'
         await printDone(context, site.output, { resumed: name, restored }, sentences.join('\n') || nothing)
       })
     })

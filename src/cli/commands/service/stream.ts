@@ -100,7 +100,7 @@ function retryCommand(context: CliContext): Command {
 }
 
 function setCommand(context: CliContext): Command {
-  return about('set', 'set how much of a stream stays, or make one; prints what holds')
+  return about('set', 'set the retention of a stream, or create one; prints its settings')
     .addOption(new Option('--partitions <count>', 'for a new stream: 1 to 256 (default: 8)').argParser(integer(1, 256)))
     .addOption(new Option('--retain-size <size>', 'how much stays, such as 500K, 64M or 1G').argParser(size))
     .addOption(new Option('--retain-time <time>', 'how long events stay, such as 30m, 12h or 7d').argParser(age))
