@@ -1,4 +1,7 @@
-/** `nitrostate draw NAME`, `draw --key` and `draw --new-key` */
+/**
+ * `nitrostate draw NAME`: prints the verifiable random value of a name (a draw from the cluster's random beacon).
+ * `--key` prints the public key that verifies draws, and `--new-key` replaces that key.
+ */
 import { Command } from 'commander'
 import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../base/index.ts'
 import { note, type CliContext } from '../context.ts'
@@ -24,13 +27,12 @@ Examples:
 const afterNewKey = `From now on, new names are drawn with this key. Publish it before the next draw.
 What was drawn before keeps its value, and is still checked with the key that it had.`
 
-/** Draws a value, or tells the key that checks it. */
 export function drawCommand(context: CliContext): Command {
   return usesCluster(new Command('draw'))
     .description('print the random value of a name, which anybody can check')
     .argument('[name]', 'name to draw for; it needs write permission on the key of that name')
     .option('--key', 'print the public key that checks draws; it is made if there is none')
-    .option('--new-key', 'give the present key up for good, and print a new one; for root')
+    .option('--new-key', 'discard the current key permanently, and print a new one; for root')
     .addHelpText('after', examples)
     .action(async (name: string | undefined, { key, newKey }: Options, command: Command) => {
       if ([name, key, newKey].filter((given) => given !== undefined).length !== 1)
@@ -50,8 +52,8 @@ export function drawCommand(context: CliContext): Command {
     })
 }
 
-/** Whoever simply asked again might give up a key that was just made. */
+/** Adds a hint if the outcome is unknown, because a blind retry might discard a key that was just created. */
 function withDoubt(error: unknown): never {
   if (!isNitroError(error) || error.executed !== 'maybe') throw error
-  throw withHint(error, '"nitrostate draw --key" tells whether the key has changed; look before you ask again')
+  throw withHint(error, '"nitrostate draw --key" shows whether the key has changed; check before you retry')
 }

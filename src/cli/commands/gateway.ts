@@ -1,4 +1,6 @@
-/** `nitrostate gateway ...`. */
+/**
+ * `nitrostate gateway http|yjs`: runs the HTTP gateway for services, or the gateway for editors that use y-websocket.
+ */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { defaultEndpoints, duration, endpointList, listenAddress, oneOf, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -15,7 +17,6 @@ Examples:
   nitrostate gateway http --identity gateway.json --invite nsi1.AbC... \\
     --listen 0.0.0.0:443 --cert-file cert.pem --key-file key.pem`
 
-/** The processes by which other protocols reach a cluster. */
 export function gatewayCommand(context: CliContext): Command {
   return new Command('gateway')
     .description('run a gateway to a cluster')
@@ -52,7 +53,7 @@ function httpCommand(context: CliContext): Command {
     option('--allow-origin <url,...>', 'web pages that may call, by their origins (default: none)').argParser(wordList),
     option('--cert-file <file>', 'certificate that browsers know, PEM; read again every 10 s'),
     option('--key-file <file>', 'its private key, PEM (default: it stands in the same file)'),
-    option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and believe X-Forwarded-*'),
+    option('--insecure', 'a proxy encrypts: allow plain text beyond loopback, and trust X-Forwarded-*'),
     option('--metrics-listen <host:port>', 'address at which /metrics is answered (default: none)').argParser(
       listenAddress,
     ),

@@ -1,4 +1,7 @@
-/** `nitrostate invite` */
+/**
+ * `nitrostate invite`: creates an invite with which a machine joins the cluster, or a person or service gets an
+ * identity.
+ */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { InviteOptions } from '../../api/index.ts'
@@ -23,7 +26,6 @@ interface InviteFlags extends InviteOptions {
   readonly ttl?: number
 }
 
-/** Lets a machine, a person or a service in. */
 export function inviteCommand(context: CliContext): Command {
   return usesCluster(new Command('invite'), ['endpoints', 'identity', 'dataDir', 'output', 'timeout'])
     .description('let a machine, a person or a service into the cluster, by one line to paste')
@@ -32,7 +34,7 @@ export function inviteCommand(context: CliContext): Command {
     .option('--service <namespace/name>', 'for this service, any number of times until it is revoked')
     .option('--learner', 'for a machine that becomes a member without a vote')
     .option('--uses <count>', 'how many may use it (default: 1)', integer(1, 1000))
-    .option('--ttl <time>', 'how long it counts, such as 30m or 24h (default: 1h)', duration)
+    .option('--ttl <time>', 'how long it is valid, such as 30m or 24h (default: 1h)', duration)
     .addHelpText('after', examples)
     .action(({ role, service, learner, uses, ttl }: InviteFlags, command: Command) => {
       // The root command has a --user, too, which gets the value.
@@ -46,13 +48,14 @@ export function inviteCommand(context: CliContext): Command {
         if (output !== undefined && output !== 'table')
           return printRecord(context, output, { invite, number }, 'invite')
         await writeText(context, `${lineFor(context, wish, invite)}\n`)
-        const ends = service === undefined ? `counts for ${exactTime(ttl ?? 3_600_000)}` : 'counts until you revoke it'
-        await note(context, `Invite ${number} ${ends}. To take it back: ${context.invocation} trust revoke ${number}`)
+        const ends =
+          service === undefined ? `is valid for ${exactTime(ttl ?? 3_600_000)}` : 'is valid until you revoke it'
+        await note(context, `Invite ${number} ${ends}. To revoke it: ${context.invocation} trust revoke ${number}`)
       })
     })
 }
 
-/** The line that uses the invite. */
+/** Returns the command line or variable that redeems the invite. */
 function lineFor({ invocation }: CliContext, { user, service }: InviteOptions, invite: string): string {
   if (service !== undefined) return `NITROSTATE_INVITE=${invite}`
   if (user !== undefined) return `${invocation} ${shellLine(['login', invite])}`

@@ -1,4 +1,7 @@
-/** `nitrostate mesh members|publish|watch|run` */
+/**
+ * `nitrostate mesh members|publish|watch|run`: declares the commands that join a gossip mesh, as applications do with
+ * `openMesh`.
+ */
 import { Command } from 'commander'
 import { endpoint, endpointList, integer, listenAddress, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -14,7 +17,6 @@ Examples:
   nitrostate mesh watch shed opened --join 127.0.0.1:7500
   nitrostate mesh publish shed opened '{"by":"ann"}' --join 127.0.0.1:7500`
 
-/** Meshes, which programs open with `openMesh`. */
 export function meshCommand(context: CliContext): Command {
   const member = (name: 'members' | 'publish' | 'watch' | 'run', description: string): Command => {
     const command: Command = new Command(name)
@@ -22,7 +24,7 @@ export function meshCommand(context: CliContext): Command {
       .argument('<mesh>', 'name of the mesh')
       .option('--join <host:port,...>', 'addresses of members; one that answers is enough', endpointList)
       .option('--identity <file>', 'identity file, for a mesh whose members have them (default: none)')
-      .option('--users <name,...>', "who is let in beside the identity's user; shop/ for a namespace", wordList)
+      .option('--users <name,...>', "users to admit besides the identity's; shop/ for a namespace", wordList)
       .option('--insecure', 'allow plain text beyond loopback')
       // Loaded here, because no other command needs gossip.
       .action(async () => (await import('../mesh.ts')).meshActions[name](context, command))

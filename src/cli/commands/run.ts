@@ -1,4 +1,7 @@
-/** `nitrostate run [SOURCE] [-- COMMAND...]` */
+/**
+ * `nitrostate run [SOURCE] [-- COMMAND...]`: deploys a folder, git repository or npm package as a service, or updates
+ * it.
+ */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { homePath } from '../../server/index.ts'
@@ -19,7 +22,7 @@ interface RunFlags extends SettingFlags {
 }
 
 const examples = `
-The flags may also stand in nitrostate.json beside the code. What neither mentions stays as it was.
+The flags may also be set in nitrostate.json beside the code. What neither mentions stays as it was.
 
 Examples:
   nitrostate run .                                      # this folder; again for each update
@@ -29,7 +32,6 @@ Examples:
   nitrostate run . --env DATABASE_URL=config:db.url     # a variable from the settings
   nitrostate run jobs --kind worker --single -- node nightly.js`
 
-/** Keeps code running. */
 export function runCommand(context: CliContext, childWords: number): Command {
   const command = new Command('run')
     .description('keep code running as a service, or update it')
@@ -50,7 +52,7 @@ export function runCommand(context: CliContext, childWords: number): Command {
       if (extra !== undefined) {
         throw new NitroError(
           'InvalidArgument',
-          `"${extra}" is one word too many: a command stands after --, a name after --name`,
+          `"${extra}" is one word too many: a command goes after --, a name after --name`,
         )
       }
       const wish = {

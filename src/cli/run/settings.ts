@@ -1,4 +1,7 @@
-/** How a service is to run, as flags say it and as `nitrostate.json` does. Both are read by the same parsers. */
+/**
+ * Parses the deployment settings of a service (instances, variables, memory limit and so on) from the flags of
+ * `nitrostate run` and `service update`, and from `nitrostate.json`. Both sources use the same parsers.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -15,7 +18,7 @@ export type Settings = Change & { readonly name?: string | undefined }
 
 type Pairs = Readonly<Record<string, string>>
 
-/** What commander makes of the flags. */
+/** The flags as commander parses them. */
 export interface SettingFlags extends Pick<Settings, 'name' | 'instances' | 'single' | 'kind'> {
   readonly env?: Pairs
   readonly unset?: readonly string[]
@@ -48,9 +51,9 @@ export function usesSettings(command: Command): Command {
     .option('--memory <size>', 'restart an instance that grows beyond, such as 512M or 2G; 0 for no limit', memory)
     .addOption(oneOf(new Option('--kind <kind>', 'an app, a program that listens on PORT, or a worker'), kinds))
     .option('--health <path>', 'it is ready when this path answers 2xx')
-    .option('--no-health', 'ask no path any more')
+    .option('--no-health', 'remove the health check')
     .option('--domain <name>', 'a name under which the gateway serves a program that listens on PORT')
-    .option('--no-domain', 'give the name up')
+    .option('--no-domain', 'remove the domain')
     .option('--no-wait', 'end when the change is written, not when it has taken effect')
 }
 
@@ -77,7 +80,7 @@ function pairs(value: string, before: Pairs = {}): Pairs {
   return { ...before, [value.slice(0, at)]: value.slice(at + 1) }
 }
 
-/** What the flags say, over what a file says. Only what is mentioned is there. */
+/** Merges the flags over the file's settings. The result has only the settings that one of them specifies. */
 export function settingsOf(flags: SettingFlags, file: Settings = {}): Settings {
   const { name, instances, single, kind, memory: memoryMb, unset = [] } = flags
   const env = { ...file.env, ...Object.fromEntries(unset.map((one) => [one, null])), ...flags.env }
@@ -130,7 +133,10 @@ const members: Readonly<Record<string, (value: unknown) => Settings>> = {
   domain: (value) => ({ domain: value === false ? '' : text(value) }),
 }
 
-/** What the file in a directory says; nothing if there is none. Throws `InvalidArgument`, which names the key. */
+/**
+ * Reads `nitrostate.json` in a directory, or returns no settings if it is missing. Throws `InvalidArgument`, which
+ * names the bad key.
+ */
 export async function readSettings(directory: string): Promise<Settings> {
   const path = join(directory, fileName)
   if (!existsSync(path)) return {}

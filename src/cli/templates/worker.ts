@@ -1,4 +1,4 @@
-/** The template of a worker: a program that nobody calls. It needs no package. */
+/** The `worker` template of `nitrostate new`: a background program without endpoints or dependencies. */
 import type { Project, Template } from './template.ts'
 
 const typed = `\
@@ -28,7 +28,7 @@ ${language === 'ts' ? typed : documented} {
 const main = ({ name, language }: Project): string => `\
 import { work } from './worker.${language}'
 
-// The round under way is finished before the program ends.
+// The current round is finished before the program ends.
 const ending = new AbortController()
 process.once('SIGTERM', () => ending.abort())
 

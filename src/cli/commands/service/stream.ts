@@ -1,4 +1,7 @@
-/** `nitrostate service stream list|read|groups|retry|set` */
+/**
+ * `nitrostate service stream list|read|groups|retry|set`: inspects and configures the event streams that apps use with
+ * `app.stream`, and retries dead letters.
+ */
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { age, integer, size } from '../../arguments.ts'
 import { untilInterrupted, withApp } from '../../app.ts'
@@ -19,7 +22,6 @@ Examples:
   nitrostate service stream retry orders billing          # append these events again
   nitrostate service stream set orders --retain-size 1G --retain-time 30d`
 
-/** The streams that apps have with `app.stream`. */
 export function streamCommand(context: CliContext): Command {
   return new Command('stream')
     .description('look at streams and their groups, and retry dead letters')
@@ -98,7 +100,7 @@ function retryCommand(context: CliContext): Command {
 }
 
 function setCommand(context: CliContext): Command {
-  return about('set', 'set how much of a stream stays, or make one; prints what holds')
+  return about('set', 'set the retention of a stream, or create one; prints its settings')
     .addOption(new Option('--partitions <count>', 'for a new stream: 1 to 256 (default: 8)').argParser(integer(1, 256)))
     .addOption(new Option('--retain-size <size>', 'how much stays, such as 500K, 64M or 1G').argParser(size))
     .addOption(new Option('--retain-time <time>', 'how long events stay, such as 30m, 12h or 7d').argParser(age))
