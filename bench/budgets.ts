@@ -11,7 +11,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { messageOf } from '../base/index.ts'
 import { runCommand } from './budgets/command.ts'
-import { groups, lackOf } from './budgets/groups.ts'
+import { groups, missingPrerequisite } from './budgets/groups.ts'
 import type { Step } from './budgets/groups.ts'
 import { emptyRow, rowsOf, summaryOf } from './budgets/judge.ts'
 import type { Outcome, Row } from './budgets/judge.ts'
@@ -23,7 +23,7 @@ import { markdownTable, significant } from './harness/markdown.ts'
 import { scriptArgs } from './harness/usage.ts'
 
 /** A command that takes longer is considered hung. */
-const patienceMs = { short: 480_000, long: 1_800_000 }
+const timeoutsMs = { short: 480_000, long: 1_800_000 }
 const logs = 'tmp/budgets'
 const rules = `A figure is the median of its rounds, with the lowest and the highest. Loads are clients/connections.
 Against the release it is the geometric mean of pairs ± its noise (two standard errors), and over if it is beyond
@@ -54,7 +54,7 @@ function list(): void {
   for (const [group, steps] of chosen) {
     lines.push(group)
     for (const step of steps) {
-      const skipped = whyNot(step)
+      const skipped = skipReason(step)
       lines.push(`  ${skipped === undefined ? step.command : `not measured: ${skipped}`}`)
       for (const budget of step.budgets) {
         lines.push(
@@ -92,16 +92,16 @@ async function measureAll(): Promise<void> {
 }
 
 /** Returns the reason for skipping a step in this run, if any. */
-function whyNot({ command, how, needs }: Step): string | undefined {
+function skipReason({ command, how, needs }: Step): string | undefined {
   if (how === 'long' && !values.long) return `needs --long, or ${command}`
-  return interrupt.signal.aborted ? 'interrupted' : lackOf(needs)
+  return interrupt.signal.aborted ? 'interrupted' : missingPrerequisite(needs)
 }
 
 async function measure(step: Step, name: string): Promise<Row[]> {
   const left: Row[] = []
   const wanted: Budget[] = []
   for (const budget of step.budgets) {
-    const why = whyNot(step) ?? lackOf(budget.peer)
+    const why = skipReason(step) ?? missingPrerequisite(budget.peer)
     if (why === undefined) wanted.push(budget)
     else left.push(emptyRow(budget, 'not measured', why))
   }
@@ -112,12 +112,12 @@ async function measure(step: Step, name: string): Promise<Row[]> {
 
 async function outcomeOf({ command, budgets, how }: Step, name: string): Promise<Outcome> {
   const [first] = budgets as [Budget]
-  const outcome = await run(command, name, how === 'long' ? patienceMs.long : patienceMs.short)
+  const outcome = await run(command, name, how === 'long' ? timeoutsMs.long : timeoutsMs.short)
   if (how !== 'timed') return outcome
   return { ...outcome, readings: [{ name: first.name, values: [outcome.seconds], remark: '' }] }
 }
 
-async function run(command: string, name: string, ms = patienceMs.short): ReturnType<typeof runCommand> {
+async function run(command: string, name: string, ms = timeoutsMs.short): ReturnType<typeof runCommand> {
   process.stderr.write(`${command}\n`)
   const late = new AbortController()
   const timer = setTimeout(() => late.abort(), ms)

@@ -21,7 +21,7 @@ import * as limits from './budgets/limits.ts'
 import { startNitrostate } from './cluster/nitrostate.ts'
 import { coreCount, loadPerCore } from './cluster/proc.ts'
 import type { ServerProcess } from './cluster/process.ts'
-import { measureHolds } from './documents/held.ts'
+import { measureLags } from './documents/held.ts'
 import { setups } from './documents/names.ts'
 import type { PeerName } from './documents/names.ts'
 import { figureTable, goalTable } from './documents/report.ts'
@@ -71,7 +71,7 @@ print(
 )
 await withDirectory(async (directory) => {
   if (only.some((part) => part !== 'holds' && part !== 'memory')) await compare(directory)
-  if (only.includes('holds')) printHolds(await measureHolds(join(directory, 'held'), rounds))
+  if (only.includes('holds')) printLags(await measureLags(join(directory, 'held'), rounds))
   if (only.includes('memory')) await measureMemory(directory)
 })
 process.exit(0)
@@ -127,8 +127,8 @@ async function measureRates(sides: readonly Side[]): Promise<void> {
 }
 
 async function measureDelays(sides: readonly Side[]): Promise<void> {
-  const delay = async ({ clients: helper }: Side): Promise<number> =>
-    median((await helper.ask({ kind: 'tell', times: 300 }, 'heard')).delaysMs)
+  const delay = async ({ clients: worker }: Side): Promise<number> =>
+    median((await worker.ask({ kind: 'tell', times: 300 }, 'heard')).delaysMs)
   const delays = await inRounds('delay', sides, delay)
   const what = 'until another client has a change, ms'
   const goal: Goal = { budget: limits.documents.delay, rounds: delays, against: 'puts' }
@@ -157,9 +157,9 @@ function printTables(sides: readonly Side[], lines: readonly Line[], goals: read
   print(`\n${figureTable(names, lines)}\n\n${goalTable(goals)}`)
 }
 
-function printHolds(all: readonly ReadonlyMap<string, number>[]): void {
-  const rows = [...(all[0]?.keys() ?? [])].map((what) => [what, spread(all.map((holds) => holds.get(what) ?? 0))])
-  const longest = all.map((holds) => Math.max(...[...holds].map(([what, ms]) => (what === 'puts' ? 0 : ms))))
+function printLags(all: readonly ReadonlyMap<string, number>[]): void {
+  const rows = [...(all[0]?.keys() ?? [])].map((what) => [what, spread(all.map((lags) => lags.get(what) ?? 0))])
+  const longest = all.map((lags) => Math.max(...[...lags].map(([what, ms]) => (what === 'puts' ? 0 : ms))))
   const table = markdownTable(['during', 'longest event loop lag, ms'], rows)
   print(`\n${table}\n\nThe longest for a document: ${spread(longest)} ms; ${record(limits.documents.thread, longest)}.`)
 }

@@ -166,16 +166,16 @@ async function inRounds(subjects: readonly Subject[], load: RaceLoad): Promise<L
   const figures = new Map<string, Figures[]>(subjects.map(({ name }) => [name, []]))
   for (let round = 0; round < rounds; round++) {
     for (const subject of round % 2 === 0 ? subjects : subjects.toReversed()) {
-      const one = await measured(subject, load)
+      const one = await measureWithRetries(subject, load)
       figures.get(subject.name)?.push(one)
-      const told = `${significant(one.perSecond)} op/s, p50 ${significant(one.p50Ms)} ms, p99 ${significant(one.p99Ms)} ms`
-      process.stderr.write(`${load.title}, round ${round + 1}, ${subject.name}: ${told}\n`)
+      const summary = `${significant(one.perSecond)} op/s, p50 ${significant(one.p50Ms)} ms, p99 ${significant(one.p99Ms)} ms`
+      process.stderr.write(`${load.title}, round ${round + 1}, ${subject.name}: ${summary}\n`)
     }
   }
   return figures
 }
 
-async function measured(subject: Subject, load: RaceLoad): Promise<Figures> {
+async function measureWithRetries(subject: Subject, load: RaceLoad): Promise<Figures> {
   for (let attempt = 0; attempt <= retries; attempt++) {
     const figures = await measureLoad(subject, load, times)
     if (figures !== undefined) return figures

@@ -122,8 +122,8 @@ async function inRounds(
     for (const target of round % 2 === 0 ? targets : targets.toReversed()) {
       const one = await run(target, round)
       figures.get(target.name)?.push(one)
-      const told = Object.entries(one).map(([name, value]) => `${name} ${significant(value)}`)
-      process.stderr.write(`round ${round + 1}, ${target.name}: ${told.join(', ')}\n`)
+      const summary = Object.entries(one).map(([name, value]) => `${name} ${significant(value)}`)
+      process.stderr.write(`round ${round + 1}, ${target.name}: ${summary.join(', ')}\n`)
     }
   }
   return figures

@@ -12,12 +12,12 @@ import { fileURLToPath } from 'node:url'
  * Heap flags for the benchmarks that generate heavy load, which would otherwise spend much of their time on garbage
  * collection.
  */
-const asServers = ['--max-semi-space-size=64', '--initial-old-space-size=128']
+const heapFlags = ['--max-semi-space-size=64', '--initial-old-space-size=128']
 
 const benchmarks = new Map<string, readonly string[]>([
-  ['cluster', asServers],
+  ['cluster', heapFlags],
   ['locks', []],
-  ['etcd', asServers],
+  ['etcd', heapFlags],
   ['builds', []],
   ['million', []],
   ['profile', []],
@@ -27,7 +27,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['mesh', ['--expose-gc']],
   ['streams', []],
   ['draws', []],
-  ['modules', asServers],
+  ['modules', heapFlags],
   ['gateway', []],
   ['yjs', []],
   ['embedded', []],

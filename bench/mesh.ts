@@ -59,19 +59,19 @@ await until(() => meshes.every((mesh) => mesh.members().length === count), 'all 
 await sleep(restMs)
 await measureIdle()
 
-let heardMs: number[] = []
-const hear = (): void => void heardMs.push(performance.now())
-for (const mesh of meshes) mesh.subscribe('news', hear)
-await measureSpreading('a message on a topic', (at, text) => meshes[at]?.publish('news', text))
+let receivedMs: number[] = []
+const onReceive = (): void => void receivedMs.push(performance.now())
+for (const mesh of meshes) mesh.subscribe('news', onReceive)
+await measurePropagation('a message on a topic', (at, text) => meshes[at]?.publish('news', text))
 
 await withDirectory(async (directory) => {
   const clients = await Promise.all(
     meshes.map((mesh) => connect({ endpoints: [], storage: join(directory, mesh.id), mesh })),
   )
   const notes = await Promise.all(clients.map(({ store }) => store.doc('note')))
-  for (const note of notes) note.on('change', hear)
+  for (const note of notes) note.on('change', onReceive)
   await sleep(restMs / 4)
-  await measureSpreading('a change of a document', (at, text) =>
+  await measurePropagation('a change of a document', (at, text) =>
     notes[at]?.change((doc) => doc.text('body').insert(0, text)),
   )
   await Promise.all(clients.map((client) => client.close()))
@@ -97,15 +97,15 @@ async function measureIdle(): Promise<void> {
   rows.push(['an idle member takes', each('held'), `${each('rss')} resident`, '1 MB'])
 }
 
-async function measureSpreading(what: string, send: (at: number, text: string) => void): Promise<void> {
+async function measurePropagation(what: string, send: (at: number, text: string) => void): Promise<void> {
   const times: number[] = []
   const usage = process.cpuUsage()
   for (let round = 0; round < rounds; round++) {
-    heardMs = []
+    receivedMs = []
     const sinceMs = performance.now()
     send((round * 37) % count, randomBytes(225).toString('base64'))
-    await until(() => heardMs.length >= count, `all hear of ${what}`)
-    times.push(Math.max(...heardMs) - sinceMs)
+    await until(() => receivedMs.length >= count, `all hear of ${what}`)
+    times.push(Math.max(...receivedMs) - sinceMs)
     await sleep(250)
   }
   const { user, system } = process.cpuUsage(usage)
@@ -119,8 +119,8 @@ function memory(): { readonly held: number; readonly rss: number } {
   return { held: heapUsed + external, rss }
 }
 
-async function until(isSo: () => boolean, what: string): Promise<void> {
-  for (const endMs = performance.now() + 60_000; !isSo(); await sleep(50)) {
+async function until(condition: () => boolean, what: string): Promise<void> {
+  for (const endMs = performance.now() + 60_000; !condition(); await sleep(50)) {
     if (performance.now() > endMs) throw new Error(`not within a minute: ${what}`)
   }
 }

@@ -15,13 +15,13 @@ import { scriptArgs } from './harness/usage.ts'
 scriptArgs('bench/sizes.ts', {})
 
 const page = await buildPage(process.cwd())
-tell('the client in a web page, gzipped', page.sizeOf(page.first))
-tell('what its first document adds', page.sizeOf(page.withDocument))
+report('the client in a web page, gzipped', page.sizeOf(page.first))
+report('what its first document adds', page.sizeOf(page.withDocument))
 
 const served = 'dist/src/platform/dashboard/public'
 const scripts = readdirSync(served).filter((name) => name.endsWith('.js'))
 if (scripts.length === 0) throw new Error(`${served} has no script`)
-tell(
+report(
   "the dashboard's scripts, gzipped",
   scripts.reduce((sum, name) => sum + gzipSync(readFileSync(join(served, name))).length, 0),
 )
@@ -29,12 +29,12 @@ tell(
 const packed = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { encoding: 'utf8' })
 const [{ size }] = Object.values(JSON.parse(packed)) as [{ readonly size: number }]
 const released = findRelease()
-tell(
+report(
   'the package, packed',
   size,
   released === undefined ? '' : `; the release has ${formatCount(statSync(released).size)}`,
 )
 
-function tell(name: string, bytes: number, more = ''): void {
+function report(name: string, bytes: number, more = ''): void {
   process.stdout.write(`- ${name}: ${formatCount(bytes)} bytes${more}\n`)
 }

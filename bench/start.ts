@@ -17,7 +17,7 @@ import { scriptArgs } from './harness/usage.ts'
 
 const { values } = scriptArgs('bench/start.ts', { options: { rounds: { type: 'string', default: '3' } } })
 const host = '127.0.0.1'
-const patienceMs = 120_000
+const timeoutMs = 120_000
 const bodyBytes = 256 * 1024
 
 const seconds: number[] = []
@@ -30,9 +30,9 @@ for (let round = 0; round < Number(values.rounds); round++) {
   let output = ''
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output += text))
   const ended = once(child, 'close')
-  const until = async (isSo: () => Promise<boolean> | boolean): Promise<void> => {
-    while (!(await isSo())) {
-      if (child.exitCode !== null || performance.now() > startMs + patienceMs) throw new Error(`no start:\n${output}`)
+  const until = async (condition: () => Promise<boolean> | boolean): Promise<void> => {
+    while (!(await condition())) {
+      if (child.exitCode !== null || performance.now() > startMs + timeoutMs) throw new Error(`no start:\n${output}`)
       await sleep(25)
     }
   }
@@ -41,7 +41,7 @@ for (let round = 0; round < Number(values.rounds); round++) {
     seconds.push((performance.now() - startMs) / 1000)
     // Wait for the runner and the gateway, whose startup would otherwise delay the responses.
     await until(() => output.includes('Ctrl-C'))
-    delaysMs.push(await longestBesideChunks(ports[0] as number))
+    delaysMs.push(await longestHealthDelay(ports[0] as number))
   } finally {
     child.kill()
     await ended
@@ -60,7 +60,7 @@ function isHealthy(port: number): Promise<boolean> {
 }
 
 /** The longest time that `/health` takes while the node reads a put whose every byte is a chunk. */
-async function longestBesideChunks(port: number): Promise<number> {
+async function longestHealthDelay(port: number): Promise<number> {
   const body = JSON.stringify({ key: btoa('key'), value: 'A'.repeat(bodyBytes) })
   const head = `POST /v3/kv/put HTTP/1.1\r\nHost: ${host}:${port}\r\nTransfer-Encoding: chunked\r\n\r\n`
   const request = Buffer.from(`${head}${body.replaceAll(/./g, '1\r\n$&\r\n')}0\r\n\r\n`)

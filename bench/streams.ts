@@ -13,13 +13,13 @@ import { streams as goals } from './budgets/limits.ts'
 import { coreCount, cpuTime, loadPerCore } from './cluster/proc.ts'
 import { record } from './harness/budget.ts'
 import { withDirectory } from './harness/directory.ts'
-import { Helper } from './harness/helper.ts'
+import { WorkerProcess } from './harness/helper.ts'
 import { formatCount, markdownTable, significant } from './harness/markdown.ts'
 import { median, spread } from './harness/spread.ts'
 import { scriptArgs } from './harness/usage.ts'
 import { findNats, startJetStream } from './streams/jetstream.ts'
 import { startOurs } from './streams/ours.ts'
-import type { Order, Servers, Told } from './streams/system.ts'
+import type { WorkerRequest, Servers, WorkerReply } from './streams/system.ts'
 
 const allLoads = ['1/1', ...goals.keys()].join(',')
 
@@ -45,7 +45,7 @@ interface Figures {
   readonly serversUs: number
 }
 
-type Load = Helper<Order, Told>
+type Load = WorkerProcess<WorkerRequest, WorkerReply>
 
 if (
   ![rounds, measureMs, warmupMs, events].every((one) => one > 0) ||
@@ -77,9 +77,9 @@ async function measure(directory: string): Promise<void> {
 }
 
 async function inRounds(load: string, systems: readonly Servers[]): Promise<readonly (readonly Figures[])[]> {
-  const [underWay = 1_000, processes = 1] = load === 'consume' ? [] : load.split('/').map(Number)
+  const [inFlight = 1_000, processes = 1] = load === 'consume' ? [] : load.split('/').map(Number)
   const program = fileURLToPath(new URL('streams/load.js', import.meta.url))
-  const helpers: Load[] = Array.from({ length: processes }, () => new Helper(program, []))
+  const workers: Load[] = Array.from({ length: processes }, () => new WorkerProcess(program, []))
   const figures = new Map(systems.map((system) => [system, [] as Figures[]]))
   try {
     for (let round = 0; round <= rounds; round++) {
@@ -87,37 +87,42 @@ async function inRounds(load: string, systems: readonly Servers[]): Promise<read
         const stream = `s-${load.replace('/', '-')}-${round}`
         const addresses = await system.make(stream)
         await Promise.all(
-          helpers.map((one) => one.ask({ kind: 'connect', system: system.name, addresses, stream }, 'connected')),
+          workers.map((one) => one.ask({ kind: 'connect', system: system.name, addresses, stream }, 'connected')),
         )
         const one = await (load === 'consume'
-          ? consumed(system, helpers, underWay)
-          : appended(system, helpers, underWay, round === 0 ? warmupMs : measureMs))
+          ? measureConsumption(system, workers, inFlight)
+          : measureAppends(system, workers, inFlight, round === 0 ? warmupMs : measureMs))
         await system.remove(stream)
         if (round > 0) figures.get(system)?.push(one)
         process.stderr.write(`${load}, round ${round}, ${system.name}: ${significant(one.perSecond)}/s\n`)
       }
     }
   } finally {
-    for (const helper of helpers) helper.stop()
+    for (const worker of workers) worker.stop()
   }
   return [...figures.values()]
 }
 
-function appended(system: Servers, helpers: readonly Load[], underWay: number, forMs: number): Promise<Figures> {
-  const order = { kind: 'append', warmupMs: measureMs / 4, measureMs: forMs, events: Number.MAX_SAFE_INTEGER } as const
-  const lanesOf = (at: number): number[] => upTo(underWay).filter((lane) => lane % helpers.length === at)
-  return timed(system, () => helpers.map((helper, at) => helper.ask({ ...order, lanes: lanesOf(at) }, 'done')))
+function measureAppends(system: Servers, workers: readonly Load[], inFlight: number, forMs: number): Promise<Figures> {
+  const request = {
+    kind: 'append',
+    warmupMs: measureMs / 4,
+    measureMs: forMs,
+    events: Number.MAX_SAFE_INTEGER,
+  } as const
+  const lanesOf = (at: number): number[] => upTo(inFlight).filter((lane) => lane % workers.length === at)
+  return timed(system, () => workers.map((worker, at) => worker.ask({ ...request, lanes: lanesOf(at) }, 'done')))
 }
 
-async function consumed(system: Servers, helpers: readonly Load[], underWay: number): Promise<Figures> {
-  const [helper] = helpers as [Load]
-  await helper.ask({ kind: 'append', lanes: upTo(underWay), warmupMs: 0, measureMs: 600_000, events }, 'done')
-  return timed(system, () => [helper.ask({ kind: 'consume', events }, 'done')])
+async function measureConsumption(system: Servers, workers: readonly Load[], inFlight: number): Promise<Figures> {
+  const [worker] = workers as [Load]
+  await worker.ask({ kind: 'append', lanes: upTo(inFlight), warmupMs: 0, measureMs: 600_000, events }, 'done')
+  return timed(system, () => [worker.ask({ kind: 'consume', events }, 'done')])
 }
 
 async function timed(
   { pids }: Servers,
-  run: () => readonly Promise<Told & { readonly kind: 'done' }>[],
+  run: () => readonly Promise<WorkerReply & { readonly kind: 'done' }>[],
 ): Promise<Figures> {
   const cpuUs = (): number => sum(pids.map((pid) => 1e6 * cpuTime(pid).total))
   const before = cpuUs()

@@ -72,17 +72,17 @@ function replay(trace: Trace, totals: Totals): string | undefined {
   totals.units += unitsOf(trace)
   try {
     const before = heapBytes(trace)
-    const replica = trace.replicas === 1 ? typed(trace, totals) : merged(trace, totals)
+    const replica = trace.replicas === 1 ? replaySequential(trace, totals) : replayConcurrent(trace, totals)
     const text = replica.text()
     if (text !== trace.endContent) return difference('after the replay', text, trace.endContent)
     totals.heap += Math.max(0, heapBytes(trace) - before)
-    return stored(replica, trace, totals)
+    return checkSaveAndLoad(replica, trace, totals)
   } catch (error) {
     return error instanceof Error ? (error.stack ?? error.message) : String(error)
   }
 }
 
-function typed(trace: Trace, totals: Totals): Replica {
+function replaySequential(trace: Trace, totals: Totals): Replica {
   const replica = nitrostate.create(1)
   totals.replayMs += timed(trace, () => {
     replica.transact(() => {
@@ -98,7 +98,7 @@ function typed(trace: Trace, totals: Totals): Replica {
   return replica
 }
 
-function merged(trace: Trace, totals: Totals): Replica {
+function replayConcurrent(trace: Trace, totals: Totals): Replica {
   const { updates, text } = updatesOf(nitrostate, trace)
   if (text !== trace.endContent) throw new Error(difference('of the replicas that wrote it', text, trace.endContent))
   const replica = nitrostate.create(trace.replicas + 1)
@@ -109,7 +109,7 @@ function merged(trace: Trace, totals: Totals): Replica {
   return replica
 }
 
-function stored(replica: Replica, trace: Trace, totals: Totals): string | undefined {
+function checkSaveAndLoad(replica: Replica, trace: Trace, totals: Totals): string | undefined {
   const [format] = nitrostate.formats
   if (format === undefined) return 'no format'
   const bytes = format.encode(replica)

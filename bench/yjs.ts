@@ -117,9 +117,9 @@ async function measure(cluster: NitrostateTarget, users: Users, shape: (typeof s
 function memoryOf(gateway: ServerProcess, count: number): Promise<number[]> {
   process.kill(gateway.pid, 'SIGUSR2')
   return eventually(30_000, async () => {
-    const told = new RegExp(`memory ${count}: (\\d+) (\\d+)\n`).exec(gateway.lastOutput)
-    if (told === null) throw new Error('the gateway does not tell its memory')
-    return told.slice(1).map(Number)
+    const match = new RegExp(`memory ${count}: (\\d+) (\\d+)\n`).exec(gateway.lastOutput)
+    if (match === null) throw new Error('the gateway does not tell its memory')
+    return match.slice(1).map(Number)
   })
 }
 

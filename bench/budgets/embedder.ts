@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import type * as Package from '../../src/index.ts'
 
-export interface Embedded {
+export interface EmbedderResult {
   readonly importMs: number
   readonly openMs: number
   /** Private memory of the idle process. Excludes the Node binary, which processes share. */
@@ -40,5 +40,5 @@ await new Promise((resolve) => setTimeout(resolve, restMs))
 const fields = readFileSync('/proc/self/status', 'latin1').matchAll(/^(?:RssAnon|VmSwap):\s+(\d+) kB$/gm)
 const ownBytes = [...fields].reduce((sum, [, kilobytes]) => sum + Number(kilobytes) * 1024, 0)
 await node?.close()
-const told: Embedded = { importMs: importedMs - startMs, openMs, ownBytes, loaded }
-process.stdout.write(JSON.stringify(told))
+const result: EmbedderResult = { importMs: importedMs - startMs, openMs, ownBytes, loaded }
+process.stdout.write(JSON.stringify(result))

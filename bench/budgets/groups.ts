@@ -13,7 +13,7 @@ import * as limits from './limits.ts'
 import { findRelease } from './release.ts'
 
 const programs = ['chromium', 'clang', 'etcdctl'] as const
-type Need = (typeof programs)[number] | typeof limits.release
+type Prerequisite = (typeof programs)[number] | typeof limits.release
 
 export interface Step {
   /** The command line, as a developer would type it. */
@@ -25,13 +25,13 @@ export interface Step {
    */
   readonly how?: 'long' | 'timed'
   /** A program that must be in `PATH`, or the release. */
-  readonly needs?: Need
+  readonly needs?: Prerequisite
 }
 
 const bench = (words: string, ...budgets: Budget[]): Step => ({ command: `npm run bench -- ${words}`, budgets })
 const e2e = (words: string, ...budgets: Budget[]): Step => ({ command: `npm run e2e -- ${words}`, budgets })
 const long = (step: Step): Step => ({ ...step, how: 'long' })
-const needing = (needs: Need, step: Step): Step => ({ ...step, needs })
+const needing = (needs: Prerequisite, step: Step): Step => ({ ...step, needs })
 
 const { documents, memory, reactions, served } = limits
 const paired = [...limits.againstRelease.values()].flatMap(({ speed, cpu }) => [speed, cpu])
@@ -110,7 +110,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
 }
 
 /** Returns an explanation if a comparison system or a step's prerequisite is missing on this machine. */
-export function lackOf(name: string | undefined): string | undefined {
+export function missingPrerequisite(name: string | undefined): string | undefined {
   if (name === 'etcd' && etcdVersion() === undefined) return 'no `etcd` in PATH: install etcd-server'
   if (name === 'JetStream' && findNats() === undefined) return 'nats-server is not installed'
   if (name === limits.release && findRelease() === undefined) return 'NITROSTATE_RELEASES names no packed release'

@@ -1,5 +1,5 @@
 /** Compares benchmark readings with their budgets, and produces the report's rows with a verdict each. */
-import { isKept, limitText, withUnit } from '../harness/budget.ts'
+import { isWithinBudget, limitText, withUnit } from '../harness/budget.ts'
 import type { Budget, Reading } from '../harness/budget.ts'
 import { formatCount } from '../harness/markdown.ts'
 import { median } from '../harness/spread.ts'
@@ -33,23 +33,23 @@ export function emptyRow(budget: Budget, verdict: Row['verdict'], remark: string
   return { name: budget.name, figure: '', limit: limitText(budget), peer: budget.peer ?? '', verdict, remark }
 }
 
-export function judge(budget: Budget, { values, remark }: Reading): Row {
+export function evaluate(budget: Budget, { values, remark }: Reading): Row {
   if (values.length === 0 || !values.every(Number.isFinite))
     return emptyRow(budget, 'failed', 'the figure is no number')
-  if (budget.standardErrors !== undefined) return judgePairs(budget, meanOf(values, budget.standardErrors), remark)
+  if (budget.standardErrors !== undefined) return evaluatePairs(budget, meanOf(values, budget.standardErrors), remark)
   const [lowest, highest] = [Math.min(...values), Math.max(...values)]
   const range = lowest === highest ? '' : ` (${digits(lowest)} to ${digits(highest)})`
   const figure = withUnit(digits(median(values)), budget.unit) + range
-  return { ...emptyRow(budget, isKept(budget, values) ? 'within' : 'over', remark), figure }
+  return { ...emptyRow(budget, isWithinBudget(budget, values) ? 'within' : 'over', remark), figure }
 }
 
-function judgePairs(budget: Budget, { mean, noise }: ReturnType<typeof meanOf>, remark: string): Row {
+function evaluatePairs(budget: Budget, { mean, noise }: ReturnType<typeof meanOf>, remark: string): Row {
   if (!Number.isFinite(noise)) return emptyRow(budget, 'failed', 'too few pairs to tell their noise')
   const figure = `${withUnit(digits(mean), budget.unit)} ±${(100 * noise).toFixed(1)} %`
   const best = budget.bound === 'at least' ? mean * (1 + noise) : mean / (1 + noise)
-  if (!isKept(budget, [best])) return { ...emptyRow(budget, 'over', remark), figure }
+  if (!isWithinBudget(budget, [best])) return { ...emptyRow(budget, 'over', remark), figure }
   const worst = budget.bound === 'at least' ? mean / (1 + noise) : mean * (1 + noise)
-  if (noise > noiseMax && !isKept(budget, [worst]))
+  if (noise > noiseMax && !isWithinBudget(budget, [worst]))
     return { ...emptyRow(budget, 'not measured', 'too noisy to tell'), figure }
   return { ...emptyRow(budget, 'within', remark), figure }
 }
@@ -73,7 +73,7 @@ export interface Outcome {
 export function rowsOf(budgets: readonly Budget[], { readings, failure }: Outcome): Row[] {
   const rows = budgets.map((budget) => {
     const reading = readings.findLast(({ name }) => name === budget.name)
-    return reading === undefined ? emptyRow(budget, 'failed', failure ?? 'no figure came') : judge(budget, reading)
+    return reading === undefined ? emptyRow(budget, 'failed', failure ?? 'no figure came') : evaluate(budget, reading)
   })
   if (failure === undefined || rows.some(({ verdict }) => verdict === 'failed')) return rows
   return [...rows, { name: 'the run itself', figure: '', limit: '', peer: '', verdict: 'failed', remark: failure }]

@@ -46,9 +46,9 @@ export async function runFanOut(
   measureMs: number,
 ): Promise<FanOutOutcome> {
   const clients = await openClients(target.addresses, shape.connections)
-  const watching = new Watching()
+  const watchSet = new WatchSet()
   try {
-    await watching.open(clients, shape)
+    await watchSet.open(clients, shape)
     const leader = await target.leader()
     const before = target.members.map(({ pid }) => cpuTime(pid).total)
     const loadBefore = process.cpuUsage()
@@ -61,15 +61,15 @@ export async function runFanOut(
       send: (sequence, writer) => {
         const { store } = clients[writer % clients.length] as Client
         const inPrefix = Math.floor(sequence / shape.prefixes) % keysPerPrefix
-        return store.put(`${prefixName(sequence % shape.prefixes)}${inPrefix}`, stamped())
+        return store.put(`${prefixName(sequence % shape.prefixes)}${inPrefix}`, timestampedValue())
       },
     }).result
     const writesMs = systemClock.monotonicMs() - started
     const expected = latency.count * (shape.watches / shape.prefixes)
-    await watching.reach(expected)
+    await watchSet.waitForEvents(expected)
     const elapsedMs = systemClock.monotonicMs() - started
     const load = process.cpuUsage(loadBefore)
-    const { events, delay } = watching
+    const { events, delay } = watchSet
     const perEvent = target.members.map(({ name, pid }, at) => ({
       leads: name === leader,
       us: ((cpuTime(pid).total - (before[at] ?? 0)) * 1e6) / events,
@@ -90,13 +90,13 @@ export async function runFanOut(
       loadUs: (load.user + load.system) / events,
     }
   } finally {
-    watching.close()
+    watchSet.close()
     await Promise.all(clients.map((client) => client.close()))
   }
 }
 
 /** Opens the watches, and counts and times their events. */
-class Watching {
+class WatchSet {
   events = 0
   /** From before the write to its event, in microseconds. */
   readonly delay = createHistogram()
@@ -115,7 +115,7 @@ class Watching {
   }
 
   /** Waits until this many events have arrived, or for at most `drainMs`. */
-  async reach(events: number): Promise<void> {
+  async waitForEvents(events: number): Promise<void> {
     const until = systemClock.monotonicMs() + drainMs
     while (this.events < events && systemClock.monotonicMs() < until) {
       await new Promise((resolve) => setTimeout(resolve, 5))
@@ -141,7 +141,7 @@ function prefixName(at: number): string {
   return `fan-out/${at}/`
 }
 
-function stamped(): Uint8Array {
+function timestampedValue(): Uint8Array {
   const value = new Uint8Array(valueBytes)
   new DataView(value.buffer).setFloat64(0, systemClock.monotonicMs())
   return value

@@ -51,7 +51,7 @@ export class GrpcConnection {
   private streamWindow = initialWindow
   private received = 0
   /** The beginning of a frame that has not arrived completely. */
-  private begun: Buffer = Buffer.alloc(0)
+  private partialFrame: Buffer = Buffer.alloc(0)
   private failure: NitroError | undefined
 
   /** Connects to `host:port`, plain text. */
@@ -162,7 +162,7 @@ export class GrpcConnection {
       this.handle(chunk, at, end)
       at = end
     }
-    if (at < chunk.length) this.begun = chunk.subarray(at)
+    if (at < chunk.length) this.partialFrame = chunk.subarray(at)
   }
 
   /**
@@ -171,15 +171,15 @@ export class GrpcConnection {
    */
   private complete(chunk: Buffer): number {
     let at = 0
-    while (this.begun.length > 0 && at < chunk.length) {
-      const wanted = frameEnd(this.begun, 0)
-      const needed = (wanted === Infinity ? frameHeaderBytes : wanted) - this.begun.length
+    while (this.partialFrame.length > 0 && at < chunk.length) {
+      const wanted = frameEnd(this.partialFrame, 0)
+      const needed = (wanted === Infinity ? frameHeaderBytes : wanted) - this.partialFrame.length
       const part = chunk.subarray(at, at + needed)
-      this.begun = Buffer.concat([this.begun, part])
+      this.partialFrame = Buffer.concat([this.partialFrame, part])
       at += part.length
-      if (this.begun.length < frameEnd(this.begun, 0)) continue
-      const whole = this.begun
-      this.begun = Buffer.alloc(0)
+      if (this.partialFrame.length < frameEnd(this.partialFrame, 0)) continue
+      const whole = this.partialFrame
+      this.partialFrame = Buffer.alloc(0)
       this.handle(whole, 0, whole.length)
     }
     return at
@@ -195,7 +195,7 @@ export class GrpcConnection {
         this.data(stream, bytes.subarray(start, end))
         break
       case frameTypes.settings:
-        if ((flags & ack) === 0) this.agree(bytes.subarray(start, end))
+        if ((flags & ack) === 0) this.applySettings(bytes.subarray(start, end))
         break
       case frameTypes.ping:
         if ((flags & ack) === 0) this.send(frame(frameTypes.ping, ack, 0, bytes.subarray(start, end)))
@@ -217,7 +217,7 @@ export class GrpcConnection {
   }
 
   /** Applies and acknowledges the server's SETTINGS. */
-  private agree(settings: Buffer): void {
+  private applySettings(settings: Buffer): void {
     for (let at = 0; at + settingBytes <= settings.length; at += settingBytes) {
       if (settings.readUInt16BE(at) !== initialWindowSetting) continue
       const window = settings.readUInt32BE(at + 2)

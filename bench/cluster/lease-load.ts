@@ -28,7 +28,7 @@ export interface LeaseOutcome extends LeaseShape {
   readonly lost: number
 }
 
-const opening = 256
+const openBatchSize = 256
 
 /** Measures the connections alone, then with the leases. */
 export async function runLeases(
@@ -52,7 +52,7 @@ async function openSessions(clients: readonly Client[], { leases, ttlMs }: Lease
   const started = systemClock.monotonicMs()
   const spreadMs = ttlMs / 4
   while (sessions.length < leases) {
-    const count = Math.min(opening, leases - sessions.length)
+    const count = Math.min(openBatchSize, leases - sessions.length)
     const some = Array.from({ length: count }, (_, at) =>
       (clients[(sessions.length + at) % clients.length] as Client).session({ ttl: ttlMs }),
     )

@@ -74,7 +74,7 @@ export async function runLoad(
     const leader = await target.leader()
     const before = target.members.map(({ pid }) => cpuTime(pid))
     const loadBefore = process.cpuUsage()
-    const beside = during?.()
+    const concurrent = during?.()
     const { latency, elapsedMs, errors } = await drive(connections, shape, times.measureMs)
     const load = process.cpuUsage(loadBefore)
     const members = target.members.map(({ name, pid }, at): MemberCost => {
@@ -88,7 +88,7 @@ export async function runLoad(
         residentBytes: residentBytes(pid),
       }
     })
-    await beside
+    await concurrent
     return {
       ...shape,
       target: target.name,

@@ -7,7 +7,7 @@ import type { Trace, TraceTxn } from '../traces/trace.ts'
 import { isPlain, toUnits } from '../traces/units.ts'
 
 /** The result of a replay. */
-export interface Made {
+export interface ReplayResult {
   /** One update per transaction, in the trace's order. It may be empty if the transaction changed nothing. */
   readonly updates: readonly Uint8Array[]
   /** The text after all updates are merged. */
@@ -15,7 +15,7 @@ export interface Made {
 }
 
 /** Replays the trace, with one replica of `library` for each replica in the trace. */
-export function updatesOf(library: Library, trace: Trace): Made {
+export function updatesOf(library: Library, trace: Trace): ReplayResult {
   const replicas = Array.from({ length: trace.replicas }, (_none, at) => library.create(at + 1))
   const known = replicas.map(() => new Set<number>())
   const updates: Uint8Array[] = []

@@ -20,26 +20,26 @@ const editsAtOnce = 5_000
 /**
  * Returns, for each round, the longest lag in ms during each phase. The phase of plain puts is the machine's baseline.
  */
-export async function measureHolds(directory: string, rounds: number): Promise<Map<string, number>[]> {
+export async function measureLags(directory: string, rounds: number): Promise<Map<string, number>[]> {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`
   const program = fileURLToPath(new URL('./held-node.js', import.meta.url))
   const node = fork(program, [directory, address], { execArgv: [...serverFlags], env: serverEnvironment(process.env) })
   const ended = once(node, 'exit')
-  const heard = async (): Promise<number> => {
+  const nextReport = async (): Promise<number> => {
     const [ms] = (await Promise.race([once(node, 'message'), ended])) as [number]
     if (node.exitCode !== null || node.signalCode !== null) throw new Error('the node has ended')
     return ms
   }
-  const longest = (): Promise<number> => (node.send(''), heard())
+  const longest = (): Promise<number> => (node.send(''), nextReport())
   try {
-    await heard()
+    await nextReport()
     await using client = await connect({ endpoints: [address] })
     const all: Map<string, number>[] = []
     // The first round warms up the JIT, and is discarded.
     for (let round = 0; round <= rounds; round++) {
-      const holds = new Map<string, number>()
-      for await (const done of life(client, `held/${round}`)) holds.set(done, await longest())
-      if (round > 0) all.push(holds)
+      const lags = new Map<string, number>()
+      for await (const done of documentPhases(client, `held/${round}`)) lags.set(done, await longest())
+      if (round > 0) all.push(lags)
     }
     return all
   } finally {
@@ -48,7 +48,7 @@ export async function measureHolds(directory: string, rounds: number): Promise<M
   }
 }
 
-async function* life({ store }: Client, key: string): AsyncGenerator<string> {
+async function* documentPhases({ store }: Client, key: string): AsyncGenerator<string> {
   for (let at = 0; at < changes; at++) await store.put(`${key}/${at}`, words.repeat(editsOfChange))
   yield 'puts'
   const random = seededRandom(1)

@@ -5,26 +5,26 @@
 import { below, systemClock } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
 import { seededRandom } from '../harness/random.ts'
-import type { Peer, SharedText, Sharer } from './sharing.ts'
+import type { Peer, SharedText, TextClient } from './sharing.ts'
 
 /**
  * The delay measurement rotates through this many texts, so that each stays idle for longer than any system's batching
  * interval.
  */
-const toldTexts = 100
+const delayTexts = 100
 const restMs = 200
 const writers = 10
 /** The number of edits that one writer makes before the next takes over. */
-const editsInTurn = 100
+const editsPerBurst = 100
 /** A writer moves the caret after about this many letters. One edit in ten is a deletion. */
-const lettersInPlace = 20
-const lettersADeletion = 10
+const lettersPerJump = 20
+const editsPerDeletion = 10
 
 const now = (): number => systemClock.monotonicMs()
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 export class Loads {
-  private readonly connect: () => Promise<Sharer>
+  private readonly connect: () => Promise<TextClient>
   private texts: readonly SharedText[] = []
   private pairs: readonly (readonly [SharedText, SharedText])[] | undefined
 
@@ -32,12 +32,12 @@ export class Loads {
     this.connect = () => peer.connect(addresses)
   }
 
-  async gather(clients: number, connections: number): Promise<void> {
+  async openTexts(clients: number, connections: number): Promise<void> {
     const openOver = async (connection: number): Promise<SharedText[]> => {
-      const sharer = await this.connect()
+      const textClient = await this.connect()
       const texts: SharedText[] = []
       for (let client = connection; client < clients; client += connections) {
-        texts.push(await sharer.open(`own/${client}`))
+        texts.push(await textClient.open(`own/${client}`))
       }
       return texts
     }
@@ -60,33 +60,33 @@ export class Loads {
   }
 
   /** Measures the delays from making a change until another client receives it. */
-  async tell(times: number): Promise<readonly number[]> {
+  async measureDelays(times: number): Promise<readonly number[]> {
     this.pairs ??= await this.openPairs()
     const delays: number[] = []
     for (let at = 0; at < times; at++) {
-      const [writer, reader] = this.pairs[at % toldTexts] as readonly [SharedText, SharedText]
-      await pause(restMs / toldTexts)
+      const [writer, reader] = this.pairs[at % delayTexts] as readonly [SharedText, SharedText]
+      await pause(restMs / delayTexts)
       const startMs = now()
-      const heard = new Promise<void>((resolve) => reader.listen(resolve))
-      const counted = writer.edit(writer.length, 0, 'a')
-      await heard
+      const received = new Promise<void>((resolve) => reader.listen(resolve))
+      const acknowledged = writer.edit(writer.length, 0, 'a')
+      await received
       delays.push(now() - startMs)
-      await counted
+      await acknowledged
     }
     return delays
   }
 
   private async openPairs(): Promise<readonly (readonly [SharedText, SharedText])[]> {
     const [writer, reader] = [await this.connect(), await this.connect()]
-    const pairs = Array.from({ length: toldTexts }, async (_, at) => {
+    const pairs = Array.from({ length: delayTexts }, async (_, at) => {
       const name = `told/${at}`
       const first = await writer.open(name)
       await first.edit(0, 0, 'a')
       const second = await reader.open(name)
       // In some systems a subscription becomes active only after a delay.
-      let isHeard = false
-      second.listen(() => void (isHeard = true))
-      while (!isHeard) {
+      let isReceived = false
+      second.listen(() => void (isReceived = true))
+      while (!isReceived) {
         await first.edit(first.length, 0, 'a')
         await pause(restMs)
       }
@@ -101,15 +101,15 @@ export class Loads {
   async write(name: string, edits: number): Promise<number> {
     const texts: SharedText[] = []
     for (let at = 0; at < writers; at++) {
-      const sharer = await this.connect()
-      const text = await sharer.open(name)
+      const textClient = await this.connect()
+      const text = await textClient.open(name)
       if (at === 0) await text.edit(0, 0, 'a')
       texts.push(text)
     }
     const random = seededRandom()
     let length = 1
-    for (let turn = 0; turn < edits / editsInTurn; turn++) {
-      const text = texts[turn % writers] as SharedText
+    for (let burst = 0; burst < edits / editsPerBurst; burst++) {
+      const text = texts[burst % writers] as SharedText
       while (text.length !== length) await pause(1)
       await type(text, random)
       length = text.length
@@ -122,13 +122,13 @@ export class Loads {
   async open(name: string, length: number, times: number): Promise<readonly number[]> {
     const taken: number[] = []
     for (let time = 0; time < times; time++) {
-      const sharer = await this.connect()
+      const textClient = await this.connect()
       const startMs = now()
-      const text = await sharer.open(name)
+      const text = await textClient.open(name)
       taken.push(now() - startMs)
       if (text.length !== length) throw new Error(`${text.length} letters came instead of ${length}`)
       await text.close()
-      await sharer.close()
+      await textClient.close()
     }
     return taken
   }
@@ -137,11 +137,11 @@ export class Loads {
 /** Types letters at changing positions, with some deletions. */
 async function type(text: SharedText, random: Random): Promise<void> {
   const edits: Promise<void>[] = []
-  let place = text.length
-  for (let edit = 0; edit < editsInTurn; edit++) {
-    if (below(random, lettersInPlace) === 0) place = below(random, text.length + 1)
-    if (place > 0 && below(random, lettersADeletion) === 0) edits.push(text.edit(--place, 1, ''))
-    else edits.push(text.edit(place++, 0, 'abcdefghijklmnopqrstuvwxyz '.charAt(below(random, 27))))
+  let caret = text.length
+  for (let edit = 0; edit < editsPerBurst; edit++) {
+    if (below(random, lettersPerJump) === 0) caret = below(random, text.length + 1)
+    if (caret > 0 && below(random, editsPerDeletion) === 0) edits.push(text.edit(--caret, 1, ''))
+    else edits.push(text.edit(caret++, 0, 'abcdefghijklmnopqrstuvwxyz '.charAt(below(random, 27))))
   }
   await Promise.all(edits)
 }

@@ -60,8 +60,8 @@ async function fill(documents: number): Promise<void> {
   await Promise.all(Array.from({ length: inFlight }, worker))
   process.stderr.write(`${documents} documents are there; they are folded after a quiet minute\n`)
   unfolded = Infinity
-  for (let told = Infinity; unfolded > 0;) {
+  for (let reported = Infinity; unfolded > 0;) {
     await new Promise((resolve) => setTimeout(resolve, 1_000))
-    if (unfolded < told - documents / 10) process.stderr.write(`${(told = unfolded)} to fold\n`)
+    if (unfolded < reported - documents / 10) process.stderr.write(`${(reported = unfolded)} to fold\n`)
   }
 }

@@ -1,6 +1,6 @@
 /** The IPC messages between the document benchmark and its client processes. */
 
-export type Order =
+export type WorkerRequest =
   /** Open a text for each client, over so many connections. */
   | { readonly kind: 'gather'; readonly clients: number; readonly connections: number }
   /** Each client edits its text continuously, with at most `open` unacknowledged changes. */
@@ -12,7 +12,7 @@ export type Order =
   /** Open the text with a new client that has no copy of it. */
   | { readonly kind: 'open'; readonly name: string; readonly length: number; readonly times: number }
 
-export type Told =
+export type WorkerReply =
   | { readonly kind: 'ready' }
   | { readonly kind: 'gathered' }
   | { readonly kind: 'changed'; readonly changes: number; readonly ms: number }

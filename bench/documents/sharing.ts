@@ -6,12 +6,12 @@ export interface SharedText {
   /** Changes the local copy at once. Resolves when the server has acknowledged the change. */
   edit(at: number, remove: number, insert: string): Promise<void>
   /** Sets the one listener, which is called when a remote change arrives. */
-  listen(heard: () => void): void
+  listen(onChange: () => void): void
   close(): Promise<void>
 }
 
 /** One client, with its connection. */
-export interface Sharer {
+export interface TextClient {
   /** Opens a text, and resolves once it is in sync with the server. A missing text starts empty. */
   open(name: string): Promise<SharedText>
   close(): Promise<void>
@@ -20,5 +20,5 @@ export interface Sharer {
 /** One of the compared systems. */
 export interface Peer {
   /** `addresses` are those of its servers. */
-  connect(addresses: readonly string[]): Promise<Sharer>
+  connect(addresses: readonly string[]): Promise<TextClient>
 }

@@ -4,8 +4,8 @@
 import { fileURLToPath } from 'node:url'
 import { cpuTime } from '../cluster/proc.ts'
 import { ServerProcess, eventually, freePorts } from '../cluster/process.ts'
-import { Helper } from '../harness/helper.ts'
-import type { Order, Told } from './messages.ts'
+import { WorkerProcess } from '../harness/helper.ts'
+import type { WorkerRequest, WorkerReply } from './messages.ts'
 import type { PeerName } from './names.ts'
 
 const startTimeoutMs = 10_000
@@ -19,17 +19,17 @@ export interface Rate {
 
 export class Side {
   readonly name: PeerName
-  readonly clients: Helper<Order, Told>
+  readonly clients: WorkerProcess<WorkerRequest, WorkerReply>
   private readonly servers: readonly number[]
 
   /** `servers` are process ids, `addresses` where they listen. */
   static async start(name: PeerName, servers: readonly number[], addresses: readonly string[]): Promise<Side> {
-    const clients = new Helper<Order, Told>(here('clients.js'), [name, ...addresses])
+    const clients = new WorkerProcess<WorkerRequest, WorkerReply>(here('clients.js'), [name, ...addresses])
     await clients.next('ready')
     return new Side(name, servers, clients)
   }
 
-  private constructor(name: PeerName, servers: readonly number[], clients: Helper<Order, Told>) {
+  private constructor(name: PeerName, servers: readonly number[], clients: WorkerProcess<WorkerRequest, WorkerReply>) {
     this.name = name
     this.servers = servers
     this.clients = clients

@@ -13,7 +13,7 @@ export interface Goal {
   readonly budget: Budget
 }
 
-interface Aim {
+interface StretchGoal {
   readonly figure: Goal['figure']
   readonly title: string
   readonly least?: number
@@ -51,9 +51,9 @@ export function goalsOf({ title }: RaceLoad, protocol: Protocol): readonly Goal[
 /**
  * Stretch goals for the native client at the leader. The report shows whether they are met, but they are not budgets.
  */
-export function aimsOf({ work, clients, members }: RaceLoad, protocol: Protocol): readonly Aim[] {
+export function stretchGoalsOf({ work, clients, members }: RaceLoad, protocol: Protocol): readonly StretchGoal[] {
   if (members === 'all' || protocol !== 'native') return []
-  const rate = (least: number): Aim => ({ figure: 'perSecond', title: `at least ${least}x op/s`, least })
+  const rate = (least: number): StretchGoal => ({ figure: 'perSecond', title: `at least ${least}x op/s`, least })
   if (work === 'get' && clients > 1) return [rate(10)]
   if (work !== 'put') return []
   if (clients === 1) return [{ figure: 'p50Ms', title: 'p50 at most 0.5x', most: 0.5 }]

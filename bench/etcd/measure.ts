@@ -48,7 +48,7 @@ export async function measureLoad(subject: Subject, load: RaceLoad, times: Times
   const drive = (durationMs: number): ReturnType<typeof startLoad>['result'] => {
     const send = (_: number, client: number): Promise<unknown> => driver.send(client)
     const started = startLoad({ clients: load.clients, total: undefined, durationMs, clock: systemClock, send })
-    return answered(started.result, durationMs + answerMs, `${subject.name}, ${load.title}`)
+    return withDeadline(started.result, durationMs + answerMs, `${subject.name}, ${load.title}`)
   }
   try {
     await drive(times.warmupMs)
@@ -100,7 +100,7 @@ export interface Times {
 }
 
 /** Rejects if the load has not ended after `timeoutMs`, which means that a response or event was lost. */
-async function answered<T>(result: Promise<T>, timeoutMs: number, name: string): Promise<T> {
+async function withDeadline<T>(result: Promise<T>, timeoutMs: number, name: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`${name}: a request was never answered`)), timeoutMs)

@@ -3,7 +3,7 @@ import { record } from '../harness/budget.ts'
 import { markdownTable, significant } from '../harness/markdown.ts'
 import { median, spread } from '../harness/spread.ts'
 import type { CheckPerf } from './check-perf.ts'
-import { aimsOf, goalsOf } from './goals.ts'
+import { stretchGoalsOf, goalsOf } from './goals.ts'
 import type { Protocol } from './goals.ts'
 import type { RaceLoad } from './loads.ts'
 import type { Figures } from './measure.ts'
@@ -103,16 +103,16 @@ export function verdict(
   ours: readonly Figures[],
   theirs: readonly Figures[],
 ): string {
-  const told = goalsOf(load, protocol).map(({ figure, budget }) => {
+  const goals = goalsOf(load, protocol).map(({ figure, budget }) => {
     const [mine, others] = [ours, theirs].map((rounds) => significant(median(rounds.map((one) => one[figure]))))
     const [title, unit] = figure === 'perSecond' ? ['op/s', '/s'] : [figure.slice(0, 3), ' ms']
     return `${title} ${record(budget, ratiosOf(ours, theirs)[figure], `${mine} to ${others}${unit}`)}`
   })
-  const aims = aimsOf(load, protocol).map(({ figure, title, least = 0, most = Number.POSITIVE_INFINITY }) => {
+  const aims = stretchGoalsOf(load, protocol).map(({ figure, title, least = 0, most = Number.POSITIVE_INFINITY }) => {
     const ratio = median(ratiosOf(ours, theirs)[figure])
     return `aim ${title}: ${ratio >= least && ratio <= most ? 'met' : 'missed'}`
   })
-  return [...told, ...aims].join('; ')
+  return [...goals, ...aims].join('; ')
 }
 
 /** What etcd's own tool measured. */

@@ -49,7 +49,7 @@ export const atMost = withBound('at most')
 export const below = withBound('below')
 
 /** Whether the median of the rounds is within the limit. NaN never is. */
-export function isKept({ bound, limit }: Budget, values: readonly number[]): boolean {
+export function isWithinBudget({ bound, limit }: Budget, values: readonly number[]): boolean {
   const figure = median(values)
   if (bound === 'at least') return figure >= limit
   return bound === 'below' ? figure < limit : figure <= limit
@@ -72,5 +72,5 @@ export function record(budget: Budget, values: readonly number[], remark = ''): 
   const path = process.env[readingsVariable]
   const reading: Reading = { name: budget.name, values, remark }
   if (path !== undefined) appendFileSync(path, `${JSON.stringify(reading)}\n`)
-  return `${limitText(budget)}: ${isKept(budget, values) ? 'met' : 'MISSED'}`
+  return `${limitText(budget)}: ${isWithinBudget(budget, values) ? 'met' : 'MISSED'}`
 }

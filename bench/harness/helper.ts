@@ -8,7 +8,7 @@ interface Message {
   readonly kind: string
 }
 
-export class Helper<Order extends Message, Told extends Message> {
+export class WorkerProcess<Request extends Message, Reply extends Message> {
   private readonly child: ChildProcess
 
   /** `program` is the path of a compiled file. */
@@ -21,23 +21,23 @@ export class Helper<Order extends Message, Told extends Message> {
   }
 
   /** Sends a request and waits for its reply. */
-  ask<Kind extends Told['kind']>(order: Order, answer: Kind): Promise<Extract<Told, { kind: Kind }>> {
-    const told = this.next(answer)
-    this.child.send(order)
-    return told
+  ask<Kind extends Reply['kind']>(request: Request, answer: Kind): Promise<Extract<Reply, { kind: Kind }>> {
+    const reply = this.next(answer)
+    this.child.send(request)
+    return reply
   }
 
   /** The next message, which must be of this kind. Rejects when the process ends without it. */
-  async next<Kind extends Told['kind']>(kind: Kind): Promise<Extract<Told, { kind: Kind }>> {
+  async next<Kind extends Reply['kind']>(kind: Kind): Promise<Extract<Reply, { kind: Kind }>> {
     const listening = new AbortController()
     const { signal } = listening
     const ended = once(this.child, 'exit', { signal }).then(([code]) => {
       throw new Error(`a process of the benchmark ended (${String(code)}) before it was ${kind}`)
     })
     try {
-      const [told] = (await Promise.race([once(this.child, 'message', { signal }), ended])) as [Told]
-      if (told.kind !== kind) throw new Error(`a process is ${told.kind}, not ${kind}`)
-      return told as Extract<Told, { kind: Kind }>
+      const [reply] = (await Promise.race([once(this.child, 'message', { signal }), ended])) as [Reply]
+      if (reply.kind !== kind) throw new Error(`a process is ${reply.kind}, not ${kind}`)
+      return reply as Extract<Reply, { kind: Kind }>
     } finally {
       listening.abort()
       ended.catch(() => undefined)

@@ -10,7 +10,7 @@ import type { ParseArgsConfig } from 'node:util'
  * Prints a script's help and exits if the arguments include `--help` or `-h`. `script` is its path from the project's
  * top folder.
  */
-export function answerHelp(script: string, args: readonly string[] = process.argv.slice(2)): void {
+export function handleHelp(script: string, args: readonly string[] = process.argv.slice(2)): void {
   if (!args.includes('--help') && !args.includes('-h')) return
   process.stdout.write(helpOf(readFileSync(script, 'utf8')))
   process.exit(0)
@@ -18,11 +18,11 @@ export function answerHelp(script: string, args: readonly string[] = process.arg
 
 /** Like `parseArgs`, but handles `--help`. For an invalid command line it prints one line and exits with code 2. */
 export function scriptArgs<T extends ParseArgsConfig>(script: string, config: T): ReturnType<typeof parseArgs<T>> {
-  answerHelp(script)
+  handleHelp(script)
   try {
     return parseArgs(config)
   } catch (error) {
-    const wrong = wrongUsage(error)
+    const wrong = usageErrorOf(error)
     if (wrong === undefined) throw error
     process.stderr.write(`${wrong}; see --help\n`)
     process.exit(2)
@@ -30,7 +30,7 @@ export function scriptArgs<T extends ParseArgsConfig>(script: string, config: T)
 }
 
 /** Returns the first sentence of a `parseArgs` error, or undefined for any other error. */
-export function wrongUsage(error: unknown): string | undefined {
+export function usageErrorOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error) || !String(error.code).startsWith('ERR_PARSE_ARGS'))
     return undefined
   return error.message.split(/\.(?:\s|$)/, 1)[0]

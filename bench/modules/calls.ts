@@ -9,7 +9,7 @@ import type { Program } from '../../execution/index.ts'
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import type { ModuleProgram } from '../../execution/wasm/program.ts'
 import { methodGuard } from '../../src/node/method-guard.ts'
-import { Stage, entryOf } from '../subjects/stage.ts'
+import { MemoryMachine, entryOf } from '../subjects/stage.ts'
 import { inPairs } from './pairs.ts'
 import type { Pair } from './pairs.ts'
 
@@ -57,12 +57,12 @@ function entry(count: number, program: string, method: string, args: Value, logT
  * call.
  */
 export function deployedAndInCode(module: Uint8Array, rounds: number): Pair[] {
-  const deployed = new Stage([], { modules: moduleMaker(wasm) })
-  const inCode = new Stage([counter], { guard: methodGuard })
+  const deployed = new MemoryMachine([], { modules: moduleMaker(wasm) })
+  const inCode = new MemoryMachine([counter], { guard: methodGuard })
   deployed.apply(entry(1, 'nitro modules', 'deploy', { name: 'counter', module, methods: ['add'], delayMs: 1 }, 0))
   const calls = entry(callsPerEntry, 'counter', 'add', { key: 'visits', by: 1 })
   const runs = 250
-  const flush = (): void => [deployed, inCode].forEach((stage) => stage.flushWhenFull())
+  const flush = (): void => [deployed, inCode].forEach((fixture) => fixture.flushWhenFull())
   const pairs = inPairs(
     rounds,
     runs,
@@ -76,7 +76,7 @@ export function deployedAndInCode(module: Uint8Array, rounds: number): Pair[] {
   return pairs
 }
 
-function countIn({ machine }: Stage): number {
+function countIn({ machine }: MemoryMachine): number {
   const result = decodeResult(machine.query('kv', 'get', utf8('counter/visits')))
   if (!result.ok) throw result.error
   return Number(latin1(decodeGetResult(result.payload).record?.value ?? new Uint8Array()))

@@ -8,7 +8,7 @@ import { connect } from '../../src/client/index.ts'
 import type { NitrostateTarget } from '../cluster/nitrostate.ts'
 
 /** Well within the 50 ms of a tick, so that each one is seen. */
-const askEveryMs = 10
+const pollMs = 10
 
 /** The worst of all members, in milliseconds. */
 export interface Delays {
@@ -29,7 +29,7 @@ export async function delaysDuring(
   let isOver = false
   try {
     await Promise.all(clients.map(({ admin }) => admin.status()))
-    const asking = clients.map(async ({ admin }, at) => {
+    const polling = clients.map(async ({ admin }, at) => {
       const pid = members[at]?.pid ?? 0
       let lastMs = threadMs(pid)
       while (!isOver) {
@@ -38,11 +38,11 @@ export async function delaysDuring(
         worst.busyMs = Math.max(worst.busyMs, nowMs - lastMs)
         lastMs = nowMs
         worst.tickMs = Math.max(worst.tickMs, lateMs)
-        await delay(askEveryMs)
+        await delay(pollMs)
       }
     })
     await Promise.all([
-      ...asking,
+      ...polling,
       work()
         .then(() => delay(100))
         .finally(() => (isOver = true)),

@@ -32,14 +32,14 @@ export async function startProfile(url: string, intervalUs: number): Promise<() 
   const call = (method: string, params: object = {}): Promise<unknown> => {
     const id = ++last
     return new Promise((resolve, reject) => {
-      const hear = (text: Buffer): void => {
+      const onMessage = (text: Buffer): void => {
         const answer = JSON.parse(text.toString()) as Answer
         if (answer.id !== id) return
-        socket.off('message', hear)
+        socket.off('message', onMessage)
         if (answer.error === undefined) resolve(answer.result)
         else reject(new Error(`${method}: ${answer.error.message}`))
       }
-      socket.on('message', hear)
+      socket.on('message', onMessage)
       socket.send(JSON.stringify({ id, method, params }))
     })
   }

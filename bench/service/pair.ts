@@ -3,13 +3,13 @@
  * time.
  */
 import { fileURLToPath } from 'node:url'
-import { Helper } from '../harness/helper.ts'
-import type { Order, Told } from './messages.ts'
+import { WorkerProcess } from '../harness/helper.ts'
+import type { WorkerRequest, WorkerReply } from './messages.ts'
 import type { PeerName } from './names.ts'
 
 const program = fileURLToPath(new URL('process.js', import.meta.url))
 
-type End = Helper<Order, Told>
+type End = WorkerProcess<WorkerRequest, WorkerReply>
 
 /** The results of one load. */
 export interface Outcome {
@@ -26,10 +26,10 @@ export class Pair {
 
   /** Resolves when calls can begin. */
   static async start(name: PeerName): Promise<Pair> {
-    const server: End = new Helper(program, [name])
+    const server: End = new WorkerProcess(program, [name])
     try {
       const { port } = await server.next('serving')
-      const caller: End = new Helper(program, [name, String(port)])
+      const caller: End = new WorkerProcess(program, [name, String(port)])
       const pair = new Pair(name, server, caller)
       await caller.next('connected').catch((error: unknown) => {
         pair.stop()

@@ -3,7 +3,7 @@
  * PORT` makes them.
  */
 import { systemClock } from '../../base/index.ts'
-import type { Order, Told } from './messages.ts'
+import type { WorkerRequest, WorkerReply } from './messages.ts'
 import type { Hello, Peer } from './peer.ts'
 
 /** The payload of both request and response. */
@@ -13,8 +13,8 @@ const [peerName, port] = process.argv.slice(2)
 const { peer } = (await import(`./peers/${peerName}.js`)) as { readonly peer: Peer }
 let hello: Hello | undefined
 
-function tell(told: Told): void {
-  process.send?.(told)
+function send(reply: WorkerReply): void {
+  process.send?.(reply)
 }
 
 async function load(call: Hello, callers: number, ms: number): Promise<void> {
@@ -28,23 +28,23 @@ async function load(call: Hello, callers: number, ms: number): Promise<void> {
     }
   }
   await Promise.all(Array.from({ length: callers }, caller))
-  tell({ kind: 'loaded', calls, ms: systemClock.monotonicMs() - startMs })
+  send({ kind: 'loaded', calls, ms: systemClock.monotonicMs() - startMs })
 }
 
-process.on('message', (order: Order) => {
-  if (order.kind === 'usage') {
+process.on('message', (request: WorkerRequest) => {
+  if (request.kind === 'usage') {
     const { user, system } = process.cpuUsage()
-    tell({ kind: 'used', cpuUs: user + system })
+    send({ kind: 'used', cpuUs: user + system })
   } else if (hello !== undefined) {
-    void load(hello, order.callers, order.ms)
+    void load(hello, request.callers, request.ms)
   }
 })
 // Exit with the parent, however it ended.
 process.once('disconnect', () => process.exit(0))
 
 if (port === undefined) {
-  tell({ kind: 'serving', port: await peer.serve() })
+  send({ kind: 'serving', port: await peer.serve() })
 } else {
   hello = await peer.connect(Number(port))
-  tell({ kind: 'connected' })
+  send({ kind: 'connected' })
 }

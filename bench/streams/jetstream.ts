@@ -39,7 +39,7 @@ function connect(options: { readonly servers: readonly string[] }): Promise<Conn
 }
 
 const names = ['n1', 'n2', 'n3']
-const patienceMs = 60_000
+const timeoutMs = 60_000
 /** Debian installs it in /usr/sbin, which only root has in PATH. */
 const programs = ['nats-server', '/usr/sbin/nats-server']
 /** Events that a consumer asks for at once. */
@@ -65,7 +65,7 @@ export async function startJetStream(directory: string, program: string): Promis
   })
   const kill = async (): Promise<void> => void (await Promise.all(processes.map((one) => one.stop())))
   try {
-    const connection = await eventually(patienceMs, () => connect({ servers: addresses }))
+    const connection = await eventually(timeoutMs, () => connect({ servers: addresses }))
     const { streams } = await connection.jetstreamManager({ checkAPI: false, timeout: 2_000 })
     const leaderOf = async (name: string): Promise<readonly string[]> => {
       const { cluster } = await streams.add({ name, subjects: [name], storage: 'file', num_replicas: 3 })
@@ -76,7 +76,7 @@ export async function startJetStream(directory: string, program: string): Promis
     return {
       name: 'JetStream',
       pids: processes.map(({ pid }) => pid),
-      make: (stream) => eventually(patienceMs, () => leaderOf(stream)),
+      make: (stream) => eventually(timeoutMs, () => leaderOf(stream)),
       remove: async (stream) => void (await streams.delete(stream)),
       async stop() {
         await connection.close()
@@ -91,18 +91,18 @@ export async function startJetStream(directory: string, program: string): Promis
 
 export async function connectJetStream(addresses: readonly string[]): Promise<System> {
   const connection = await connect({ servers: [...addresses] })
-  const client = connection.jetstream({ timeout: patienceMs })
+  const client = connection.jetstream({ timeout: timeoutMs })
   return {
     appender: (stream) => (_, value) => client.publish(stream, value),
     async consume(stream, events) {
-      const { consumers } = await connection.jetstreamManager({ timeout: patienceMs })
+      const { consumers } = await connection.jetstreamManager({ timeout: timeoutMs })
       await consumers.add(stream, { durable_name: 'group', ack_policy: 'explicit', max_ack_pending: -1 })
       const messages = await (await client.consumers.get(stream, 'group')).consume({ max_messages: pullEvents })
       let left = events
       for await (const message of messages) {
         if (--left > 0) message.ack()
         else {
-          await message.ackAck({ timeout: patienceMs })
+          await message.ackAck({ timeout: timeoutMs })
           break
         }
       }

@@ -3,34 +3,34 @@ import { randomBytes } from 'node:crypto'
 import { median } from '../harness/spread.ts'
 import { connectJetStream } from './jetstream.ts'
 import { connectOurs } from './ours.ts'
-import type { Order, System, Told } from './system.ts'
+import type { WorkerRequest, System, WorkerReply } from './system.ts'
 
 const value = new Uint8Array(randomBytes(100))
 let target: { readonly system: System; readonly stream: string } | undefined
 
-process.on('message', (order: Order) => void carryOut(order).then((told) => process.send?.(told)))
+process.on('message', (request: WorkerRequest) => void handle(request).then((reply) => process.send?.(reply)))
 process.once('disconnect', () => process.exit())
 
-async function carryOut(order: Order): Promise<Told> {
-  if (order.kind === 'connect') {
+async function handle(request: WorkerRequest): Promise<WorkerReply> {
+  if (request.kind === 'connect') {
     await target?.system.close()
-    const connect = order.system === 'NitroState' ? connectOurs : connectJetStream
-    target = { system: await connect(order.addresses), stream: order.stream }
+    const connect = request.system === 'NitroState' ? connectOurs : connectJetStream
+    target = { system: await connect(request.addresses), stream: request.stream }
     return { kind: 'connected' }
   }
   if (target === undefined) throw new Error('the load has not connected')
-  if (order.kind === 'append') return append(target.system.appender(target.stream), order)
+  if (request.kind === 'append') return append(target.system.appender(target.stream), request)
   const fromMs = performance.now()
-  await target.system.consume(target.stream, order.events)
-  const { events } = order
+  await target.system.consume(target.stream, request.events)
+  const { events } = request
   return { kind: 'done', events, perSecond: (1000 * events) / (performance.now() - fromMs), p50Ms: 0 }
 }
 
 /** Each lane appends its next event when the last one is acknowledged. */
 async function append(
   send: ReturnType<System['appender']>,
-  { lanes, warmupMs, measureMs, events }: Order & { readonly kind: 'append' },
-): Promise<Told> {
+  { lanes, warmupMs, measureMs, events }: WorkerRequest & { readonly kind: 'append' },
+): Promise<WorkerReply> {
   const fromMs = performance.now() + warmupMs
   const untilMs = fromMs + measureMs
   const tookMs: number[] = []

@@ -34,7 +34,7 @@ interface Target {
 }
 
 /** A request to a load process. Appending ends after `events`, or after `measureMs`. */
-export type Order =
+export type WorkerRequest =
   | (Target & { readonly kind: 'connect' })
   | {
       readonly kind: 'append'
@@ -45,6 +45,6 @@ export type Order =
     }
   | { readonly kind: 'consume'; readonly events: number }
 
-export type Told =
+export type WorkerReply =
   | { readonly kind: 'connected' }
   | { readonly kind: 'done'; readonly perSecond: number; readonly events: number; readonly p50Ms: number }

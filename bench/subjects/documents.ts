@@ -8,7 +8,7 @@ import { Doc } from '../../crdt/index.ts'
 import { encodeCommand, encodeFoldArgs, encodeMergeArgs } from '../../execution/index.ts'
 import { compareFold, foldDocument } from '../../src/documents/fold.ts'
 import type { Measure, Subject } from '../harness/measure.ts'
-import { Stage, entryOf } from './stage.ts'
+import { MemoryMachine, entryOf } from './stage.ts'
 
 const commandsPerEntry = 256
 /** One document for each client of the cluster benchmarks. */
@@ -26,7 +26,7 @@ export const documentsSubject: Subject = {
 }
 
 async function merges(measure: Measure): Promise<void> {
-  const stage = new Stage()
+  const fixture = new MemoryMachine()
   const writers = Array.from({ length: documents }, (_, at) => new Doc({ replica: at + 1, wallMs }))
   let next = 0
   const merge = (writer: ByteWriter): void => {
@@ -39,20 +39,20 @@ async function merges(measure: Measure): Promise<void> {
     ops: commandsPerEntry,
     before: () => void (entry = entryOf(commandsPerEntry, merge)),
     run() {
-      if (entry !== undefined) stage.apply(entry)
+      if (entry !== undefined) fixture.apply(entry)
     },
-    after: () => stage.flushWhenFull(),
+    after: () => fixture.flushWhenFull(),
   })
 }
 
 /** Encodes a merge command that appends one letter. */
 function mergeCommand(writer: ByteWriter, key: Uint8Array, doc: Doc): void {
-  const args = encodeMergeArgs({ key, created: 0, fresh: 1, only: 0, lease: 0, update: typed(doc) })
+  const args = encodeMergeArgs({ key, created: 0, fresh: 1, only: 0, lease: 0, update: appendLetter(doc) })
   encodeCommand(writer, { program: 'nitro documents', method: 'merge', args })
 }
 
 /** Appends one letter and returns the update. */
-function typed(doc: Doc): Uint8Array {
+function appendLetter(doc: Doc): Uint8Array {
   const text = doc.text('body')
   text.insert(text.length, 'a')
   return doc.commit() as Uint8Array
@@ -60,9 +60,9 @@ function typed(doc: Doc): Uint8Array {
 
 async function folds(measure: Measure): Promise<void> {
   const writer = new Doc({ replica: 1, wallMs })
-  for (let edit = 0; edit < 10 * foldEdits; edit++) typed(writer)
+  for (let edit = 0; edit < 10 * foldEdits; edit++) appendLetter(writer)
   const base = writer.encode()
-  const updates = Array.from({ length: foldEdits }, () => typed(writer))
+  const updates = Array.from({ length: foldEdits }, () => appendLetter(writer))
   const how = { keepBytes: 256 << 10 }
   const folded = foldDocument(base, updates, how).document
   const name = `edits=${foldEdits},before=${10 * foldEdits}`
@@ -79,21 +79,21 @@ async function folds(measure: Measure): Promise<void> {
 
 /** Measures how the state machine checks a new base and replaces the old one. It decodes neither. */
 async function appliedFolds(measure: Measure, document: Uint8Array): Promise<void> {
-  const stage = new Stage()
+  const fixture = new MemoryMachine()
   const key = utf8('document')
-  stage.apply(entryOf(1, (writer) => mergeCommand(writer, key, new Doc({ replica: 2, wallMs }))))
-  const created = stage.machine.revision
+  fixture.apply(entryOf(1, (writer) => mergeCommand(writer, key, new Doc({ replica: 2, wallMs }))))
+  const created = fixture.machine.revision
   let entry: Uint8Array | undefined
   await measure({
     name: `documents.apply-fold/bytes=${document.length}`,
     ops: 1,
     before() {
-      const args = encodeFoldArgs({ key, created, upTo: stage.machine.revision, document })
+      const args = encodeFoldArgs({ key, created, upTo: fixture.machine.revision, document })
       entry = entryOf(1, (writer) => encodeCommand(writer, { program: 'nitro documents', method: 'fold', args }))
     },
     run() {
-      if (entry !== undefined) stage.apply(entry)
+      if (entry !== undefined) fixture.apply(entry)
     },
-    after: () => stage.flushWhenFull(),
+    after: () => fixture.flushWhenFull(),
   })
 }

@@ -74,12 +74,12 @@ class Group {
         const node = this.nodes[at] as RawNode
         if (!node.hasReady()) continue
         busy = true
-        this.carryOut(node, this.storages[at] as MemoryStorage)
+        this.handleReady(node, this.storages[at] as MemoryStorage)
       }
     }
   }
 
-  private carryOut(node: RawNode, storage: MemoryStorage): void {
+  private handleReady(node: RawNode, storage: MemoryStorage): void {
     const { hardState, entries, messages } = node.ready()
     if (hardState !== undefined) storage.setHardState(hardState)
     storage.append(entries)

@@ -19,7 +19,7 @@ export function entryOf(count: number, command: (writer: ByteWriter) => void, lo
 }
 
 /** A machine with its blocks in a Map. */
-export class Stage {
+export class MemoryMachine {
   readonly machine: Machine
   private readonly blocks = new Map<string, Uint8Array>()
   private results = 0

@@ -7,7 +7,7 @@
  * For example, if a2 and a3 both have a1 as their only parent, then a1 and a2 become replica 0, and a3 replica 1.
  */
 
-interface Made<Agent> {
+interface AgentTxn<Agent> {
   readonly agent: Agent
   /** Orders the transactions of one agent. */
   readonly sequence: number
@@ -21,22 +21,22 @@ export interface Split {
 }
 
 /** Splits agents into totally ordered replicas. `compare` is the order of agents that breaks ties. */
-export function splitAgents<Agent>(txns: readonly Made<Agent>[], compare: (a: Agent, b: Agent) => number): Split {
+export function splitAgents<Agent>(txns: readonly AgentTxn<Agent>[], compare: (a: Agent, b: Agent) => number): Split {
   const order = txns.map((_txn, at) => at)
   order.sort((a, b) => {
-    const [x, y] = [txns[a] as Made<Agent>, txns[b] as Made<Agent>]
+    const [x, y] = [txns[a] as AgentTxn<Agent>, txns[b] as AgentTxn<Agent>]
     return compare(x.agent, y.agent) || x.sequence - y.sequence
   })
   const replicaOf = Array.from({ length: txns.length }, () => 0)
   let replica = -1
   let before: number | undefined
   for (const at of order) {
-    const txn = txns[at] as Made<Agent>
+    const txn = txns[at] as AgentTxn<Agent>
     const follows =
       before !== undefined &&
       before < at &&
-      compare((txns[before] as Made<Agent>).agent, txn.agent) === 0 &&
-      isInPast(txns, before, at)
+      compare((txns[before] as AgentTxn<Agent>).agent, txn.agent) === 0 &&
+      isAncestor(txns, before, at)
     if (!follows) replica++
     replicaOf[at] = replica
     before = at
@@ -45,11 +45,11 @@ export function splitAgents<Agent>(txns: readonly Made<Agent>[], compare: (a: Ag
 }
 
 /** Whether `earlier` is an ancestor of `later`. Nothing below `earlier` is looked at: parents come before children. */
-function isInPast(txns: readonly Made<unknown>[], earlier: number, later: number): boolean {
+function isAncestor(txns: readonly AgentTxn<unknown>[], earlier: number, later: number): boolean {
   const seen = new Set<number>()
   const open = [later]
   for (let at = open.pop(); at !== undefined; at = open.pop()) {
-    for (const parent of (txns[at] as Made<unknown>).parents) {
+    for (const parent of (txns[at] as AgentTxn<unknown>).parents) {
       if (parent === earlier) return true
       if (parent > earlier && !seen.has(parent)) {
         seen.add(parent)

@@ -2,9 +2,9 @@
  * Preloaded into the gateway by the Yjs benchmark. On each SIGUSR2 it runs a full garbage collection and prints the
  * process's memory.
  */
-let told = 0
+let reports = 0
 process.on('SIGUSR2', () => {
   for (let i = 0; i < 2; i++) globalThis.gc?.()
   const { heapUsed, external, rss } = process.memoryUsage()
-  process.stderr.write(`memory ${++told}: ${heapUsed + external} ${rss}\n`)
+  process.stderr.write(`memory ${++reports}: ${heapUsed + external} ${rss}\n`)
 })

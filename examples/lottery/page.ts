@@ -14,7 +14,7 @@ addEventListener('hashchange', () => location.reload())
 /** The draw's name, if this page saw it before the value was published. */
 let announced: string | undefined
 
-function tell(state: 'waiting' | 'checked' | 'refused', text: string): void {
+function showResult(state: 'waiting' | 'checked' | 'refused', text: string): void {
   Object.assign(find('#result'), { className: state, textContent: text })
 }
 
@@ -28,34 +28,38 @@ async function show({ entrants, isClosed, draw }: Lottery): Promise<void> {
   find('#proof').textContent = draw === undefined ? '' : `value ${String(draw.value)}\nproof ${String(draw.proof)}`
 
   if (!/^[0-9a-f]{192}$/i.test(key)) {
-    return tell('waiting', 'The key in your link is missing or cut, so nothing can be checked. Open the whole link.')
+    return showResult(
+      'waiting',
+      'The key in your link is missing or cut, so nothing can be checked. Open the whole link.',
+    )
   }
-  if (announced !== undefined && name !== announced) return tell('refused', 'The list has changed after it was closed.')
-  if (name === undefined) return tell('waiting', 'The list is open.')
+  if (announced !== undefined && name !== announced)
+    return showResult('refused', 'The list has changed after it was closed.')
+  if (name === undefined) return showResult('waiting', 'The list is open.')
   if (draw === undefined) {
     announced = name
-    return tell('waiting', 'The list is closed. The draw comes next.')
+    return showResult('waiting', 'The list is closed. The draw comes next.')
   }
-  if (!verifyDraw(key, name, draw)) return tell('refused', 'This is not the draw of this list under your key.')
+  if (!verifyDraw(key, name, draw)) return showResult('refused', 'This is not the draw of this list under your key.')
   const winner = pick(draw.value, entrants.length)
   items[winner]?.classList.add('winner')
   const order =
     announced === undefined
       ? 'It came too late to see the list before the draw: compare the name with somebody who did.'
       : 'It saw this list before the value was shown.'
-  tell('checked', `Number ${winner + 1} wins: ${entrants[winner]}\nYour browser has checked the draw. ${order}`)
+  showResult('checked', `Number ${winner + 1} wins: ${entrants[winner]}\nYour browser has checked the draw. ${order}`)
 }
 
 let shown = ''
-async function follow(): Promise<void> {
-  setTimeout(() => void follow(), 1_000)
+async function poll(): Promise<void> {
+  setTimeout(() => void poll(), 1_000)
   const text = await fetch('/lottery.json').then(
     (answer) => answer.text(),
     () => shown,
   )
   if (text !== shown) await show(JSON.parse((shown = text)) as Lottery)
 }
-void follow()
+void poll()
 
 async function enter(input: HTMLInputElement): Promise<void> {
   const answer = await fetch('/enter', { method: 'POST', body: input.value }).catch(() => undefined)

@@ -22,28 +22,30 @@ void navigator.serviceWorker?.register('/worker.js')
 let name = ''
 let shown = ''
 /** Remote edits that are not shown yet, because the text area must not change during IME composition. */
-let late: Edit[] = []
+let pendingEdits: Edit[] = []
 let isComposing = false
 let isTyping = false
 let history = notes.undoStack()
 
 /** Maps a position through a remote edit. */
-function moved(at: number, { position, removed, inserted }: Edit): number {
+function mapPosition(at: number, { position, removed, inserted }: Edit): number {
   if (at <= position) return at
   return Math.max(position, at - removed) + (inserted as string).length
 }
 
 function show(): void {
-  const [start = 0, end = 0] = [area.selectionStart, area.selectionEnd].map((at) => late.reduce(moved, at))
+  const [start = 0, end = 0] = [area.selectionStart, area.selectionEnd].map((at) =>
+    pendingEdits.reduce(mapPosition, at),
+  )
   const { scrollTop } = area
-  late = []
+  pendingEdits = []
   shown = area.value = notes.text(name).toString()
   area.setSelectionRange(start, end)
   area.scrollTop = scrollTop
 }
 
 /** Finds what was typed, and makes the same change in the document. */
-function take(): void {
+function commitInput(): void {
   const typed = area.value
   let start = 0
   while (start < shown.length && shown[start] === typed[start]) start++
@@ -52,7 +54,7 @@ function take(): void {
   // Do not split a surrogate pair, such as an emoji.
   if (/[\ud800-\udbff]/.test(shown[start - 1] ?? '')) start--
   if (/[\udc00-\udfff]/.test(shown[shown.length - rest] ?? '')) rest--
-  const [from = 0, to = 0] = [start, shown.length - rest].map((at) => late.reduce(moved, at))
+  const [from = 0, to = 0] = [start, shown.length - rest].map((at) => pendingEdits.reduce(mapPosition, at))
   isTyping = true
   notes.change((doc) => {
     doc.text(name).delete(from, to - from)
@@ -60,15 +62,15 @@ function take(): void {
   })
   isTyping = false
   shown = typed
-  if (late.length > 0) show()
+  if (pendingEdits.length > 0) show()
 }
 
 area.addEventListener('compositionstart', () => (isComposing = true))
 area.addEventListener('compositionend', () => {
   isComposing = false
-  take()
+  commitInput()
 })
-area.addEventListener('input', () => isComposing || take())
+area.addEventListener('input', () => isComposing || commitInput())
 area.addEventListener('keydown', (event) => {
   if (!(event.ctrlKey || event.metaKey) || event.key.toLowerCase() !== 'z') return
   event.preventDefault()
@@ -78,7 +80,9 @@ area.addEventListener('keydown', (event) => {
 notes.on('change', ({ patches }) => {
   list()
   if (isTyping) return
-  late.push(...patches.flatMap((one) => (one.type === 'sequence' && one.path[0]?.name === name ? one.edits : [])))
+  pendingEdits.push(
+    ...patches.flatMap((one) => (one.type === 'sequence' && one.path[0]?.name === name ? one.edits : [])),
+  )
   if (!isComposing) show()
 })
 notes.on('refused', ({ error }) => alert(`A change was refused: ${error.message}`))
@@ -121,7 +125,7 @@ const id = (sessionStorage['id'] ??= crypto.randomUUID()) as string
 me.value = localStorage.getItem('me') ?? `guest ${id.slice(0, 3)}`
 me.addEventListener('change', () => localStorage.setItem('me', me.value))
 
-function tell(text: string): void {
+function showStatus(text: string): void {
   // Screen readers read out whatever is set here.
   if (state.textContent !== text) state.textContent = text
 }
@@ -129,7 +133,7 @@ function tell(text: string): void {
 /**
  * Publishes this user's name and cursor as presence. An anchor stays at its character when text is inserted before it.
  */
-function greet(): void {
+function publishPresence(): void {
   // Positions in the text area are valid in the document only once it has all typed text.
   if (isComposing || area.value !== shown) return
   notes.presence.set({ who: me.value, note: name, cursor: notes.text(name).anchorAt(area.selectionEnd, 'after') })
@@ -139,7 +143,7 @@ function greet(): void {
  * Validates another user's presence value. It has no position if that user is in another note, or if the cursor's
  * character has not arrived yet.
  */
-function visitor(value: unknown): { who: string; at?: number | undefined } {
+function parsePresence(value: unknown): { who: string; at?: number | undefined } {
   const { who, note, cursor } = Object(value) as { who: unknown; note: unknown; cursor: Anchor }
   const named = { who: typeof who === 'string' ? who.slice(0, 20) : 'somebody' }
   try {
@@ -154,9 +158,9 @@ function visitor(value: unknown): { who: string; at?: number | undefined } {
  * top of it.
  */
 function draw(): void {
-  const others = [...notes.presence.others().values()].map(visitor)
+  const others = [...notes.presence.others().values()].map(parsePresence)
   const names = [me.value, ...others.map(({ who }) => who)].join(', ')
-  tell(client.endpoint === '' ? 'Offline. What you write is kept here, and sent later.' : `Online: ${names}`)
+  showStatus(client.endpoint === '' ? 'Offline. What you write is kept here, and sent later.' : `Online: ${names}`)
   const copies = others.flatMap(({ who, at }) => {
     if (at === undefined) return []
     const copy = document.createElement('div')
@@ -167,12 +171,12 @@ function draw(): void {
   find('#cursors').replaceChildren(...copies)
 }
 
-for (const type of ['selectionchange', 'input', 'compositionend']) document.addEventListener(type, greet)
-addEventListener('hashchange', greet)
+for (const type of ['selectionchange', 'input', 'compositionend']) document.addEventListener(type, publishPresence)
+addEventListener('hashchange', publishPresence)
 for (const type of ['input', 'hashchange', 'resize']) addEventListener(type, draw)
 area.addEventListener('scroll', draw)
 notes.on('change', draw)
 notes.presence.watch(draw)
 // Poll, because there is no event for going online or offline.
 setInterval(draw, 1_000)
-greet()
+publishPresence()

@@ -7,14 +7,14 @@ import type { ErrorCode } from '../../base/index.ts'
 /** `COMMAND` is replaced with the name of the command that failed. */
 export const seeHelp = 'see "nitrostate COMMAND --help"'
 /** The hint when no node can be reached. */
-export const nobodyThere = 'is the cluster running at --endpoints? "nitrostate dev" starts one on this machine'
+export const unreachableHint = 'is the cluster running at --endpoints? "nitrostate dev" starts one on this machine'
 /** The hint when no node can be reached at the addresses in an identity file. */
-export const hasMoved =
+export const clusterMovedHint =
   'these addresses are those of your identity, see "nitrostate env list"; if the cluster has moved, give --endpoints once'
 /** The hint when the member that owns `--data-dir` cannot be reached. */
-export const ownNodeAway =
+export const localNodeDownHint =
   'the node of --data-dir does not answer: start its server, or ask another member with --endpoints'
-export const restoredBackup =
+export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 
 const seeStatus = 'see "nitrostate status"'
@@ -37,7 +37,7 @@ const mayHaveHappened = 'the write may or may not have happened: find out with "
  * The default hints. They are not used if a command attaches its own hint to the error, or if the error message already
  * names a command.
  */
-export const advice: Readonly<Record<ErrorCode, string>> = {
+export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   InvalidArgument: seeHelp,
   KeyTooLarge: seeHelp,
   ValueTooLarge: `spread the value over several keys; ${seeHelp}`,
@@ -154,7 +154,7 @@ export const advice: Readonly<Record<ErrorCode, string>> = {
  * Hints for `NotFound`: maps the first words of the failed command to the command that lists the existing items. The
  * longest match wins.
  */
-export const lists: Readonly<Record<string, string>> = {
+export const listCommands: Readonly<Record<string, string>> = {
   get: 'range --keys-only',
   history: 'range --keys-only',
   doc: 'doc list',

@@ -8,14 +8,18 @@ import { namespaceOf } from './namespace.ts'
 import { withClient, type SharedOptions } from './shared.ts'
 
 /** An app in the command's namespace, together with its client and the command's shared options. */
-export interface Guest extends SharedOptions {
+export interface AppScope extends SharedOptions {
   readonly app: App
   readonly client: Client
   readonly namespace: string
 }
 
 /** Connects and calls `run`. Closes the app and the connection afterwards, even on failure. */
-export async function withApp<T>(context: CliContext, command: Command, run: (guest: Guest) => Promise<T>): Promise<T> {
+export async function withApp<T>(
+  context: CliContext,
+  command: Command,
+  run: (scope: AppScope) => Promise<T>,
+): Promise<T> {
   const { createApp } = await import('../platform/service/index.ts')
   return withClient(context, command, async (client, shared) => {
     const namespace = namespaceOf(context, command)

@@ -79,14 +79,14 @@ export function integer(min: number, max: number = Number.MAX_SAFE_INTEGER): (va
 }
 
 /** Makes an option or argument accept only these words, in any letter case. */
-export function oneOf<T extends Option | Argument>(taker: T, words: readonly string[]): T {
-  taker.choices(words)
-  taker.argParser((value: string) => {
+export function oneOf<T extends Option | Argument>(target: T, words: readonly string[]): T {
+  target.choices(words)
+  target.argParser((value: string) => {
     const found = words.find((word) => word.toLowerCase() === value.toLowerCase())
     if (found !== undefined) return found
     throw new InvalidArgumentError(`Allowed choices are ${words.join(', ')}.`)
   })
-  return taker
+  return target
 }
 
 /** Splits `host:port,host:port`. */

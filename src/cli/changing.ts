@@ -6,7 +6,7 @@ import type { Command } from 'commander'
 import { wordsOf } from './help.ts'
 
 /** Maps a command to its mutating subcommands. An empty list means that the command always mutates. */
-const changing: Readonly<Record<string, readonly string[]>> = {
+const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     ['put', 'del', 'txn', 'compact', 'import', 'lock', 'elect', 'invite', 'transfer', 'bench', 'draw'].map((name) => [
       name,
@@ -23,8 +23,8 @@ const changing: Readonly<Record<string, readonly string[]>> = {
   member: ['add', 'promote', 'update', 'remove', 'replace'],
 }
 
-export function isChanging(command: Command): boolean {
+export function isMutating(command: Command): boolean {
   const [first = '', second = ''] = wordsOf(command)
-  const seconds = changing[first]
-  return seconds !== undefined && (seconds.length === 0 || seconds.includes(second))
+  const subcommands = mutatingCommands[first]
+  return subcommands !== undefined && (subcommands.length === 0 || subcommands.includes(second))
 }

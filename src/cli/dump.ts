@@ -22,7 +22,7 @@ export interface DumpRecord {
  * The accepted JSON members. The last four come from `range -o json` and are ignored, because every write assigns them
  * again.
  */
-const known: ReadonlySet<string> = new Set([
+const allowedMembers: ReadonlySet<string> = new Set([
   'key',
   'key64',
   'value',
@@ -52,8 +52,8 @@ export function parseDump(text: string, line: number): DumpRecord {
   }
   const members = record as Readonly<Record<string, unknown>>
   const key = bytesOf(members, 'key', () => `line ${line}`)
-  const where = (): string => placeOf(line, key)
-  const unknown = Object.keys(members).find((name) => !known.has(name))
+  const where = (): string => recordLocation(line, key)
+  const unknown = Object.keys(members).find((name) => !allowedMembers.has(name))
   if (unknown !== undefined) {
     throw new NitroError(
       'InvalidArgument',
@@ -64,7 +64,7 @@ export function parseDump(text: string, line: number): DumpRecord {
 }
 
 /** Describes the location of a record for error messages. */
-export function placeOf(line: number, key: Uint8Array): string {
+export function recordLocation(line: number, key: Uint8Array): string {
   return `line ${line}, key "${truncate(displayBytes(key), 60)}"`
 }
 

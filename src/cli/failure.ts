@@ -5,7 +5,7 @@
 import { isNitroError, messageOf, type NitroError } from '../../base/index.ts'
 import { documentKinds } from '../../execution/index.ts'
 import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
-import { advice, lists, seeHelp } from './advice.ts'
+import { defaultHints, listCommands, seeHelp } from './advice.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
 import { drawHint, drawMessage, packageHint } from './draw-advice.ts'
@@ -35,13 +35,18 @@ export function inNamespace(hint: string, namespace: string | undefined): string
 }
 
 /** Prints a custom error message and hint. Returns the error to throw, which ends the command. */
-export async function failed(context: CliContext, exitCode: number, message: string, hint: string): Promise<ExitWith> {
+export async function reportFailure(
+  context: CliContext,
+  exitCode: number,
+  message: string,
+  hint: string,
+): Promise<ExitWith> {
   await note(context, `error: ${escapeText(message)}\n${hintLine(escapeText(hint), context.invocation).trimEnd()}`)
   return new ExitWith(exitCode)
 }
 
 /** Describes the command line that failed. */
-export interface Occasion {
+export interface FailureContext {
   /** The words of its command, such as `member add`. */
   readonly words?: readonly string[]
   /** A hint derived from the command line. It takes precedence over the default hint of the error's code. */
@@ -56,22 +61,22 @@ export interface Occasion {
 export function errorText(
   error: unknown,
   invocation = 'nitrostate',
-  { words = [], hint, namespace, args = [] }: Occasion = {},
+  { words = [], hint, namespace, args = [] }: FailureContext = {},
 ): string {
   const general = (text: string): string => text.replace('COMMAND --help', [...words, '--help'].join(' '))
   const given = error instanceof Error ? ownHints.get(error) : undefined
   if (!isNitroError(error))
     return `error: ${escapeText(messageOf(error))}\n${hintLine(given ?? general(seeHelp), invocation)}`
   const own = given ?? packageHint(error)
-  const whole = escapeText(withFlag(error, words) ?? drawMessage(error) ?? shortMessage(error))
+  const whole = escapeText(inactiveFeatureMessage(error, words) ?? drawMessage(error) ?? shortMessage(error))
   const isQuoting = args.some((word) => word.includes('nitrostate '))
-  const [message, remedy] = isQuoting ? [whole] : withoutRemedy(whole, error)
+  const [message, remedy] = isQuoting ? [whole] : splitHint(whole, error)
   const happened = error.executed === 'maybe' && error.code === 'Timeout' ? ' (it may still happen)' : ''
   const lines = error.code === 'BuildFailed' || error.code === 'ReleaseFailed' ? lastLines(error.details['lines']) : ''
   const head = `error: ${error.code}: ${isQuoting ? message : asTyped(message, invocation)}${happened}\n${lines}`
   // A message that suggests a command in mid-sentence is left as it is, and gets no second hint.
   if (own === undefined && remedy === undefined && !isQuoting && namesCommand(message)) return head
-  const next = own ?? remedy ?? hint ?? drawHint(error, words) ?? general(adviceOf(error, words))
+  const next = own ?? remedy ?? hint ?? drawHint(error, words) ?? general(defaultHintOf(error, words))
   return head + hintLine(inNamespace(next, namespace), invocation)
 }
 
@@ -79,7 +84,7 @@ export function errorText(
  * Splits off the suggestion with which some messages end, since they are also written for API users. The part after the
  * last `;` or `:` before a command becomes the hint.
  */
-function withoutRemedy(message: string, error: NitroError): readonly [message: string, remedy?: string] {
+function splitHint(message: string, error: NitroError): readonly [message: string, remedy?: string] {
   const ours = withoutNames(message)
   const at = ours.search(/"nitrostate [a-z-]|(?<=: )(?:npx )?nitrostate [a-z]/)
   // A message about several endpoints lists a reason for each, and is not split.
@@ -93,7 +98,7 @@ function withoutRemedy(message: string, error: NitroError): readonly [message: s
  * The built-in programs that are behind a flag (feature gate): their name for users, the flag's number, and any
  * requirement on a member other than its release.
  */
-const flagged: ReadonlyMap<string, readonly [what: string, flag: number, needs?: string]> = new Map([
+const gatedPrograms: ReadonlyMap<string, readonly [what: string, flag: number, needs?: string]> = new Map([
   ['streams', ['streams', 5]],
   ['draws', ['draws', 6]],
   ['modules', ['deployed programs', 8, ' with WebAssembly and']],
@@ -103,10 +108,10 @@ const flagged: ReadonlyMap<string, readonly [what: string, flag: number, needs?:
  * Returns the message for a built-in program whose flag is not active yet. An older node sends only the code and
  * details, and the default message for `UnknownProgram` is about user programs.
  */
-function withFlag({ code, details }: NitroError, words: readonly string[]): string | undefined {
+function inactiveFeatureMessage({ code, details }: NitroError, words: readonly string[]): string | undefined {
   // The first release reports the name under which the built-in was called, including its prefix.
   const program = typeof details['program'] === 'string' ? details['program'].replace(/^nitro /, '') : ''
-  const [what, flag, needs = ''] = flagged.get(program) ?? []
+  const [what, flag, needs = ''] = gatedPrograms.get(program) ?? []
   if (code !== 'UnknownProgram' || what === undefined) return undefined
   // A `call` command may refer to a user program that has the same name as a built-in.
   if (words.includes('call') && program === details['program']) return undefined
@@ -116,11 +121,13 @@ function withFlag({ code, details }: NitroError, words: readonly string[]): stri
   )
 }
 
-function adviceOf({ code, details }: NitroError, words: readonly string[]): string {
+function defaultHintOf({ code, details }: NitroError, words: readonly string[]): string {
   if (code === 'UnsupportedFormat' && details['kind'] === documentKinds.yjs)
     return 'see "nitrostate gateway yjs --help"'
-  const found = words.map((_word, at) => lists[words.slice(0, at + 1).join(' ')]).findLast((one) => one !== undefined)
-  return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : advice[code]
+  const found = words
+    .map((_word, at) => listCommands[words.slice(0, at + 1).join(' ')])
+    .findLast((one) => one !== undefined)
+  return code === 'NotFound' && found !== undefined ? `see "nitrostate ${found}"` : defaultHints[code]
 }
 
 /** Formats the last output lines of a build or service, with a prefix that sets them apart from the CLI's own. */

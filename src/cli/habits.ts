@@ -7,16 +7,16 @@
 type Words = readonly string[]
 
 /** A parsed command line: words, and flags without their dashes. */
-interface Typed {
+interface ParsedArgs {
   readonly words: Words
   readonly flags: ReadonlyMap<string, string>
 }
 
 /** Makes the equivalent command line from the words after the command and all flags; undefined if there is none. */
-type Rule = (words: Words, flags: Typed['flags']) => Words | undefined
+type Rule = (words: Words, flags: ParsedArgs['flags']) => Words | undefined
 
 /** Flags with a value, and their equivalents here. Flags without an equivalent are dropped. */
-const valued: Readonly<Record<string, (value: string) => Words>> = {
+const valueFlags: Readonly<Record<string, (value: string) => Words>> = {
   limit: (value) => ['--limit', value],
   rev: (value) => ['--rev', value],
   lease: (value) => ['--lease', value],
@@ -31,7 +31,7 @@ const valued: Readonly<Record<string, (value: string) => Words>> = {
 }
 
 /** Flags without a value, and their equivalents here. */
-const plain: Readonly<Record<string, Words>> = {
+const booleanFlags: Readonly<Record<string, Words>> = {
   'keys-only': ['--keys-only'],
   keys: ['--keys-only'],
   'count-only': ['--count'],
@@ -48,17 +48,18 @@ const plain: Readonly<Record<string, Words>> = {
 }
 
 /** Translates the typed flags that are listed in `names`, and `--endpoints`. */
-function carried(flags: Typed['flags'], ...names: Words): Words {
+function translateFlags(flags: ParsedArgs['flags'], ...names: Words): Words {
   return [...names, 'endpoints'].flatMap((name) => {
     const value = flags.get(name)
-    return value === undefined ? [] : (valued[name]?.(value) ?? plain[name] ?? [])
+    return value === undefined ? [] : (valueFlags[name]?.(value) ?? booleanFlags[name] ?? [])
   })
 }
 
-const isRange = (flags: Typed['flags']): boolean => ['prefix', 'recurse', 'from-key'].some((name) => flags.has(name))
+const isRange = (flags: ParsedArgs['flags']): boolean =>
+  ['prefix', 'recurse', 'from-key'].some((name) => flags.has(name))
 
 /** The selected keys, in the form that `watch` and `range` take. Undefined if two ways to select keys are mixed. */
-function keysOf(words: Words, flags: Typed['flags']): Words | undefined {
+function keysOf(words: Words, flags: ParsedArgs['flags']): Words | undefined {
   const [key, end] = words
   if (isRange(flags)) {
     if (end !== undefined) return undefined
@@ -69,13 +70,13 @@ function keysOf(words: Words, flags: Typed['flags']): Words | undefined {
   return key === undefined || key >= end ? undefined : [...(key === '' ? [] : ['--start', key]), '--end', end]
 }
 
-const asked = ['rev', 'consistency', 'w', 'write-out']
-const ranged = [...asked, 'limit', 'sort-by', 'order', 'keys-only', 'keys', 'count-only', 'print-value-only']
+const readFlags = ['rev', 'consistency', 'w', 'write-out']
+const rangeFlags = [...readFlags, 'limit', 'sort-by', 'order', 'keys-only', 'keys', 'count-only', 'print-value-only']
 
 const get: Rule = (words, flags) => {
-  if (!isRange(flags) && words.length < 2) return ['get', ...words, ...carried(flags, ...asked)]
+  if (!isRange(flags) && words.length < 2) return ['get', ...words, ...translateFlags(flags, ...readFlags)]
   const keys = keysOf(words, flags)
-  return keys && ['range', ...keys, ...carried(flags, ...ranged)]
+  return keys && ['range', ...keys, ...translateFlags(flags, ...rangeFlags)]
 }
 
 /**
@@ -83,15 +84,15 @@ const get: Rule = (words, flags) => {
  * some programs delete the keys one by one, and others delete the range between them.
  */
 const del: Rule = ([key = '', ...more], flags) => {
-  if (!isRange(flags)) return ['del', key === '' ? 'KEY' : key, ...carried(flags)]
+  if (!isRange(flags)) return ['del', key === '' ? 'KEY' : key, ...translateFlags(flags)]
   if (more.length > 0) return undefined
   const isStart = flags.has('from-key') && key !== ''
-  return ['del', isStart ? '--start' : '--prefix', key === '' ? 'PREFIX' : key, ...carried(flags)]
+  return ['del', isStart ? '--start' : '--prefix', key === '' ? 'PREFIX' : key, ...translateFlags(flags)]
 }
 
 const watch: Rule = (words, flags) => {
   const keys = keysOf(words, flags)
-  return keys && ['watch', ...keys, ...carried(flags, 'rev', 'prev-kv')]
+  return keys && ['watch', ...keys, ...translateFlags(flags, 'rev', 'prev-kv')]
 }
 
 /** Words of an unquoted value are joined to one value. */
@@ -99,20 +100,21 @@ const put: Rule = ([key = 'KEY', ...value], flags) => [
   'put',
   key,
   ...(value.length === 0 ? [] : [value.join(' ')]),
-  ...carried(flags, 'lease', 'ttl', 'prev-kv'),
+  ...translateFlags(flags, 'lease', 'ttl', 'prev-kv'),
 ]
 
 /** A rule for a command that has another name here. */
-const as =
+const alias =
   (...command: Words): Rule =>
-  (words, flags) => [...command, ...words, ...carried(flags, 'cluster', 'once')]
+  (words, flags) => [...command, ...words, ...translateFlags(flags, 'cluster', 'once')]
 
 /** Like {@link alias}, but drops the words after the command. */
-const only =
+const aliasWithoutArgs =
   (...command: Words): Rule =>
-  (_words, flags) => [...command, ...carried(flags, 'cluster')]
+  (_words, flags) => [...command, ...translateFlags(flags, 'cluster')]
 
-const address = (flags: Typed['flags']): string => (flags.get('peer-urls') ?? 'HOST:PORT').replace(/^https?:\/\//, '')
+const address = (flags: ParsedArgs['flags']): string =>
+  (flags.get('peer-urls') ?? 'HOST:PORT').replace(/^https?:\/\//, '')
 
 const underLock: Rule = ([name, ...command]) =>
   name === undefined || name === '--' ? undefined : ['lock', name, '--', ...command]
@@ -123,7 +125,7 @@ const ttlOf = (amount = '', unit: 's' | 'ms'): Words => [
   !/^[1-9]\d*$/.test(amount) ? 'TIME' : unit === 'ms' && amount.length < 4 ? '1s' : `${amount}${unit}`,
 ]
 
-const save: Rule = ([file = 'backup.snap'], flags) => ['snapshot', 'save', file, ...carried(flags)]
+const save: Rule = ([file = 'backup.snap'], flags) => ['snapshot', 'save', file, ...translateFlags(flags)]
 
 /** Subcommands of command groups, and their names here. `mistakes.ts` knows the verbs that all groups share. */
 const synonyms: Readonly<Record<string, string>> = {
@@ -151,39 +153,39 @@ const rules: Readonly<Record<string, Rule>> = {
   del,
   watch,
   put,
-  txn: only('txn'),
+  txn: aliasWithoutArgs('txn'),
   lock: underLock,
   elect: ([name = ''], flags) => (flags.has('l') ? ['observe', name] : undefined),
-  compaction: as('compact'),
-  defrag: only('status'),
-  alarm: only('status'),
-  endpoint: only('status'),
-  'endpoint status': only('status'),
-  'endpoint health': only('health'),
-  'endpoint hashkv': only('hash'),
+  compaction: alias('compact'),
+  defrag: aliasWithoutArgs('status'),
+  alarm: aliasWithoutArgs('status'),
+  endpoint: aliasWithoutArgs('status'),
+  'endpoint status': aliasWithoutArgs('status'),
+  'endpoint health': aliasWithoutArgs('health'),
+  'endpoint hashkv': aliasWithoutArgs('hash'),
   'lease timetolive': (words, flags) => ['lease', 'ttl', ...words, ...(flags.has('keys') ? ['--keys'] : [])],
-  'lease keep-alive': as('lease', 'keep'),
+  'lease keep-alive': alias('lease', 'keep'),
   'member add': ([name = 'NAME'], flags) => ['member', 'add', name, address(flags)],
   'member update': ([name = 'NAME'], flags) => ['member', 'update', name, address(flags)],
-  'move-leader': as('transfer'),
-  'snapshot status': as('snapshot', 'verify'),
-  'make-mirror': only('export'),
-  check: only('bench', 'put'),
+  'move-leader': alias('transfer'),
+  'snapshot status': alias('snapshot', 'verify'),
+  'make-mirror': aliasWithoutArgs('export'),
+  check: aliasWithoutArgs('bench', 'put'),
   version: () => ['--version'],
   // Consul
   'kv get': get,
   'kv put': put,
   'kv delete': del,
-  'kv export': as('export'),
-  'kv import': as('import'),
-  members: only('member', 'list'),
-  'operator raft list-peers': only('member', 'list'),
+  'kv export': alias('export'),
+  'kv import': alias('import'),
+  members: aliasWithoutArgs('member', 'list'),
+  'operator raft list-peers': aliasWithoutArgs('member', 'list'),
   'operator raft remove-peer': (_words, flags) => ['member', 'remove', flags.get('id') ?? 'NAME'],
-  'operator raft transfer-leader': only('transfer'),
-  'force-leave': as('member', 'remove'),
-  'snapshot inspect': as('snapshot', 'verify'),
-  agent: only('dev'),
-  info: only('status'),
+  'operator raft transfer-leader': aliasWithoutArgs('transfer'),
+  'force-leave': alias('member', 'remove'),
+  'snapshot inspect': alias('snapshot', 'verify'),
+  agent: aliasWithoutArgs('dev'),
+  info: aliasWithoutArgs('status'),
   // redis-cli
   set: ([key = '', value = '', ...more]) => {
     const at = more.findIndex((word) => /^(?:ex|px)$/i.test(word))
@@ -197,17 +199,17 @@ const rules: Readonly<Record<string, Rule>> = {
   exists: ([key = '']) => ['get', key],
   unlink: del,
   keys: ([pattern]) => ['range', ...prefixOf(pattern), '--keys-only'],
-  scan: only('range', '--keys-only'),
-  dbsize: only('range', '--count'),
-  flushall: only('del', '--all'),
-  flushdb: only('del', '--all'),
+  scan: aliasWithoutArgs('range', '--keys-only'),
+  dbsize: aliasWithoutArgs('range', '--count'),
+  flushall: aliasWithoutArgs('del', '--all'),
+  flushdb: aliasWithoutArgs('del', '--all'),
   expire: ([key = '', seconds = '']) => ['put', key, 'VALUE', ...ttlOf(seconds, 's')],
   ttl: ([key = '']) => ['get', key, '-o', 'json'],
-  subscribe: as('watch'),
+  subscribe: alias('watch'),
   psubscribe: ([pattern]) => ['watch', ...prefixOf(pattern).flatMap((prefix) => ['--prefix', prefix])],
-  publish: as('put'),
-  monitor: only('watch'),
-  ping: only('health'),
+  publish: alias('put'),
+  monitor: aliasWithoutArgs('watch'),
+  ping: aliasWithoutArgs('health'),
   // Common first guesses
   ls: ([prefix]) => ['range', ...(prefix === undefined ? [] : [prefix])],
   list: ([prefix]) => ['range', ...(prefix === undefined ? [] : [prefix])],
@@ -221,23 +223,23 @@ const rules: Readonly<Record<string, Rule>> = {
   start: ([name]) => (name === undefined ? ['dev'] : ['service', 'start', name]),
   'service restart': ([name = 'NAME']) => ['service', 'update', name, '--restart'],
   'service rollback': ([name = 'NAME', release = 'RELEASE']) => ['service', 'update', name, '--to', release],
-  ...Object.fromEntries(Object.entries(synonyms).map(([typed, here]) => [typed, as(...here.split(' '))])),
+  ...Object.fromEntries(Object.entries(synonyms).map(([typed, here]) => [typed, alias(...here.split(' '))])),
 }
 
 /** Commands that can read an old revision. */
 const atRevision: ReadonlySet<string | undefined> = new Set(['get', 'range', 'watch', 'history'])
 
 /** Whether command lines of other programs begin with this word. */
-export function isHabit(word: string): boolean {
+export function isForeignCommand(word: string): boolean {
   return Object.keys(rules).some((words) => words.split(' ', 1)[0] === word.toLowerCase())
 }
 
 /** The equivalent of a typed command line; undefined if no rule matches, or if the equivalent is the typed line itself. */
-export function habitOf(args: Words): Words | undefined {
+export function suggestionFor(args: Words): Words | undefined {
   if (args.length === 1 && (args[0] === '-v' || args[0] === '-version')) return ['--version']
   const short = args.map((word) => word.replace(/^--revision(?==|$)/, '--rev'))
-  if (atRevision.has(args[0]) && short.some((word, at) => word !== args[at])) return habitOf(short) ?? short
-  const typed = takeApart(args)
+  if (atRevision.has(args[0]) && short.some((word, at) => word !== args[at])) return suggestionFor(short) ?? short
+  const typed = parseForeignArgs(args)
   if (typed === undefined) return undefined
   const { words, flags } = typed
   for (let length = Math.min(3, words.length); length > 0; length--) {
@@ -254,14 +256,14 @@ export function habitOf(args: Words): Words | undefined {
  * Parses a command line. Returns undefined if it has a flag that none of the other tools has, since the mistake is then
  * of another kind.
  */
-function takeApart(args: Words): Typed | undefined {
+function parseForeignArgs(args: Words): ParsedArgs | undefined {
   const words: string[] = []
   const flags = new Map<string, string>()
   for (let at = 0; at < args.length; at++) {
     const [, name = '', value] = /^--?([a-z][a-z-]*)(?:=(.*))?$/s.exec(args[at] ?? '') ?? []
     if (name === '') words.push(args[at] ?? '')
-    else if (Object.hasOwn(valued, name)) flags.set(name, value ?? args[++at] ?? '')
-    else if (Object.hasOwn(plain, name)) {
+    else if (Object.hasOwn(valueFlags, name)) flags.set(name, value ?? args[++at] ?? '')
+    else if (Object.hasOwn(booleanFlags, name)) {
       if (value !== 'false') flags.set(name, '')
       // `--prefix=config/`: in those programs this flag has no value, but the intention is clear.
       if (value !== undefined && !/^(?:true|false)$/.test(value)) words.push(value)

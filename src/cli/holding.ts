@@ -5,12 +5,12 @@ import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Hold } from '../api/index.ts'
 import { note, type CliContext } from './context.ts'
 import { ExitWith, exitCodes } from './exit-codes.ts'
-import { failed } from './failure.ts'
+import { reportFailure } from './failure.ts'
 import { printRecord } from './output.ts'
 import type { SharedOptions } from './shared.ts'
 
 /** Describes the lock or leadership, and the command to run under it. */
-export interface Holding {
+export interface HoldRequest {
   readonly name: string
   /** The command to run, with its arguments; empty for none. */
   readonly child: readonly string[]
@@ -23,7 +23,7 @@ export interface Holding {
  * Acquires the lock or leadership, runs the command or waits for Ctrl-C, and gives it back. Throws `LockLost` (exit code 4) if it was
  * lost, and `ExitWith` with 1 if it was not acquired, or with the command's own exit code if the command failed.
  */
-export async function holdFor(context: CliContext, shared: SharedOptions, holding: Holding): Promise<void> {
+export async function holdFor(context: CliContext, shared: SharedOptions, request: HoldRequest): Promise<void> {
   const interrupt = new AbortController()
   /** Terminates the child if the lock is lost, or if this process gets a signal that the child did not get itself. */
   const end = new AbortController()
@@ -32,23 +32,23 @@ export async function holdFor(context: CliContext, shared: SharedOptions, holdin
     if (signal !== 'SIGINT' || !context.stdin.isTerminal) end.abort()
   })
   try {
-    await using hold = await acquired(context, holding, interrupt.signal)
+    await using hold = await acquireOrFail(context, request, interrupt.signal)
     hold.signal.addEventListener('abort', () => end.abort())
-    if (holding.child.length > 0) await runUnder(context, shared, holding, hold, end.signal)
-    else await stayUntil(context, shared, holding, hold, interrupt.signal)
+    if (request.child.length > 0) await runUnder(context, shared, request, hold, end.signal)
+    else await holdUntilInterrupted(context, shared, request, hold, interrupt.signal)
   } finally {
     stopListening()
   }
 }
 
-async function acquired(context: CliContext, { name, acquire }: Holding, signal: AbortSignal): Promise<Hold> {
+async function acquireOrFail(context: CliContext, { name, acquire }: HoldRequest, signal: AbortSignal): Promise<Hold> {
   try {
     return await acquire(signal)
   } catch (error) {
     const isLate = isNitroError(error, 'Timeout') && error.details['waitMs'] !== undefined
     if (!isLate && !signal.aborted) throw error
     if (isLate)
-      throw await failed(
+      throw await reportFailure(
         context,
         exitCodes.error,
         `${name} is held by others`,
@@ -62,7 +62,7 @@ async function acquired(context: CliContext, { name, acquire }: Holding, signal:
 async function runUnder(
   context: CliContext,
   { endpoints }: SharedOptions,
-  { name, child, graceMs }: Holding,
+  { name, child, graceMs }: HoldRequest,
   hold: Hold,
   signal: AbortSignal,
 ): Promise<void> {
@@ -80,14 +80,14 @@ async function runUnder(
       NITROSTATE_ENDPOINTS: endpoints.join(','),
     },
   })
-  if (hold.state === 'lost') throw lostWhile(name, hold)
+  if (hold.state === 'lost') throw lockLostError(name, hold)
   if (code !== 0) throw new ExitWith(code)
 }
 
-async function stayUntil(
+async function holdUntilInterrupted(
   context: CliContext,
   { output = 'table' }: SharedOptions,
-  { name }: Holding,
+  { name }: HoldRequest,
   hold: Hold,
   interrupt: AbortSignal,
 ): Promise<void> {
@@ -99,9 +99,9 @@ async function stayUntil(
       for (const signal of [interrupt, hold.signal]) signal.addEventListener('abort', () => resolve())
     })
   }
-  if (hold.state === 'lost') throw lostWhile(name, hold)
+  if (hold.state === 'lost') throw lockLostError(name, hold)
 }
 
-function lostWhile(name: string, hold: Hold): NitroError {
+function lockLostError(name: string, hold: Hold): NitroError {
   return new NitroError('LockLost', `${name} was lost`, { details: { token: hold.token }, cause: hold.signal.reason })
 }

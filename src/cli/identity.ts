@@ -19,7 +19,7 @@ import { readText } from './context.ts'
 import { environmentInUse, type Environment } from './environments.ts'
 
 /** The file that commands use. */
-interface IdentityPlace {
+interface IdentityLocation {
   readonly path: string
   /** The path was chosen explicitly, so a missing file is an error. */
   readonly isNamed: boolean
@@ -31,7 +31,7 @@ interface IdentityPlace {
 export async function identityFileFor(
   context: Pick<CliContext, 'environment'>,
   given: string | undefined,
-): Promise<IdentityPlace | undefined> {
+): Promise<IdentityLocation | undefined> {
   const named = given ?? (context.environment['NITROSTATE_IDENTITY'] || undefined)
   if (named !== undefined) return { path: homePath(named), isNamed: true }
   const environment = await environmentInUse(context)
@@ -41,7 +41,7 @@ export async function identityFileFor(
 }
 
 /** Returns the token stored next to the identity file, if any. Throws `InvalidAuthToken` if it has expired. */
-export async function keptToken(context: CliContext, given: string | undefined): Promise<string | undefined> {
+export async function storedToken(context: CliContext, given: string | undefined): Promise<string | undefined> {
   const file = await identityFileFor(context, given)
   const token = file && (await readTokenFile(file.path))
   const endMs = token === undefined ? undefined : tokenEndMs(token)

@@ -14,13 +14,13 @@ const code = { newline: 10, quote: 34, comma: 44, colon: 58, backslash: 92, open
 
 /** Splits a text into its values. Text that is not JSON is passed on unchanged, and the reader refuses it. */
 export async function* jsonTexts(chunks: AsyncIterable<string>): AsyncGenerator<JsonText> {
-  const cutter = new Cutter()
+  const splitter = new JsonSplitter()
   for await (const chunk of chunks) {
     // A loop, because `yield*` would cost several microtasks for each value.
-    for (const value of cutter.push(chunk)) yield value
+    for (const value of splitter.push(chunk)) yield value
   }
-  yield* cutter.push('\n')
-  yield* cutter.rest()
+  yield* splitter.push('\n')
+  yield* splitter.rest()
 }
 
 /** The characters that matter within a string. */
@@ -32,13 +32,13 @@ function nextOf(pattern: RegExp, text: string, from: number): number {
   return pattern.test(text) ? pattern.lastIndex - 1 : text.length
 }
 
-class Cutter {
+class JsonSplitter {
   private parts: string[] = []
   private line = 1
   /** The line in which the current value began; 0 between two values. */
-  private begun = 0
+  private startLine = 0
   private depth = 0
-  private inText = false
+  private inString = false
   private escaped = false
   /** The last character of the current value that is not white space or part of a string. */
   private last = 0
@@ -58,18 +58,18 @@ class Cutter {
 
   /** Whether the value ends with this character, or before it. */
   private ends(char: number): 'no' | 'with' | 'before' {
-    if (this.inText) {
+    if (this.inString) {
       // A JSON string never contains a newline. So this string is not closed, and the next line begins a new value.
       if (char === code.newline) return 'before'
       if (this.escaped) this.escaped = false
       else if (char === code.backslash) this.escaped = true
-      else if (char === code.quote) this.inText = false
+      else if (char === code.quote) this.inString = false
       return 'no'
     }
     if (char <= 32) return this.depth === 0 && char === code.newline ? 'before' : 'no'
     const { last } = this
     this.last = char
-    if (char === code.quote) this.inText = true
+    if (char === code.quote) this.inString = true
     else if (char === code.brace || char === code.open) {
       // There is no separator before this bracket, so the previous value is cut off.
       if (last !== 0 && last !== code.colon && last !== code.comma && last !== code.open) return 'before'
@@ -84,13 +84,13 @@ class Cutter {
   *push(chunk: string): Generator<JsonText, void, undefined> {
     let from = 0
     for (let at = 0; at < chunk.length; at++) {
-      if (this.inText && !this.escaped) at = nextOf(special, chunk, at)
+      if (this.inString && !this.escaped) at = nextOf(special, chunk, at)
       if (at === chunk.length) break
       const char = chunk.charCodeAt(at)
       if (char === code.newline) this.line++
-      if (this.begun === 0) {
+      if (this.startLine === 0) {
         if (!this.begins(char)) continue
-        this.begun = this.line
+        this.startLine = this.line
         from = at
       }
       const end = this.ends(char)
@@ -98,22 +98,22 @@ class Cutter {
       yield this.take(chunk.slice(from, end === 'with' ? at + 1 : at))
       if (char === code.close && end === 'before') this.array = 'none'
     }
-    if (this.begun > 0) this.parts.push(chunk.slice(from))
+    if (this.startLine > 0) this.parts.push(chunk.slice(from))
   }
 
   /** Yields any truncated value or unclosed array that remains at the end of the text. */
   *rest(): Generator<JsonText, void, undefined> {
-    if (this.begun > 0) yield this.take('')
+    if (this.startLine > 0) yield this.take('')
     else if (this.array === 'open') yield { text: '[', line: this.line - 1 }
   }
 
   private take(end: string): JsonText {
-    const taken = { text: this.parts.join('') + end, line: this.begun }
+    const taken = { text: this.parts.join('') + end, line: this.startLine }
     this.parts = []
-    this.begun = 0
+    this.startLine = 0
     this.depth = 0
     this.last = 0
-    this.inText = false
+    this.inString = false
     this.escaped = false
     return taken
   }

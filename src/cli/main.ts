@@ -2,10 +2,10 @@
 /** The entry point of the `nitrostate` executable. It runs one command line and exits with its code. */
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { beginWithFlags } from './node-flags.ts'
+import { restartWithFlags } from './node-flags.ts'
 
 const args = process.argv.slice(2)
-if (args[0] === 'server') beginWithFlags(process)
+if (args[0] === 'server') restartWithFlags(process)
 // Node 20 reads each imported file through the thread pool, and `require` needs only three quarters of that time. A
 // bundle has no separate files to load.
 const requiresFaster = process.versions.node.startsWith('20.') && process.features.require_module

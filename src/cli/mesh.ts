@@ -54,7 +54,7 @@ function open(context: CliContext, command: Command, more: Partial<MeshOptions> 
 }
 
 /** Waits until the mesh is joined. Replaces the default error hints, which are about clusters. */
-function joined(mesh: Mesh, timeoutMs: number | undefined): Promise<void> {
+function waitForJoin(mesh: Mesh, timeoutMs: number | undefined): Promise<void> {
   return mesh.joined({ timeoutMs }).catch((error: unknown) => {
     if (!(error instanceof NitroError)) throw error
     const hint =
@@ -68,7 +68,7 @@ function joined(mesh: Mesh, timeoutMs: number | undefined): Promise<void> {
 async function members(context: CliContext, command: Command): Promise<void> {
   const { output = 'table', timeout } = command.optsWithGlobals<Flags>()
   await using mesh = await open(context, command)
-  await joined(mesh, timeout)
+  await waitForJoin(mesh, timeout)
   await pause(context.scheduler, settleMs)
   const rows = mesh
     .members()
@@ -84,7 +84,7 @@ async function publish(context: CliContext, command: Command): Promise<void> {
   const [, topic = '', json = ''] = command.args
   const value = valueOf(json)
   await using mesh = await open(context, command)
-  await joined(mesh, timeout)
+  await waitForJoin(mesh, timeout)
   mesh.publish(topic, value)
   await pause(context.scheduler, settleMs)
   await printDone(context, output, { topic, from: mesh.id }, `Published on ${escapeText(topic)}.`)
@@ -116,15 +116,21 @@ async function watch(context: CliContext, command: Command): Promise<void> {
         print({ topic, from, value: jsonValue(value) }, `${lineOf([topic, from])}  ${brief(value)}`, brief(value)),
       )
     }
-    if (topics.size === 0) mesh.watch((member) => print(newsOf(member), memberLine(member), displayField(member.id)))
-    await joined(mesh, timeout)
+    if (topics.size === 0)
+      mesh.watch((member) => print(memberRecord(member), memberLine(member), displayField(member.id)))
+    await waitForJoin(mesh, timeout)
     await note(context, 'Watching. Press Ctrl-C to stop.')
   })
 }
 
 const lineOf = (fields: readonly string[]): string => fields.map(displayField).join('  ')
-const newsOf = ({ state, id, label, address }: MeshMember): Record<string, string> => ({ state, id, label, address })
-const memberLine = (member: MeshMember): string => lineOf(Object.values(newsOf(member)))
+const memberRecord = ({ state, id, label, address }: MeshMember): Record<string, string> => ({
+  state,
+  id,
+  label,
+  address,
+})
+const memberLine = (member: MeshMember): string => lineOf(Object.values(memberRecord(member)))
 
 async function run(context: CliContext, command: Command): Promise<void> {
   const { metricsListen } = command.opts<Flags>()

@@ -7,7 +7,7 @@ import { isNitroError } from '../../base/index.ts'
 import { shellLine } from '../server/index.ts'
 import { permissionHint } from './denied.ts'
 import { errorText, hintLine } from './failure.ts'
-import { habitOf } from './habits.ts'
+import { suggestionFor } from './habits.ts'
 import { wordsOf } from './help.ts'
 import { commandOf } from './path.ts'
 
@@ -25,9 +25,12 @@ export function failureText(args: readonly string[], root: Command, error: unkno
   const command = commandOf(args, root)
   const words = wordsOf(command)
   const isUsage = error instanceof CommanderError
-  const habit =
-    (isUsage && unknownWords.has(error.code)) || isNitroError(error, 'InvalidArgument') ? habitOf(args) : undefined
-  const line = habit ?? (isUsage && error.code === 'commander.unknownCommand' ? withOwnVerb(args, root) : undefined)
+  const suggestion =
+    (isUsage && unknownWords.has(error.code)) || isNitroError(error, 'InvalidArgument')
+      ? suggestionFor(args)
+      : undefined
+  const line =
+    suggestion ?? (isUsage && error.code === 'commander.unknownCommand' ? withOwnVerb(args, root) : undefined)
   const meant = line && `${invocation} ${shellLine(line)}`
   if (!isUsage) {
     const hint = isNitroError(error, 'PermissionDenied') ? permissionHint(args, error.details) : meant
@@ -71,8 +74,8 @@ function withOwnVerb(args: readonly string[], root: Command): readonly string[] 
  */
 export function withoutGuess(text: string, args: readonly string[]): string {
   const [, typed = '', guess = ''] = /'-{0,2}([^']+)'\n\(Did you mean (?:one of )?-{0,2}([\w-]+)/.exec(text) ?? []
-  const isSlip = guess.includes(typed) || typed.slice(0, 2).toLowerCase().includes(guess.charAt(0))
-  return isSlip && habitOf(args) === undefined && !verbs.flat().includes(typed)
+  const isTypo = guess.includes(typed) || typed.slice(0, 2).toLowerCase().includes(guess.charAt(0))
+  return isTypo && suggestionFor(args) === undefined && !verbs.flat().includes(typed)
     ? text
     : text.replace(/\n\(Did you mean .*\)/, '')
 }

@@ -8,7 +8,7 @@ import { note, type CliContext } from './context.ts'
 import { ExitWith, exitCodes } from './exit-codes.ts'
 import { commonOptions } from './help.ts'
 import { firstLine } from './password.ts'
-import { proofOf, usesCluster } from './shared.ts'
+import { credentialsOf, addSharedOptions } from './shared.ts'
 
 /** Normalizes a namespace name as apps do: it is case-insensitive, and an underscore equals a dash. */
 export function namespaceName(value: string): string {
@@ -18,7 +18,7 @@ export function namespaceName(value: string): string {
 }
 
 /** The namespace that each command was given as the prefix in `NAMESPACE/NAME`. */
-const withNames = new WeakMap<Command, string>()
+const prefixNamespaces = new WeakMap<Command, string>()
 
 /** Splits `shop/bank`, as invites and roles name a service. Undefined for every other word. */
 export function splitService(word: string): readonly [namespace: string, name: string] | undefined {
@@ -27,37 +27,37 @@ export function splitService(word: string): readonly [namespace: string, name: s
 }
 
 /** Returns a parser for NAME or NAMESPACE/NAME. The prefix acts as `--namespace`, and `readName` parses the name. */
-export function serviceIn(command: Command, readName = namespaceName): (value: string) => string {
+export function serviceNameParser(command: Command, readName = namespaceName): (value: string) => string {
   return (value) => {
     const [first, name] = splitService(value) ?? [undefined, value]
     if (first !== undefined) {
-      const namespace = sameAs(command.opts<{ readonly namespace?: string }>().namespace, first)
-      withNames.set(command, namespace)
+      const namespace = consistentNamespace(command.opts<{ readonly namespace?: string }>().namespace, first)
+      prefixNamespaces.set(command, namespace)
       command.setOptionValue('namespace', namespace)
     }
     return readName(name)
   }
 }
 
-function sameAs(earlier: string | undefined, value: string): string {
+function consistentNamespace(earlier: string | undefined, value: string): string {
   const namespace = namespaceName(value)
   if (earlier === undefined || earlier === namespace) return namespace
   throw new InvalidArgumentError(`The namespace ${earlier} is given, too: leave one out.`)
 }
 
 /** Adds the argument that names a service. */
-export function usesService(command: Command, usage: string, readName?: (name: string) => string): Command {
-  return command.argument(usage, 'name of the service, or NAMESPACE/NAME', serviceIn(command, readName))
+export function addServiceArgument(command: Command, usage: string, readName?: (name: string) => string): Command {
+  return command.argument(usage, 'name of the service, or NAMESPACE/NAME', serviceNameParser(command, readName))
 }
 
 /** Adds all shared options to a command, and `--namespace`. */
-export function usesNamespace(command: Command): Command {
+export function addNamespaceOptions(command: Command): Command {
   const option = new Option(
     '--namespace <name>',
     'namespace of services (default: that of the environment or the identity, else "default")',
   )
-  option.argParser((value) => sameAs(withNames.get(command), value))
-  return usesCluster(command).addOption(option.helpGroup(commonOptions))
+  option.argParser((value) => consistentNamespace(prefixNamespaces.get(command), value))
+  return addSharedOptions(command).addOption(option.helpGroup(commonOptions))
 }
 
 /**
@@ -65,7 +65,7 @@ export function usesNamespace(command: Command): Command {
  * `default`.
  */
 export function namespaceOf(_context: CliContext, command: Command): string {
-  const { known, environment } = proofOf(command)
+  const { known, environment } = credentialsOf(command)
   const [first, second] = known?.user.split('/') ?? []
   const { namespace } = command.opts<{ readonly namespace?: string }>()
   return namespace ?? environment?.namespace ?? (second === undefined ? undefined : first) ?? 'default'
@@ -75,7 +75,7 @@ const announced = new WeakSet<Command>()
 
 /** Outside `local`, prints environment and namespace, as in `prod/shop:`. A command calls it before it changes something. */
 export async function announce(context: CliContext, command: Command): Promise<void> {
-  const { environment } = proofOf(command)
+  const { environment } = credentialsOf(command)
   if (environment === undefined || announced.has(command)) return
   announced.add(command)
   await note(context, `${environment.name}/${namespaceOf(context, command)}:`)
@@ -91,7 +91,7 @@ export function yesOption(): Option {
  * `InvalidArgument` if there is no terminal to ask on.
  */
 export async function confirm(context: CliContext, command: Command, question: string): Promise<void> {
-  const { environment } = proofOf(command)
+  const { environment } = credentialsOf(command)
   if (environment === undefined || command.opts<{ readonly yes?: true }>().yes === true) return
   if (!context.stdin.isTerminal) {
     throw new NitroError('InvalidArgument', `in the environment ${environment.name} this needs --yes, or a terminal`)

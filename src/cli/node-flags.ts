@@ -6,12 +6,12 @@
  */
 
 /** Releases of Node that were tested. A later release may have dropped a flag, and would not start with it. */
-const tried = /^2[0-6]\./
+const testedVersions = /^2[0-6]\./
 
 /** Sizes in MiB: a young generation that fits the processor's caches, and room for garbage before a full collection (ADR 0021). */
 export const serverFlags: readonly string[] = [
   '--max-semi-space-size=16',
-  ...(tried.test(process.versions.node) ? ['--initial-old-space-size=128'] : []),
+  ...(testedVersions.test(process.versions.node) ? ['--initial-old-space-size=128'] : []),
 ]
 
 /**
@@ -33,7 +33,7 @@ export function serverEnvironment(env: Environment): Environment {
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** The part of `process` that {@link restartWithFlags} uses. */
-export interface BeginningProcess {
+export interface RestartableProcess {
   readonly execPath: string
   readonly execArgv: readonly string[]
   readonly argv: readonly string[]
@@ -44,7 +44,7 @@ export interface BeginningProcess {
 }
 
 /** Restarts the process with the flags. Returns if it has them or the user's own values for them, or if it can't be restarted. */
-export function beginWithFlags(self: BeginningProcess): void {
+export function restartWithFlags(self: RestartableProcess): void {
   const given = new Set([...self.execArgv, ...(self.env['NODE_OPTIONS'] ?? '').split(/\s+/)].map(nameOf))
   const missing = serverFlags.filter((flag) => !given.has(nameOf(flag)))
   if (missing.length === 0 || self.execve === undefined || self.send !== undefined) return

@@ -9,7 +9,7 @@ const interrupted = 130
 
 /** Reads a password. Throws `InvalidArgument` for an empty password, and `ExitWith` after Ctrl-C. */
 export async function readPassword(context: CliContext): Promise<string> {
-  const password = context.stdin.isTerminal ? await typed(context) : await firstLine(context.stdin)
+  const password = context.stdin.isTerminal ? await promptPassword(context) : await firstLine(context.stdin)
   if (password !== '') return password
   throw new NitroError('InvalidArgument', 'no password: type one, or make it the first line of standard input')
 }
@@ -24,19 +24,19 @@ export async function firstLine(input: InputStream): Promise<string> {
   return text.split(/\r?\n/, 1)[0] ?? ''
 }
 
-async function typed({ stdin, stderr }: CliContext): Promise<string> {
+async function promptPassword({ stdin, stderr }: CliContext): Promise<string> {
   // Turn echo off before showing the prompt, because some programs answer at once.
   const keys = stdin.keys()
   await stderr.write('Password: ')
   try {
-    return await typedLine(keys)
+    return await readRawLine(keys)
   } finally {
     await stderr.write('\n')
   }
 }
 
 /** Reads a line in raw mode. Handles the editing keys that the terminal would otherwise handle itself. */
-async function typedLine(keys: AsyncIterable<Uint8Array>): Promise<string> {
+async function readRawLine(keys: AsyncIterable<Uint8Array>): Promise<string> {
   const decoder = new TextDecoder()
   let line: string[] = []
   for await (const chunk of keys) {

@@ -5,7 +5,7 @@
 import { Command, CommanderError } from 'commander'
 import { version } from '../server/index.ts'
 import { escapeText } from './bytes-text.ts'
-import { isChanging } from './changing.ts'
+import { isMutating } from './changing.ts'
 import { wordsAfterDashes } from './child.ts'
 import { authCommand } from './commands/auth.ts'
 import { benchCommand } from './commands/bench.ts'
@@ -55,18 +55,18 @@ import { layOutHelp } from './help.ts'
 import { failureText, withoutGuess } from './mistakes.ts'
 import { announce } from './namespace.ts'
 import { commandOf, leadingOptions, withOptionsBehind } from './path.ts'
-import { withServices } from './service-words.ts'
-import { readProof, refuseUnusedOptions, rootNames, usesCluster } from './shared.ts'
+import { expandServiceShorthand } from './service-words.ts'
+import { loadCredentials, refuseUnusedOptions, rootNames, addSharedOptions } from './shared.ts'
 
 /** Makes the whole command tree, for a command line whose last `childWords` words follow `--`. */
 export function buildProgram(context: CliContext, childWords: number): Command {
   const root = new Command('nitrostate')
     .description('Keys, locks, documents and services on a cluster that survives crashes.')
     .version(version, '-V, --version', 'print the version')
-  usesCluster(root, rootNames)
+  addSharedOptions(root, rootNames)
     .hook('preAction', refuseUnusedOptions)
-    .hook('preAction', (_root, command) => readProof(context, command))
-    .hook('preAction', (_root, command) => (isChanging(command) ? announce(context, command) : undefined))
+    .hook('preAction', (_root, command) => loadCredentials(context, command))
+    .hook('preAction', (_root, command) => (isMutating(command) ? announce(context, command) : undefined))
   // In the order in which a new user needs them.
   const groups: readonly (readonly [heading: string, commands: readonly Command[]])[] = [
     [
@@ -165,7 +165,7 @@ function withoutHelp(args: readonly string[], root: Command): readonly string[] 
 }
 
 /** Prints why a command line failed, and resolves with the exit code. */
-async function tellFailure(
+async function handleFailure(
   error: unknown,
   args: readonly string[],
   context: CliContext,
@@ -183,7 +183,7 @@ export async function runCli(typed: readonly string[], context: CliContext): Pro
   // An alias may put shared options before every command, and help has no use for them.
   const given = commandOf(typed, root).name() === 'help' ? typed.slice(leadingOptions(typed).flat().length) : typed
   const wantsAll = ['help --all', '--help --all', '-h --all', '--all --help'].includes(given.join(' '))
-  const { args: named, remark = '' } = await withServices(
+  const { args: named, remark = '' } = await expandServiceShorthand(
     wantsAll ? ['--help'] : withoutHelp(given, root),
     root,
     context,
@@ -207,7 +207,7 @@ export async function runCli(typed: readonly string[], context: CliContext): Pro
     await root.parseAsync(args, { from: 'user' })
     return exitCodes.ok
   } catch (error) {
-    return await tellFailure(error, args, context, root)
+    return await handleFailure(error, args, context, root)
   } finally {
     await Promise.all(pending)
     if (remark !== '') await context.stderr.write(remark)

@@ -15,7 +15,7 @@ const notRunnable = 126
  * Describes a spawn error for a command that exists. `ENOENT` then means that the interpreter in its shebang line is
  * missing.
  */
-function unseen(command: string, error: NodeJS.ErrnoException): string {
+function spawnErrorText(command: string, error: NodeJS.ErrnoException): string {
   return error.code === 'ENOENT' ? `${command}: the program in its first line does not exist` : error.message
 }
 
@@ -27,7 +27,7 @@ export function runChild({ command, args, environment, input, sharesInput, stop 
       env: { ...process.env, ...environment },
     })
     child.once('error', (error: NodeJS.ErrnoException) => {
-      process.stderr.write(`error: ${obstacleOf(command)?.reason ?? unseen(command, error)}\n`)
+      process.stderr.write(`error: ${obstacleOf(command)?.reason ?? spawnErrorText(command, error)}\n`)
       resolve(error.code === 'ENOENT' ? notFound : notRunnable)
     })
     let killTimer: NodeJS.Timeout | undefined

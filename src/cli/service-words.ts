@@ -9,44 +9,47 @@ import { wantedKey } from '../platform/runner/codec.ts'
 import { serviceName, servicePrefix } from '../platform/service/tools.ts'
 import type { CliContext } from './context.ts'
 import { exitCodeFor, exitCodes } from './exit-codes.ts'
-import { isHabit } from './habits.ts'
+import { isForeignCommand } from './habits.ts'
 import { withoutGuess } from './mistakes.ts'
-import { namespaceOf, splitService, usesNamespace } from './namespace.ts'
-import { readProof, sharedOptions } from './shared.ts'
+import { namespaceOf, splitService, addNamespaceOptions } from './namespace.ts'
+import { loadCredentials, sharedOptions } from './shared.ts'
 
 type Words = readonly string[]
 
 /** The parts of a command line that calls a service. */
 export interface CallWords {
   /** The options of `nitrostate` itself, with their values. */
-  readonly ours: Words
+  readonly cliOptions: Words
   /** Whether it names the command `call`. */
   readonly isExplicit: boolean
   readonly service: string
   readonly endpoint: string | undefined
-  readonly theirs: Words
+  readonly inputFlags: Words
 }
 
 /** The options of `call`; each has a value. */
-export function usesCall(command: Command): Command {
-  return usesNamespace(command).option('--json <file>', 'the input as JSON: a file, - for standard input, or the text')
+export function addCallOptions(command: Command): Command {
+  return addNamespaceOptions(command).option(
+    '--json <file>',
+    'the input as JSON: a file, - for standard input, or the text',
+  )
 }
 
 /** Whether the CLI handles this first word itself, so that it cannot be the shorthand for a service. */
-export function isOwnWord(word: string, root: Command): boolean {
-  return root.commands.some((command) => command.name() === word) || isHabit(word)
+export function isReservedWord(word: string, root: Command): boolean {
+  return root.commands.some((command) => command.name() === word) || isForeignCommand(word)
 }
 
 /** Undefined if the command line names no service. */
 export function callWordsOf(args: Words, root: Command): CallWords | undefined {
-  const flags = new Set(usesCall(new Command()).options.flatMap(({ short, long }) => [short, long]))
-  const ours: string[] = []
+  const flags = new Set(addCallOptions(new Command()).options.flatMap(({ short, long }) => [short, long]))
+  const cliOptions: string[] = []
   const left = [...args]
   const nextWord = (): string | undefined => {
     for (let word = left[0]; word?.startsWith('-') === true; word = left[0]) {
-      if (flags.has(word)) ours.push(...left.splice(0, 2))
+      if (flags.has(word)) cliOptions.push(...left.splice(0, 2))
       else if (flags.has(word.startsWith('--') ? word.split('=', 1)[0] : word.slice(0, 2)))
-        ours.push(...left.splice(0, 1))
+        cliOptions.push(...left.splice(0, 1))
       else return undefined
     }
     return left.shift()
@@ -55,49 +58,49 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
   const isExplicit = first === 'call'
   if (
     first === undefined ||
-    (!isExplicit && (isOwnWord(first, root) || !/^[a-z][\w-]*$/i.test(splitService(first)?.[1] ?? first)))
+    (!isExplicit && (isReservedWord(first, root) || !/^[a-z][\w-]*$/i.test(splitService(first)?.[1] ?? first)))
   )
     return undefined
   const service = isExplicit ? nextWord() : first
   if (service === undefined) return undefined
-  const words = { isExplicit, service, endpoint: nextWord(), ours, theirs: left }
+  const words = { isExplicit, service, endpoint: nextWord(), ours: cliOptions, theirs: left }
   const place = splitService(service)
   // If `--namespace` is given as well, `call` checks that the two agree.
-  if (place === undefined || ours.some((word) => /^--namespace(?:=|$)/.test(word))) return words
-  return { ...words, service: place[1], ours: [...ours, '--namespace', place[0]] }
+  if (place === undefined || cliOptions.some((word) => /^--namespace(?:=|$)/.test(word))) return words
+  return { ...words, service: place[1], cliOptions: [...cliOptions, '--namespace', place[0]] }
 }
 
 /**
  * Returns the command line to parse, and a hint to print afterwards if its first word matched neither a command nor a
  * service.
  */
-export async function withServices(
+export async function expandServiceShorthand(
   args: Words,
   root: Command,
   context: CliContext,
 ): Promise<{ readonly args: Words; readonly remark?: string }> {
   const words = callWordsOf(args, root)
   if (words === undefined) return { args }
-  const { ours, service, endpoint, theirs } = words
+  const { cliOptions, service, endpoint, inputFlags } = words
   // If flags are given without an endpoint, the endpoint defaults to `call`, as it does at the gateway.
-  const wantsList = theirs.every((word) => word === '--help' || word === '-h')
-  const rest = endpoint === undefined && wantsList ? [] : [endpoint ?? 'call', ...theirs]
-  const call = { args: ['call', ...ours, '--', service, ...rest] }
+  const wantsList = inputFlags.every((word) => word === '--help' || word === '-h')
+  const rest = endpoint === undefined && wantsList ? [] : [endpoint ?? 'call', ...inputFlags]
+  const call = { args: ['call', ...cliOptions, '--', service, ...rest] }
   if (words.isExplicit) return call
   const found = await lookUp(context, words)
   if (found === 'there') return call
   const looksLikeCall = rest[0] === 'call' || rest.some((word) => word.startsWith('--'))
-  if (rest.length === 0 || (isSlip(service, root) && !(found === 'no answer' && looksLikeCall))) return { args }
+  if (rest.length === 0 || (isTypo(service, root) && !(found === 'no answer' && looksLikeCall))) return { args }
   // Let `call` report the problem: the service does not exist, or the user may not see it.
   if (found === 'refused') return call
   if (found === 'absent')
-    return looksLikeCall ? call : { ...call, remark: noCommand(service, root, context.invocation) }
+    return looksLikeCall ? call : { ...call, remark: unknownCommandHint(service, root, context.invocation) }
   const longer = `"${context.invocation} call ${service} ..." says more`
   return { args, remark: `hint: if ${service} is a service: no cluster has answered in time; ${longer}\n` }
 }
 
 /** The hint for an unknown first word. Users often omit `service`, as in `stop shop`. */
-function noCommand(word: string, root: Command, invocation: string): string {
+function unknownCommandHint(word: string, root: Command, invocation: string): string {
   const group = root.commands.find((command) => command.name() === 'service')
   return group?.commands.some((command) => command.name() === word) === true
     ? `hint: the command is "${invocation} service ${word}"\n`
@@ -105,7 +108,7 @@ function noCommand(word: string, root: Command, invocation: string): string {
 }
 
 /** Whether a word looks like a typo of a built-in command. */
-function isSlip(word: string, root: Command): boolean {
+function isTypo(word: string, root: Command): boolean {
   const names = quiet(new Command())
   for (const command of root.commands) names.command(command.name())
   try {
@@ -121,14 +124,14 @@ function quiet(command: Command): Command {
 }
 
 /** Returns a command that has parsed these options and loaded its credentials. Throws if the options are invalid. */
-export async function commandOf(context: CliContext, ours: Words): Promise<Command> {
-  const command = quiet(usesCall(new Command())).parse(ours, { from: 'user' })
-  await readProof(context, command)
+export async function commandOf(context: CliContext, cliOptions: Words): Promise<Command> {
+  const command = quiet(addCallOptions(new Command())).parse(cliOptions, { from: 'user' })
+  await loadCredentials(context, command)
   return command
 }
 
 /** Resolves with the result of `ask`, or with undefined after `timeoutMs`. */
-export async function inTime<T>(
+export async function withTimeout<T>(
   context: CliContext,
   timeoutMs: number,
   ask: (signal: AbortSignal) => Promise<T>,
@@ -149,10 +152,10 @@ export async function inTime<T>(
  */
 async function lookUp(context: CliContext, words: CallWords): Promise<'there' | 'absent' | 'refused' | 'no answer'> {
   try {
-    const command = await commandOf(context, words.ours)
+    const command = await commandOf(context, words.cliOptions)
     const place = { namespace: namespaceOf(context, command), name: serviceName(words.service) }
     const { endpoints, login, timeoutMs } = sharedOptions(context, command)
-    const found = await inTime(context, timeoutMs, async (signal) => {
+    const found = await withTimeout(context, timeoutMs, async (signal) => {
       const client = await context.connect({
         endpoints,
         ...login,

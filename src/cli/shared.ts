@@ -11,13 +11,13 @@ import { nodeCertificates } from '../identity/index.ts'
 import { ownerOf } from '../node/index.ts'
 import type { DirectoryOwner } from '../node/index.ts'
 import { homePath } from '../server/index.ts'
-import { hasMoved, ownNodeAway } from './advice.ts'
+import { clusterMovedHint, localNodeDownHint } from './advice.ts'
 import { defaultEndpoints, duration, endpointList, environmentEndpoints, oneOf } from './arguments.ts'
 import type { CliContext } from './context.ts'
 import type { Environment } from './environments.ts'
 import { withHint } from './failure.ts'
 import { commonOptions } from './help.ts'
-import { identityFileFor, identityOf, keptToken } from './identity.ts'
+import { identityFileFor, identityOf, storedToken } from './identity.ts'
 import { followMove } from './moved.ts'
 import { outputFormats, type OutputFormat } from './output.ts'
 
@@ -30,7 +30,7 @@ const probeTimeoutMs = 2000
 export interface SharedOptions {
   readonly endpoints: readonly string[]
   /** The hint if the endpoints are unreachable. Set only if they came from an identity file or a data directory. */
-  readonly ifAway?: string | undefined
+  readonly endpointsHint?: string | undefined
   /** Undefined if the command is to use its own default. */
   readonly output: OutputFormat | undefined
   readonly timeoutMs: number
@@ -89,36 +89,40 @@ function sharedOption(name: (typeof sharedNames)[number]): Option {
  * Adds shared options to a command: all of them, or only those in `names`. The root command has them too, so that they may also
  * precede the command's name.
  */
-export function usesCluster(command: Command, names: readonly (typeof sharedNames)[number][] = sharedNames): Command {
+export function addSharedOptions(
+  command: Command,
+  names: readonly (typeof sharedNames)[number][] = sharedNames,
+): Command {
   for (const name of names) command.addOption(sharedOption(name).helpGroup(commonOptions))
   return command
 }
 
 /** The credentials that a command has loaded from files. */
-interface Proof {
+interface Credentials {
   readonly owner?: DirectoryOwner
   readonly known?: Identity | undefined
   readonly token?: string | undefined
   /** Undefined in `local`. */
   readonly environment?: Environment | undefined
 }
-const proofs = new WeakMap<Command, Proof>()
+const credentials = new WeakMap<Command, Credentials>()
 
 /** Returns the credentials that {@link loadCredentials} found. */
-export function proofOf(command: Command): Proof {
-  return proofs.get(command) ?? {}
+export function credentialsOf(command: Command): Credentials {
+  return credentials.get(command) ?? {}
 }
 
 /** Loads the command's credentials from a member's data directory, or from an identity file. */
-export async function readProof(context: CliContext, command: Command): Promise<void> {
+export async function loadCredentials(context: CliContext, command: Command): Promise<void> {
   const isShared = (name: string): boolean => isSharedOption(command, name)
   const { dataDir, identity } = command.opts<{ readonly dataDir?: string; readonly identity?: string }>()
-  if (dataDir !== undefined && isShared('dataDir')) proofs.set(command, { owner: await ownerOf(homePath(dataDir)) })
+  if (dataDir !== undefined && isShared('dataDir'))
+    credentials.set(command, { owner: await ownerOf(homePath(dataDir)) })
   else if (isShared('identity')) {
     const isUser = userOf(context, command) !== undefined
-    const token = isUser ? undefined : await keptToken(context, identity)
+    const token = isUser ? undefined : await storedToken(context, identity)
     const { environment } = (await identityFileFor(context, identity)) ?? {}
-    proofs.set(command, { known: await identityOf(context, identity), token, environment })
+    credentials.set(command, { known: await identityOf(context, identity), token, environment })
   }
 }
 
@@ -164,7 +168,7 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
       readonly trust?: string
     }
   >()
-  const { owner, known, token } = proofOf(command)
+  const { owner, known, token } = credentialsOf(command)
   // For some commands, such as `invite`, --user names another user and not the caller.
   const typed = isSharedOption(command, 'user') ? given.user : undefined
   if (owner !== undefined && typed !== undefined) {
@@ -178,16 +182,17 @@ export function sharedOptions(context: CliContext, command: Command): SharedOpti
   const login = loginOf(context, user) ?? (token === undefined ? undefined : { token })
   return {
     endpoints: endpoints ?? defaultEndpoints,
-    ifAway:
-      endpoints && (endpoints === own ? ownNodeAway : endpoints === known?.content.endpoints ? hasMoved : undefined),
+    endpointsHint:
+      endpoints &&
+      (endpoints === own ? localNodeDownHint : endpoints === known?.content.endpoints ? clusterMovedHint : undefined),
     output: given.output,
     timeoutMs: given.timeout ?? defaultTimeoutMs,
-    login: owner === undefined ? { ...login, ...linkOf(known, trust) } : { owner },
+    login: owner === undefined ? { ...login, ...tlsOptionsOf(known, trust) } : { owner },
   }
 }
 
 /** Chooses the TLS settings: the authority from `--trust` if given, and otherwise the identity. */
-function linkOf(known: Identity | undefined, trust: string | undefined): SharedOptions['login'] {
+function tlsOptionsOf(known: Identity | undefined, trust: string | undefined): SharedOptions['login'] {
   if (trust !== undefined) return { encryption: encryptionByName(trust, nodeCertificates) }
   return known === undefined ? {} : { identity: known }
 }
@@ -232,14 +237,14 @@ export async function withNode<T>(
 /** Opens an additional connection. The caller must close it. */
 export function openClient(context: CliContext, shared: SharedOptions, endpoints: readonly string[]): Promise<Client> {
   const { login, timeoutMs } = shared
-  const opening = context.connect({
+  const connecting = context.connect({
     endpoints,
     ...login,
     timeoutMs,
     connectTimeoutMs: Math.min(timeoutMs, connectTimeoutMs),
   })
-  return opening.catch((error: unknown) => {
-    const hint = endpoints === shared.endpoints ? shared.ifAway : undefined
+  return connecting.catch((error: unknown) => {
+    const hint = endpoints === shared.endpoints ? shared.endpointsHint : undefined
     throw hint !== undefined && isNitroError(error, 'Unavailable') ? withHint(error, hint) : error
   })
 }

@@ -5,12 +5,12 @@
 import { NitroError, isNitroError, text } from '../../base/index.ts'
 import type { StreamEvent, StreamSettings, StreamStatus } from '../api/index.ts'
 import { decodeMsgpack, groupName, json, streamName } from '../platform/service/tools.ts'
-import type { Guest } from './app.ts'
+import type { AppScope } from './app.ts'
 import { bytesMember } from './bytes-text.ts'
 import type { Row } from './output.ts'
 
 /** Which events are printed. */
-export interface Reading {
+export interface ReadFlags {
   readonly from?: 'earliest' | 'latest' | number | Date
   readonly limit?: number
   readonly follow?: true
@@ -27,19 +27,19 @@ export interface Retention {
 const retriedGroup = 'retried'
 const waitMs = 10_000
 
-const fullName = ({ namespace }: Guest, name: string): string => `${namespace}/${streamName(name)}`
+const fullName = ({ namespace }: AppScope, name: string): string => `${namespace}/${streamName(name)}`
 const deadLetters = (name: string, group: string): string => `${name}.dead.${group}`
 
 /** Throws `NotFound`. */
-async function statusOf(guest: Guest, name: string): Promise<StreamStatus> {
-  const status = await guest.client.streams.status(fullName(guest, name), { timeoutMs: guest.timeoutMs })
+async function statusOf(scope: AppScope, name: string): Promise<StreamStatus> {
+  const status = await scope.client.streams.status(fullName(scope, name), { timeoutMs: scope.timeoutMs })
   if (status !== undefined) return status
-  throw new NitroError('NotFound', `the namespace ${guest.namespace} has no stream ${name}`)
+  throw new NitroError('NotFound', `the namespace ${scope.namespace} has no stream ${name}`)
 }
 
 /** Yields the events before the sequence number `end`. If `end` is Infinity, it waits for new events. */
-async function* stored(
-  { client, timeoutMs }: Guest,
+async function* readEvents(
+  { client, timeoutMs }: AppScope,
   { name, number }: Pick<StreamStatus, 'name' | 'number'>,
   { from, end, signal }: { readonly from: number | Date; readonly end: number; readonly signal?: AbortSignal },
 ): AsyncIterable<StreamEvent> {
@@ -57,18 +57,18 @@ async function* stored(
 
 /** Events as JSON values; with the output `value`, only their values. */
 export async function* eventsOf(
-  guest: Guest,
+  scope: AppScope,
   name: string,
-  { from = 'earliest', limit = Infinity, follow }: Reading,
+  { from = 'earliest', limit = Infinity, follow }: ReadFlags,
   signal: AbortSignal,
 ): AsyncIterable<unknown> {
-  const status = await statusOf(guest, name).catch((error: unknown) => {
-    if (follow === true && isNitroError(error, 'NotFound')) return { name: fullName(guest, name), number: 0, next: 1 }
+  const status = await statusOf(scope, name).catch((error: unknown) => {
+    if (follow === true && isNitroError(error, 'NotFound')) return { name: fullName(scope, name), number: 0, next: 1 }
     throw error
   })
   const first = from === 'earliest' ? 1 : from === 'latest' ? status.next : from
   let count = 0
-  for await (const event of stored(guest, status, {
+  for await (const event of readEvents(scope, status, {
     from: first,
     end: follow === true ? Infinity : status.next,
     signal,
@@ -76,7 +76,7 @@ export async function* eventsOf(
     const { sequence, atMs, key, burial } = event
     const value = valueOf(event)
     const at = new Date(atMs).toISOString()
-    yield guest.output === 'value' ? value : { sequence, at, ...(key && bytesMember('key', key)), ...value, burial }
+    yield scope.output === 'value' ? value : { sequence, at, ...(key && bytesMember('key', key)), ...value, burial }
     if (++count === limit) return
   }
 }
@@ -89,9 +89,9 @@ function valueOf({ value }: StreamEvent): Readonly<Record<string, unknown>> {
   }
 }
 
-export async function groupsOf(guest: Guest, name: string): Promise<readonly Row[]> {
-  const { app, timeoutMs } = guest
-  await statusOf(guest, name)
+export async function groupsOf(scope: AppScope, name: string): Promise<readonly Row[]> {
+  const { app, timeoutMs } = scope
+  await statusOf(scope, name)
   const rows: Row[] = []
   for (const { name: group, position, lag } of (await app.stream(name).status({ timeoutMs })).groups) {
     // A dead-letter stream can exist only for group names that apps may use.
@@ -108,14 +108,14 @@ export async function groupsOf(guest: Guest, name: string): Promise<readonly Row
  * Appends a group's dead letters to the stream again, and returns their number. Each append commits together with the
  * offset, so concurrent retries never duplicate an event.
  */
-export async function retry(guest: Guest, name: string, group: string, isForAll: boolean): Promise<number> {
+export async function retry(scope: AppScope, name: string, group: string, isForAll: boolean): Promise<number> {
   const {
     client: { streams, store },
     timeoutMs,
-  } = guest
-  const status = await statusOf(guest, name)
+  } = scope
+  const status = await statusOf(scope, name)
   const others = status.groups.map((one) => one.name).filter((one) => one !== groupName(group))
-  const deadName = fullName(guest, deadLetters(name, groupName(group)))
+  const deadName = fullName(scope, deadLetters(name, groupName(group)))
   if ((await streams.status(deadName, { timeoutMs })) === undefined) {
     if (others.length < status.groups.length) return 0
     throw new NitroError('NotFound', `the stream ${name} has no group ${group}`)
@@ -125,15 +125,15 @@ export async function retry(guest: Guest, name: string, group: string, isForAll:
     throw new NitroError('InvalidArgument', message)
   }
   await streams.begin(deadName, retriedGroup, 1, { timeoutMs })
-  const dead = await statusOf(guest, deadLetters(name, group))
-  const places = dead.groups.find((one) => one.name === retriedGroup)?.places.map(({ next }) => next) ?? [1]
+  const dead = await statusOf(scope, deadLetters(name, group))
+  const offsets = dead.groups.find((one) => one.name === retriedGroup)?.places.map(({ next }) => next) ?? [1]
   let retried = 0
   // Stop at the current end, because events that fail again return to this stream.
-  for await (const { sequence, partition, key, value } of stored(guest, dead, {
-    from: Math.min(...places),
+  for await (const { sequence, partition, key, value } of readEvents(scope, dead, {
+    from: Math.min(...offsets),
     end: dead.next,
   })) {
-    if (sequence < (places[partition] ?? 1)) continue
+    if (sequence < (offsets[partition] ?? 1)) continue
     try {
       await store
         .txn()
@@ -150,21 +150,21 @@ export async function retry(guest: Guest, name: string, group: string, isForAll:
 
 /** Applies and returns a stream's settings. If none are given, it only reads them and does not create the stream. */
 export async function setStream(
-  guest: Guest,
+  scope: AppScope,
   name: string,
   { partitions, retainSize, retainTime }: Retention,
 ): Promise<StreamSettings> {
-  const { client, timeoutMs } = guest
+  const { client, timeoutMs } = scope
   const wanted = {
     ...(partitions === undefined ? {} : { partitions }),
     ...(retainSize === undefined ? {} : { retainBytes: retainSize }),
     ...(retainTime === undefined ? {} : { retainMs: retainTime }),
   }
   // This call gives a clear error for an attempt to change the number of partitions.
-  await guest.app.stream(name, wanted).status({ timeoutMs })
-  const holds =
+  await scope.app.stream(name, wanted).status({ timeoutMs })
+  const settings =
     Object.keys(wanted).length === 0
-      ? await statusOf(guest, name)
-      : await client.streams.set(fullName(guest, name), wanted, { timeoutMs })
-  return { partitions: holds.partitions, retainBytes: holds.retainBytes, retainMs: holds.retainMs }
+      ? await statusOf(scope, name)
+      : await client.streams.set(fullName(scope, name), wanted, { timeoutMs })
+  return { partitions: settings.partitions, retainBytes: settings.retainBytes, retainMs: settings.retainMs }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { runCommand } from '../../bench/budgets/command.ts'
 import { groups } from '../../bench/budgets/groups.ts'
-import { judge, meanOf, rowsOf, summaryOf } from '../../bench/budgets/judge.ts'
+import { evaluate, meanOf, rowsOf, summaryOf } from '../../bench/budgets/judge.ts'
 import * as limits from '../../bench/budgets/limits.ts'
 import { unwantedOf } from '../../bench/budgets/loaded.ts'
 import { loads } from '../../bench/etcd/loads.ts'
@@ -14,7 +14,7 @@ import type { Budget, Reading } from '../../bench/harness/budget.ts'
 const time = atMost(40, 'ms', 'time')
 const rate = atLeast(2, 'x', 'rate', 'peer')
 const reading = ({ name }: Budget, ...values: number[]): Reading => ({ name, values, remark: '' })
-const verdict = (budget: Budget, ...values: number[]): string => judge(budget, reading(budget, ...values)).verdict
+const verdict = (budget: Budget, ...values: number[]): string => evaluate(budget, reading(budget, ...values)).verdict
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), 'budgets-'))
@@ -31,7 +31,7 @@ describe('a figure', () => {
 
   test('is the median of its rounds, and stands beside its range, limit and peer', () => {
     expect([verdict(time, 10, 41, 42), verdict(time, 900, 39, 38)]).toEqual(['over', 'within'])
-    const row = judge(rate, reading(rate, 3, 1.5, 2.25))
+    const row = evaluate(rate, reading(rate, 3, 1.5, 2.25))
     expect(row).toMatchObject({ figure: '2.25x (1.5 to 3)', limit: 'at least 2x', peer: 'peer' })
   })
 
@@ -57,7 +57,7 @@ describe('pairs', () => {
     expect([0.97, 0.95].map((mean) => verdict(speed, ...around(mean, 1.06)))).toEqual(['within', 'over'])
     expect([1.03, 1.05].map((mean) => verdict(cost, ...around(mean, 1.06)))).toEqual(['within', 'over'])
     expect(verdict(speed, ...around(0.97, 1.01))).toBe('over')
-    expect(judge(speed, reading(speed, ...around(0.97, 1.06))).figure).toBe('0.97x ±4.0 %')
+    expect(evaluate(speed, reading(speed, ...around(0.97, 1.06))).figure).toBe('0.97x ±4.0 %')
   })
 
   test('do not pass by being noisy or few', () => {
@@ -80,7 +80,7 @@ describe('a run', () => {
   })
 
   test('ends with 1 for a figure that is over, and with 0 for one that was not measured', () => {
-    const [within, over] = [judge(time, reading(time, 1)), judge(time, reading(time, 41))]
+    const [within, over] = [evaluate(time, reading(time, 1)), evaluate(time, reading(time, 41))]
     expect(summaryOf([within, over]).exitCode).toBe(1)
     expect(summaryOf([within, { ...over, verdict: 'not measured' }]).exitCode).toBe(0)
   })

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { expect, test } from 'vitest'
-import { helpOf, wrongUsage } from '../../bench/harness/usage.ts'
+import { helpOf, usageErrorOf } from '../../bench/harness/usage.ts'
 
 test('the help of a script is its first comment, without the marks', () => {
   const source = '/**\n * Does it:\n *\n * ```\n *   npm run it\n * ```\n */\n/** Another. */\n'
@@ -15,7 +15,7 @@ test('an unknown option is told in one line; any other error is none of the comm
       return error
     }
   }
-  expect(wrongUsage(thrown(['--nonsense']))).toBe("Unknown option '--nonsense'")
-  expect(wrongUsage(thrown(['--runs']))).toContain("'--runs <value>' argument missing")
-  expect(wrongUsage(new Error('ERR_PARSE_ARGS'))).toBeUndefined()
+  expect(usageErrorOf(thrown(['--nonsense']))).toBe("Unknown option '--nonsense'")
+  expect(usageErrorOf(thrown(['--runs']))).toContain("'--runs <value>' argument missing")
+  expect(usageErrorOf(new Error('ERR_PARSE_ARGS'))).toBeUndefined()
 })

@@ -1,10 +1,10 @@
 /** Every CLI error suggests a helpful command, and the suggested commands and flags exist. */
 import { expect, test } from 'vitest'
 import { NitroError, errorCodes, quoted, type ErrorCode } from '../../base/index.ts'
-import { advice, lists } from '../../src/cli/advice.ts'
+import { defaultHints, listCommands } from '../../src/cli/advice.ts'
 import { errorText } from '../../src/cli/index.ts'
 import { linesOf, typescript } from '../sources.ts'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 import { actions, commands, mistakesIn, root } from './tree.ts'
 
 const codes = Object.keys(errorCodes) as ErrorCode[]
@@ -27,8 +27,8 @@ test('an error of any code is two lines, and the second names a command', () => 
 
 test('the advice for codes names only commands and flags that exist', () => {
   const flags = new Set([root, ...commands.values()].flatMap(({ options }) => options.map(({ long }) => long)))
-  const texts = Object.values(advice)
-  expect([...texts.flatMap(linesIn), ...Object.entries(lists).flat()].flatMap(mistakesIn)).toEqual([])
+  const texts = Object.values(defaultHints)
+  expect([...texts.flatMap(linesIn), ...Object.entries(listCommands).flat()].flatMap(mistakesIn)).toEqual([])
   const named = texts.flatMap((text) => text.match(/--[a-z-]+/g) ?? [])
   expect(named.filter((flag) => flag !== '--help' && !flags.has(flag))).toEqual([])
 })
@@ -50,7 +50,7 @@ test('a command or flag that does not exist is found', () => {
 test('every command answers a wrong flag with its own help', async () => {
   for (const path of actions.keys()) {
     if (path === 'help') continue
-    const { code, err } = await runBoxed([...path.split(' '), '--nonsense'])
+    const { code, err } = await runInHarness([...path.split(' '), '--nonsense'])
     expect([code, err.split('\n').at(-2)]).toEqual([2, `hint: see "nitrostate ${path} --help"`])
   }
 })
@@ -61,12 +61,12 @@ test.each([
   ['doc watch a --prefix b', 'see "nitrostate doc watch --help"'],
   ['-o json get nobody', 'see "nitrostate range --keys-only"'],
 ])('"%s" is answered with: %s', async (line, hint) => {
-  expect((await runBoxed(line.split(' '))).err.split('\n').slice(1)).toEqual([`hint: ${hint}`, ''])
+  expect((await runInHarness(line.split(' '))).err.split('\n').slice(1)).toEqual([`hint: ${hint}`, ''])
 })
 
 test('help is given behind shared options, too', async () => {
   for (const words of [['help'], ['help', 'get'], ['help', '--all']]) {
-    expect((await runBoxed(['-o', 'json', ...words])).out).toBe((await runBoxed(words)).out)
+    expect((await runInHarness(['-o', 'json', ...words])).out).toBe((await runInHarness(words)).out)
   }
 })
 

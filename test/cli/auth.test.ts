@@ -8,7 +8,7 @@ import { World } from '../node/world.ts'
 import { simulatedSecrets } from '../../src/testing/secrets.ts'
 import { FakeStore } from './fake-store.ts'
 import { errorText } from '../../src/cli/index.ts'
-import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
 
 const world = new World()
 let node: Node
@@ -25,8 +25,8 @@ afterAll(async () => {
   world.stop()
 })
 
-const run = (args: string, options: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(args.split(' '), { node, time: world.time, ...options })
+const run = (args: string, options: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(args.split(' '), { node, time: world.time, ...options })
 
 test('users get passwords from standard input, roles, and are shown', async () => {
   expect(await run('user add ada', { input: 'lovelace\nmore' })).toMatchObject({ code: 0 })
@@ -63,7 +63,7 @@ test('a refusal says who may not do what, and what root types to allow it', asyn
     const store = new FakeStore()
     const refuse = (): Promise<never> => Promise.reject(result.ok ? new Error('not refused') : result.error)
     Object.assign(store, { put: refuse, range: refuse })
-    return (await runBoxed(line.split(' '), { store })).err
+    return (await runInHarness(line.split(' '), { store })).err
   }
   const grant = 'hint: root can allow it: nitrostate role grant-permission ROLE'
   expect(await refused('put app/x 1', { user: 'ada', access: 'write', key: utf8('app/x') })).toBe(
@@ -99,14 +99,14 @@ test('roles get permissions of keys, prefixes, ranges and programs', async () =>
   expect((await run('role revoke-permission r app/')).err).toContain('PermissionNotGranted')
   expect((await run('role grant-permission r read a b --prefix')).code).toBe(2)
   expect((await run('role grant-permission r look a')).code).toBe(2)
-  expect((await runBoxed(['role', 'grant-permission', 'r', 'read', ''], { node, time: world.time })).code).toBe(2)
+  expect((await runInHarness(['role', 'grant-permission', 'r', 'read', ''], { node, time: world.time })).code).toBe(2)
   expect(await run('role grant-permission r read app/*')).toMatchObject({
     code: 0,
     out: expect.stringContaining('read') as string,
     err: expect.stringContaining('nitrostate role grant-permission r read app/ --prefix\n') as string,
   })
   const all = ['role', 'grant-permission', 'r', 'read', '', '--prefix']
-  expect((await runBoxed(all, { node, time: world.time })).code).toBe(0)
+  expect((await runInHarness(all, { node, time: world.time })).code).toBe(0)
   expect((await run('role list -o value')).out).toBe('app\nr\n')
   expect((await run('role delete r')).code).toBe(0)
 })

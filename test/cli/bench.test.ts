@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 import { benchReport } from '../../src/cli/bench/report.ts'
 import { keySource, numberedKey, recordLatency, startLoad } from '../../src/cli/index.ts'
 
@@ -121,7 +121,7 @@ test('bench put writes its keys and reports as JSON', async () => {
     '-o',
     'json',
   ]
-  const { code, out, connections, closed } = await runBoxed(args, { store })
+  const { code, out, connections, closed } = await runInHarness(args, { store })
   expect(code).toBe(0)
   expect(JSON.parse(out)).toMatchObject({ subject: 'put', clients: 4, connections: 2, requests: 50, errors: {} })
   expect([connections.length, closed]).toEqual([2, 2])
@@ -131,7 +131,7 @@ test('bench put writes its keys and reports as JSON', async () => {
 test('bench get writes every key once and then reads', async () => {
   const store = new FakeStore()
   const args = ['bench', 'get', '--total', '30', '--key-space', '25', '--value-size', '3', '--consistency', 'committed']
-  const { out } = await runBoxed(args, { store })
+  const { out } = await runInHarness(args, { store })
   expect(out).toContain('get committed: 100 clients over 4 connections')
   expect(out).toContain('p99.9')
   const { entries } = await store.range()

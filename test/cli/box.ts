@@ -8,7 +8,7 @@ import type { Admin, NodeStatus, Store } from '../../src/api/index.ts'
 import { FakeStore } from './fake-store.ts'
 import { type CliContext, type OutputStream, runCli } from '../../src/cli/index.ts'
 
-export interface BoxOptions {
+export interface HarnessOptions {
   readonly store?: Store
   readonly admin?: Partial<Admin>
   readonly input?: string | Uint8Array | AsyncIterable<Uint8Array>
@@ -45,12 +45,12 @@ export interface Outcome {
   readonly closed: number
 }
 
-export async function runBoxed(args: readonly string[], options: BoxOptions = {}): Promise<Outcome> {
-  const { context, outcome } = box(options)
+export async function runInHarness(args: readonly string[], options: HarnessOptions = {}): Promise<Outcome> {
+  const { context, outcome } = cliHarness(options)
   return outcome(await runCli(args, context))
 }
 
-export function box(options: BoxOptions = {}): { context: CliContext; outcome: (code: number) => Outcome } {
+export function cliHarness(options: HarnessOptions = {}): { context: CliContext; outcome: (code: number) => Outcome } {
   const out: Uint8Array[] = []
   const err: Uint8Array[] = []
   const connections: (readonly string[])[] = []
@@ -142,7 +142,7 @@ export function nodeStatus(overrides: Partial<NodeStatus> = {}): NodeStatus {
   }
 }
 
-function recorder(chunks: Uint8Array[], { terminal = false, columns }: BoxOptions): OutputStream {
+function recorder(chunks: Uint8Array[], { terminal = false, columns }: HarnessOptions): OutputStream {
   return {
     isTerminal: terminal,
     columns,

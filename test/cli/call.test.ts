@@ -7,7 +7,7 @@ import { openNode, type Node } from '../../src/node/index.ts'
 import { bytesOf, releaseKey, wantedKey } from '../../src/platform/runner/codec.ts'
 import { ServiceError, createApp, many, service, type App } from '../../src/platform/service/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
-import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
+import { runInHarness, type HarnessOptions, type Outcome } from './box.ts'
 
 const order = z.object({
   firstName: z.string().describe('who orders'),
@@ -60,9 +60,9 @@ afterAll(async () => {
   await node.close()
 })
 
-const run = (line: string, options: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(line.split(' '), { node, ...options })
-const answer = async (line: string, options?: BoxOptions): Promise<unknown> => {
+const run = (line: string, options: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(line.split(' '), { node, ...options })
+const answer = async (line: string, options?: HarnessOptions): Promise<unknown> => {
   const { code, out, err } = await run(line, options)
   expect({ code, err }).toEqual({ code: 0, err: '' })
   return JSON.parse(out)
@@ -227,7 +227,7 @@ describe('an unknown first word', () => {
       queueMicrotask(run)
       return { cancel() {} }
     }
-    const { code, err } = await runBoxed([...options, 'shop', 'call'], { store, time })
+    const { code, err } = await runInHarness([...options, 'shop', 'call'], { store, time })
     expect({ code, waits }).toEqual({ code: 2, waits: [timeoutMs] })
     expect(err).toContain('no cluster has answered in time')
   })

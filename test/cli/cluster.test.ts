@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../../src/api/index.ts'
-import { nodeStatus, runBoxed } from './box.ts'
-import type { BoxOptions } from './box.ts'
+import { nodeStatus, runInHarness } from './box.ts'
+import type { HarnessOptions } from './box.ts'
 import { compareHashes } from '../../src/cli/index.ts'
 
 const endpoints = ['--endpoints', 'a:1,b:2']
 
 test('status asks each endpoint by itself and tells of those that are away', async () => {
   const admin = { status: async () => nodeStatus() }
-  const { code, out, err, connections } = await runBoxed(['status', ...endpoints], { admin, down: ['b:2'] })
+  const { code, out, err, connections } = await runInHarness(['status', ...endpoints], { admin, down: ['b:2'] })
   expect(code).toBe(0)
   expect(connections).toEqual([['a:1'], ['b:2']])
   expect(out).toBe(
@@ -23,15 +23,15 @@ test('status asks each endpoint by itself and tells of those that are away', asy
 test('status names a dead member that others know, and says which members it did not ask', async () => {
   const members = async (): Promise<MemberInfo[]> => ['a:1', 'b:2', 'c:3'].map((at, id) => member(`n${id + 1}`, at))
   const admin = { status: async () => nodeStatus(), members }
-  const { out, err } = await runBoxed(['status', ...endpoints], { admin, down: ['b:2'] })
+  const { out, err } = await runInHarness(['status', ...endpoints], { admin, down: ['b:2'] })
   expect(out).toMatch(/^b:2 +n2 +away +no /m)
   expect(err).toContain('Not asked: n3; --cluster asks all members.\n')
 })
 
 test('status --check exits with 5 unless every node answers and is ready', async () => {
   const status = (ready: boolean) => ({ status: async () => nodeStatus({ ready }) })
-  const check = async (options: Parameters<typeof runBoxed>[1]): Promise<number> =>
-    (await runBoxed(['status', '--check', ...endpoints], options)).code
+  const check = async (options: Parameters<typeof runInHarness>[1]): Promise<number> =>
+    (await runInHarness(['status', '--check', ...endpoints], options)).code
   expect(await check({ admin: status(true) })).toBe(0)
   expect(await check({ admin: status(false) })).toBe(5)
   expect(await check({ admin: status(true), down: ['b:2'] })).toBe(5)
@@ -41,26 +41,26 @@ test('status shows programs in force where nodes have some', async () => {
   const admin = {
     status: async () => nodeStatus({ active: ['bank 1', 'flag 2'], offered: ['bank 1', 'bank 2', 'flag 2'] }),
   }
-  const { out } = await runBoxed(['status', ...endpoints], { admin, down: ['b:2'] })
+  const { out } = await runInHarness(['status', ...endpoints], { admin, down: ['b:2'] })
   expect(out).toMatch(/UPTIME {2}ACTIVE\n.* 1m {6}bank 1\n.* - {7}-\n$/)
 })
 
 test('status leaves flags to JSON: a new cluster has no column for them', async () => {
   const admin = { status: async () => nodeStatus({ active: ['flag 1'], offered: ['flag 1'] }) }
-  expect((await runBoxed(['status', ...endpoints], { admin })).out).toMatch(/UPTIME\n.* 1m\n/)
-  expect((await runBoxed(['status', ...endpoints, '-o', 'json'], { admin })).out).toContain('flag 1')
+  expect((await runInHarness(['status', ...endpoints], { admin })).out).toMatch(/UPTIME\n.* 1m\n/)
+  expect((await runInHarness(['status', ...endpoints, '-o', 'json'], { admin })).out).toContain('flag 1')
 })
 
 test('status shows the flags that are not in force: offered by a node, or held back', async () => {
   const flags = { active: ['flag 1'], offered: ['flag 1', 'flag 2'], heldBack: ['flag 3'] }
-  const { out } = await runBoxed(['status', ...endpoints], { admin: { status: async () => nodeStatus(flags) } })
+  const { out } = await runInHarness(['status', ...endpoints], { admin: { status: async () => nodeStatus(flags) } })
   expect(out).toMatch(/UPTIME {2}FLAGS\n.* 1m {6}flag 2 offered, flag 3 held back\n/)
 })
 
 test('status names many flags in few words, and says how an upgrade ends', async () => {
   const many = ['flag 2', 'flag 3', 'flag 4']
-  const shown = (flags: object): ReturnType<typeof runBoxed> =>
-    runBoxed(['status', ...endpoints], { admin: { status: async () => nodeStatus(flags) } })
+  const shown = (flags: object): ReturnType<typeof runInHarness> =>
+    runInHarness(['status', ...endpoints], { admin: { status: async () => nodeStatus(flags) } })
   expect(await shown({ heldBack: many })).toMatchObject({
     out: expect.stringContaining('  flags above 1 held back\n'),
     err: 'To finish the upgrade, restart the members one by one without --flags-up-to.\n',
@@ -74,12 +74,12 @@ test('status names many flags in few words, and says how an upgrade ends', async
 test('status advises to finish an upgrade only when it has seen that all members are upgraded', async () => {
   const upgraded = nodeStatus({ version: '0.10.0', heldBack: ['flag 2', 'flag 3'] })
   const nodes = [nodeStatus({ name: 'n2', version: '0.9.0' }), upgraded]
-  const mixed = await runBoxed(['status', ...endpoints], { admin: { status: async () => nodes.pop() ?? upgraded } })
+  const mixed = await runInHarness(['status', ...endpoints], { admin: { status: async () => nodes.pop() ?? upgraded } })
   expect(mixed.err).toBe('Upgrade n2 next, with --flags-up-to 1.\n')
   const status = async (): Promise<typeof upgraded> => upgraded
   const members = async (): Promise<MemberInfo[]> => ['a:1', 'b:2', 'c:3'].map((at, id) => member(`n${id + 1}`, at))
   for (const unseen of [{ admin: { status }, down: ['b:2'] }, { admin: { status, members } }])
-    expect((await runBoxed(['status', ...endpoints], unseen)).err).toContain('Once all members run 0.10.0, restart')
+    expect((await runInHarness(['status', ...endpoints], unseen)).err).toContain('Once all members run 0.10.0, restart')
 })
 
 test('status names members that are proven to lie, each once', async () => {
@@ -88,18 +88,18 @@ test('status names members that are proven to lie, each once', async () => {
     { member: 'n3', view: 7, votes: ['notarize', 'notarize'] },
   ] as const
   const admin = { status: async () => nodeStatus({ evidence }) }
-  const { err } = await runBoxed(['status', ...endpoints], { admin })
+  const { err } = await runInHarness(['status', ...endpoints], { admin })
   expect(err.split('\n').filter((line) => line.includes('lies'))).toEqual([
     'n4 lies: in view 812 it has signed finalize and nullify.',
     'n3 lies: in view 7 it has signed notarize for two blocks.',
   ])
-  const { out } = await runBoxed(['status', ...endpoints, '-o', 'json'], { admin })
+  const { out } = await runInHarness(['status', ...endpoints, '-o', 'json'], { admin })
   expect(JSON.parse(out)[0].evidence).toEqual(evidence)
 })
 
 test('status as JSON has every fact, and an error where a node is away', async () => {
   const admin = { status: async () => nodeStatus() }
-  const { out } = await runBoxed(['status', ...endpoints, '-o', 'json'], { admin, down: ['b:2'] })
+  const { out } = await runInHarness(['status', ...endpoints, '-o', 'json'], { admin, down: ['b:2'] })
   expect(JSON.parse(out)).toEqual([
     { endpoint: 'a:1', ...nodeStatus() },
     { endpoint: 'b:2', error: 'Unavailable: cannot reach b:2' },
@@ -107,14 +107,14 @@ test('status as JSON has every fact, and an error where a node is away', async (
 })
 
 test('status exits with 5 when nobody answers', async () => {
-  const { code, out } = await runBoxed(['status', ...endpoints], { down: ['a:1', 'b:2'] })
+  const { code, out } = await runInHarness(['status', ...endpoints], { down: ['a:1', 'b:2'] })
   expect({ code, out }).toEqual({ code: 5, out: '' })
 })
 
 test('when nobody answers, what asks every node says how to go on', async () => {
   for (const command of ['status', 'health', 'hash']) {
     const ask = async (down: string[]): Promise<string> =>
-      (await runBoxed([command, ...endpoints], { down, admin })).err
+      (await runInHarness([command, ...endpoints], { down, admin })).err
     const admin = {
       status: async () => nodeStatus(),
       hash: async () => ({ name: 'n', index: 1, revision: 1, hash: '' }),
@@ -139,13 +139,13 @@ const member = (name: string, address: string): MemberInfo => ({
 
 test('status --cluster finds all members through one endpoint', async () => {
   const admin = { status: async () => nodeStatus(), members: async () => [member('n1', 'x:1'), member('n2', 'y:2')] }
-  const { connections } = await runBoxed(['status', '--cluster', '--endpoints', 'a:1'], { admin })
+  const { connections } = await runInHarness(['status', '--cluster', '--endpoints', 'a:1'], { admin })
   expect(connections).toEqual([['a:1'], ['x:1'], ['y:2']])
 })
 
 test('health exits with 5 when one node is not healthy', async () => {
-  expect((await runBoxed(['health', ...endpoints])).code).toBe(0)
-  const { code, out } = await runBoxed(['health', ...endpoints, '-o', 'json'], { down: ['b:2'] })
+  expect((await runInHarness(['health', ...endpoints])).code).toBe(0)
+  const { code, out } = await runInHarness(['health', ...endpoints, '-o', 'json'], { down: ['b:2'] })
   expect(code).toBe(5)
   expect(JSON.parse(out)).toMatchObject([
     { endpoint: 'a:1', healthy: true },
@@ -168,18 +168,18 @@ test('hashes are compared only at equal indexes', () => {
 test('hash exits with 1 when states differ', async () => {
   let calls = 0
   const admin = { hash: async () => ({ name: 'n', index: 7, revision: 3, hash: String(calls++) }) }
-  const { code, err } = await runBoxed(['hash', ...endpoints], { admin })
+  const { code, err } = await runInHarness(['hash', ...endpoints], { admin })
   expect(code).toBe(1)
   expect(err).toContain('DIFFER')
 })
 
 test('member list leaves incarnations to JSON', async () => {
   const admin = { members: async () => [member('n1', 'x:1')] }
-  const table = await runBoxed(['member', 'list'], { admin })
+  const table = await runInHarness(['member', 'list'], { admin })
   expect(table.out).toBe(
     'NAME  ID  ADDRESS  ROLE   LEADER  CONNECTED  MATCH\nn1     1  x:1      voter  yes     yes            9\n',
   )
-  const json = await runBoxed(['member', 'list', '-o', 'json'], { admin })
+  const json = await runInHarness(['member', 'list', '-o', 'json'], { admin })
   expect(JSON.parse(json.out)).toEqual([member('n1', 'x:1')])
 })
 
@@ -197,7 +197,8 @@ test('member changes pass their arguments on and say what comes next', async () 
       return 'n2'
     },
   }
-  const run = (...args: string[]): ReturnType<typeof runBoxed> => runBoxed([...args, '--endpoints', 'a:1'], { admin })
+  const run = (...args: string[]): ReturnType<typeof runInHarness> =>
+    runInHarness([...args, '--endpoints', 'a:1'], { admin })
   const added = await run('member', 'add', 'n4', 'd:4')
   expect(added.err).toContain('nitrostate server --name n4 --data-dir data/n4 --listen d:4 --join a:1')
   await run('member', 'promote', 'n4')
@@ -227,7 +228,7 @@ test('a person needs --force to replace a member that is connected, a script doe
       members: async () => [{ ...member('n2', 'b:2'), ...now }],
       replaceMember: async (name: string) => void replaced.push(name),
     }
-    const { code, err } = await runBoxed(['member', 'replace', 'n2', ...flags], { admin, watched: isWatched })
+    const { code, err } = await runInHarness(['member', 'replace', 'n2', ...flags], { admin, watched: isWatched })
     return `${code} ${err.split('\n')[0]}`
   }
   expect(await replace({})).toMatch(/^2 error: InvalidArgument: n2 is running at b:2 and connected .*--force/)
@@ -247,7 +248,7 @@ test('a member that is not there exits with 3', async () => {
       throw new NitroError('MemberUnknown', 'no member "n9"')
     },
   }
-  expect((await runBoxed(['member', 'remove', 'n9'], { admin })).code).toBe(3)
+  expect((await runInHarness(['member', 'remove', 'n9'], { admin })).code).toBe(3)
 })
 
 test('a member that is gone already can still be named as stolen', async () => {
@@ -258,9 +259,9 @@ test('a member that is gone already can still be named as stolen', async () => {
   }
   let replaced = 0
   const node = { trust: { replaceAuthority: async () => void replaced++ } } as unknown as NonNullable<
-    BoxOptions['node']
+    HarnessOptions['node']
   >
-  const { code, err } = await runBoxed(['member', 'remove', 'n9', '--stolen'], { admin, node })
+  const { code, err } = await runInHarness(['member', 'remove', 'n9', '--stolen'], { admin, node })
   expect([code, replaced]).toEqual([0, 1])
   expect(err).toContain('If n9 is mistyped')
 })

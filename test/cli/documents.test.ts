@@ -6,7 +6,7 @@ import type { Node } from '../../src/node/index.ts'
 import type { DocumentChanges } from '../../src/api/index.ts'
 import { World } from '../node/world.ts'
 import { permissionHint } from '../../src/cli/denied.ts'
-import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
 
 const world = new World()
 let node: Node
@@ -27,8 +27,8 @@ beforeEach(async () => {
   for await (const { key } of node.store.docs()) await node.store.deleteDoc(key)
 })
 
-const run = (args: string, options: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(args.split(' '), { node, time: world.time, ...options })
+const run = (args: string, options: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(args.split(' '), { node, time: world.time, ...options })
 
 async function change(key: string, make: (doc: DocumentChanges) => void): Promise<void> {
   await using document = await node.store.doc(key)
@@ -83,12 +83,14 @@ test('a terminal is never steered by what others have written into a document', 
     doc.map('config').set(`${evil}\nedits: 9`, evil)
   })
   for (const words of [['get', `k${evil}`], ['get', `k${evil}`, 'body'], ['get', `k${evil}`, '-o', 'json'], ['list']]) {
-    const { code, out } = await runBoxed(['doc', ...words], { node, time: world.time, terminal: true })
+    const { code, out } = await runInHarness(['doc', ...words], { node, time: world.time, terminal: true })
     expect({ words, code }).toEqual({ words, code: 0 })
     expect(out).not.toMatch(/[\u001b\u0007\u202e]/)
     expect(out).not.toMatch(/^edits/m)
   }
-  expect((await runBoxed(['doc', 'get', `k${evil}`, 'body'], { node, time: world.time })).out).toBe(`${evil}\n${evil}`)
+  expect((await runInHarness(['doc', 'get', `k${evil}`, 'body'], { node, time: world.time })).out).toBe(
+    `${evil}\n${evil}`,
+  )
 })
 
 test('doc watch tells who changes what, until the limit', async () => {

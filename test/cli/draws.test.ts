@@ -11,14 +11,14 @@ import { connect as connectTo } from '../../src/client/index.ts'
 import { verifyDraw } from '../../src/draws/index.ts'
 import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
 import { DrawingCluster, missing } from '../node/draws/cluster.ts'
-import { box, nodeStatus, runBoxed, type Outcome } from './box.ts'
+import { cliHarness, nodeStatus, runInHarness, type Outcome } from './box.ts'
 
 let cluster: DrawingCluster
 beforeEach(() => void (cluster = new DrawingCluster()))
 afterEach(() => cluster.end())
 
 async function run(line: string): Promise<Outcome> {
-  const { context, outcome } = box({ invocation: 'npx nitrostate' })
+  const { context, outcome } = cliHarness({ invocation: 'npx nitrostate' })
   const connect: typeof context.connect = (options) => connectTo({ ...options, ports: cluster.world.clientPorts })
   return outcome(await runCli([...line.split(' '), '--endpoints', 'a:1'], { ...context, connect }))
 }
@@ -48,7 +48,7 @@ describe('draw', () => {
 
   test.each(['draw', 'draw a --key', 'draw a --new-key', 'draw --key --new-key'])('"%s" asks nobody', async (line) => {
     const err = expect.stringContaining('hint: see "nitrostate draw --help"')
-    expect(await runBoxed(line.split(' '))).toMatchObject({ code: 2, err, connections: [] })
+    expect(await runInHarness(line.split(' '))).toMatchObject({ code: 2, err, connections: [] })
   })
 
   test('notes that key and new-key without dashes are names', async () => {
@@ -171,7 +171,7 @@ test('snapshot restore tells of the new key, but only if the backup has one', as
     const file = join(folder, `${name}.snap`)
     await saveSnapshotFile(nodeFiles, file, cluster.node('a').admin.snapshot())
     const target = ['--name', 'b', '--data-dir', join(folder, name), '--listen', 'b:1', '-o', 'json']
-    return runBoxed(['snapshot', 'restore', file, ...target])
+    return runInHarness(['snapshot', 'restore', file, ...target])
   }
   // This leaves a name in the state, but no key.
   await run('draw one')

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 
 test('what export writes, import reads: any bytes, any order of chunks', async () => {
   const record = fc.tuple(
@@ -17,8 +17,8 @@ test('what export writes, import reads: any bytes, any order of chunks', async (
       const from = new FakeStore()
       const to = new FakeStore()
       for (const [key, value] of records) await from.put(key, value)
-      const dump = await runBoxed(['export'], { store: from })
-      const { code, err } = await runBoxed(['import'], { store: to, input: dump.outBytes })
+      const dump = await runInHarness(['export'], { store: from })
+      const { code, err } = await runInHarness(['import'], { store: to, input: dump.outBytes })
       const pairs = async (store: FakeStore): Promise<unknown> =>
         (await store.range()).entries.map(({ key, value }) => [[...key], [...value]])
       expect(code).toBe(0)
@@ -33,7 +33,7 @@ test('what export writes, import reads: any bytes, any order of chunks', async (
 test('export keeps to its prefix', async () => {
   const store = new FakeStore()
   for (const key of ['a/1', 'b/1']) await store.put(key, 'x')
-  expect((await runBoxed(['export', 'a/'], { store })).out).toBe('{"key":"a/1","value":"x"}\n')
+  expect((await runInHarness(['export', 'a/'], { store })).out).toBe('{"key":"a/1","value":"x"}\n')
 })
 
 test('import names the line that is wrong and writes nothing after it', async () => {
@@ -55,7 +55,7 @@ test('import names the line that is wrong and writes nothing after it', async ()
   for (const [line, message] of wrong) {
     const store = new FakeStore()
     const input = `{"key":"a","value":"1"}\n${line}\n{"key":"c","value":"3"}\n`
-    const { code, out, err } = await runBoxed(['import', '-'], { store, input })
+    const { code, out, err } = await runInHarness(['import', '-'], { store, input })
     expect({ code, out }).toEqual({ code: 2, out: '' })
     expect(err).toContain(message)
     expect((await store.range()).entries.map((entry) => entry.keyText())).toEqual(['a'])
@@ -79,40 +79,40 @@ test('import takes one object a line, objects over several lines, and an array',
   ]
   for (const input of inputs) {
     const store = new FakeStore()
-    const { code, err } = await runBoxed(['import'], { store, input })
+    const { code, err } = await runInHarness(['import'], { store, input })
     expect({ input, code, err }).toEqual({ input, code: 0, err: 'imported 3 records\n' })
     const { entries } = await store.range()
     expect(Object.fromEntries(entries.map((entry) => [entry.keyText(), entry.text()]))).toEqual(wanted)
   }
-  expect((await runBoxed(['import'], { input: '[]' })).err).toBe('imported 0 records\n')
+  expect((await runInHarness(['import'], { input: '[]' })).err).toBe('imported 0 records\n')
 })
 
 test('import counts the lines of an array too, and notices that it is cut off', async () => {
   const input = JSON.stringify([...records, { key: 'c' }], undefined, 2)
-  expect((await runBoxed(['import'], { input })).err).toContain('line 14, key "c" needs either "value"')
+  expect((await runInHarness(['import'], { input })).err).toContain('line 14, key "c" needs either "value"')
   for (const cut of ['[', '[{"key":"a","value":"1"}', '[\n{"key":"a","value":"1"},\n{"key":'])
-    expect((await runBoxed(['import'], { input: cut })).err, cut).toMatch(/line \d is not JSON/)
+    expect((await runInHarness(['import'], { input: cut })).err, cut).toMatch(/line \d is not JSON/)
 })
 
 test('import of a file that does not exist says only that', async () => {
-  const { code, err, connections } = await runBoxed(['import', 'test/cli/none.jsonl'])
+  const { code, err, connections } = await runInHarness(['import', 'test/cli/none.jsonl'])
   expect({ code, connections }).toEqual({ code: 2, connections: [] })
   expect(err).toBe('error: InvalidArgument: test/cli/none.jsonl does not exist\nhint: see "nitrostate import --help"\n')
-  expect((await runBoxed(['import', 'test/cli'])).err).toContain('test/cli is a directory, not a file')
+  expect((await runInHarness(['import', 'test/cli'])).err).toContain('test/cli is a directory, not a file')
 })
 
 test('import names line and key of what the store refuses', async () => {
   const store = new FakeStore()
   store.put = (key) =>
     Promise.reject(new NitroError('ValueTooLarge', `the value has 2 bytes; the limit is 1 ${String(key.length)}`))
-  const { code, err } = await runBoxed(['import'], { store, input: '\n\n{"key":"big","value":"xx"}' })
+  const { code, err } = await runInHarness(['import'], { store, input: '\n\n{"key":"big","value":"xx"}' })
   expect(code).toBe(1)
   expect(err).toContain('error: ValueTooLarge: line 3, key "big": the value has 2 bytes')
 })
 
 test('import draws its progress, but not over what somebody types', async () => {
   const record = '{"key":"a","value":"1"}\n'
-  expect((await runBoxed(['import'], { watched: true, input: record })).err).toContain('\u001b[K')
-  const typed = await runBoxed(['import'], { watched: true, typed: [record] })
+  expect((await runInHarness(['import'], { watched: true, input: record })).err).toContain('\u001b[K')
+  const typed = await runInHarness(['import'], { watched: true, typed: [record] })
   expect(typed.err).toBe('Type the records, then press Ctrl-D.\nimported 1 record\n')
 })

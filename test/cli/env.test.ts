@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { bytesOf, wantedKey } from '../../src/platform/runner/codec.ts'
-import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
+import { runInHarness, type HarnessOptions, type Outcome } from './box.ts'
 import { FakeStore } from './fake-store.ts'
 
 let home = ''
 beforeEach(() => void (home = mkdtempSync(join(tmpdir(), 'nitrostate-env-'))))
 afterEach(() => rmSync(home, { recursive: true }))
 
-const run = (line: string, { environment, ...options }: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(line.split(' '), { ...options, environment: { HOME: home, ...environment } })
+const run = (line: string, { environment, ...options }: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(line.split(' '), { ...options, environment: { HOME: home, ...environment } })
 
 async function useProd(): Promise<void> {
   await run('env add prod --namespace Shop')

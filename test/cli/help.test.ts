@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 import { actions, commands, mistakesIn } from './tree.ts'
 
 const defaults = ['127.0.0.1:7401', '127.0.0.1:7402', '127.0.0.1:7403']
 
-const run = (line: string): ReturnType<typeof runBoxed> => runBoxed(line.split(' '))
+const run = (line: string): ReturnType<typeof runInHarness> => runInHarness(line.split(' '))
 
 test('help tells about a command, as --help behind it does', async () => {
   for (const [help, same] of [
@@ -39,7 +39,7 @@ test('the first page fits a screen, begins with what people do first, and names 
   const named = [...out.matchAll(/^\w+: {2,}(.*)$/gm)].flatMap(([, words = '']) => words.split(' '))
   expect(named).toEqual([...commands.keys()].filter((path) => !path.includes(' ')))
   expect(out).toContain('nitrostate help --all')
-  expect(await runBoxed([])).toMatchObject({ code: 2, err: out })
+  expect(await runInHarness([])).toMatchObject({ code: 2, err: out })
 })
 
 test('help --all lists every command that does something, with the shared options and the exit codes', async () => {
@@ -119,7 +119,7 @@ test('command lines of etcdctl, Consul and redis-cli are answered with the one t
     expect(err.split('\n').at(-2), typed).toBe(`hint: nitrostate ${here}`)
     expect(err, typed).not.toContain('Did you mean')
     // The suggested command is valid: it fails because there is no cluster, not with a usage error.
-    if (here !== 'dev') expect((await runBoxed(here.split(' '), { down: defaults })).code, here).not.toBe(2)
+    if (here !== 'dev') expect((await runInHarness(here.split(' '), { down: defaults })).code, here).not.toBe(2)
   }
 })
 
@@ -139,7 +139,7 @@ test('what is advised never deletes more than was typed', async () => {
     [['del', 'jobs/', '--prefix=users/'], undefined],
   ]
   for (const [typed, here] of slips) {
-    const { code, err, connections } = await runBoxed(typed)
+    const { code, err, connections } = await runInHarness(typed)
     expect({ typed, code, connections }).toEqual({ typed, code: 2, connections: [] })
     expect(/^hint: nitrostate (.*)$/m.exec(err)?.[1], typed.join(' ')).toBe(here)
   }
@@ -160,7 +160,7 @@ test('a value without quotes is answered with them', async () => {
 test('a mistake that is no habit gets no other command', async () => {
   for (const typed of ['get a --nonsense', 'get', 'gett a', 'range --limit 0'])
     expect((await run(typed)).err, typed).not.toContain('hint: nitrostate')
-  expect((await runBoxed(['get', "it's", 'j k'])).err).toContain(
+  expect((await runInHarness(['get', "it's", 'j k'])).err).toContain(
     String.raw`hint: nitrostate range --start 'it'\''s' --end 'j k'`,
   )
 })

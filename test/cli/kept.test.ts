@@ -1,7 +1,7 @@
 /** How the CLI supervises the runner and the gateway as sidecars of a node, under virtual time. */
 import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
-import { Kept, type KeptOptions, type LogRecord } from '../../src/cli/beside/kept.ts'
+import { SupervisedChild, type SupervisedChildOptions, type LogRecord } from '../../src/cli/beside/kept.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 interface FakeChild {
@@ -11,11 +11,11 @@ interface FakeChild {
 }
 
 /** Each child exits after `lifeMs`, or when it is asked to. */
-function keep(lifeMs: (count: number) => number, args: KeptOptions['args'] = async () => []) {
+function keep(lifeMs: (count: number) => number, args: SupervisedChildOptions['args'] = async () => []) {
   const time = new VirtualTime()
   const children: FakeChild[] = []
   const records: LogRecord[] = []
-  const kept = new Kept({
+  const kept = new SupervisedChild({
     clock: time,
     scheduler: time,
     logger: silentLogger,

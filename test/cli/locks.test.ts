@@ -12,7 +12,7 @@ import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { root } from '../sources.ts'
-import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
 
 const world = new World()
 let node: Node
@@ -28,8 +28,8 @@ afterAll(async () => {
   world.stop()
 })
 
-const run = (args: string, options: Partial<BoxOptions> = {}): Promise<Outcome> =>
-  runBoxed(args.split(' '), { node, time: world.time, ...options })
+const run = (args: string, options: Partial<HarnessOptions> = {}): Promise<Outcome> =>
+  runInHarness(args.split(' '), { node, time: world.time, ...options })
 
 describe('nitrostate lock', () => {
   test('runs a command under the lock, with token and lease in its environment, and passes its exit code on', async () => {

@@ -2,26 +2,28 @@
 import { beforeEach, expect, test } from 'vitest'
 import { runCli } from '../../src/cli/index.ts'
 import type { Mesh } from '../../src/platform/mesh/index.ts'
-import { Shed } from '../mesh/shed.ts'
-import { type BoxOptions, type Outcome, box } from './box.ts'
+import { MeshFixture } from '../mesh/shed.ts'
+import { type HarnessOptions, type Outcome, cliHarness } from './box.ts'
 
-let shed: Shed
+let fixture: MeshFixture
 let door: Mesh
 
 beforeEach(async () => {
-  shed = new Shed()
-  door = await shed.mesh('a', { label: 'door\u202e' })
+  fixture = new MeshFixture()
+  door = await fixture.mesh('a', { label: 'door\u202e' })
 })
 
-async function run(line: string, options: BoxOptions = {}): Promise<Outcome> {
+async function run(line: string, options: HarnessOptions = {}): Promise<Outcome> {
   // Virtual time would run away while the command loads its code.
   await import('../../src/cli/mesh.ts')
-  const { context, outcome } = box(options)
-  return outcome(await shed.time.until(runCli(['mesh', ...line.split(' ')], { ...context, ...shed.portsOf('cli') })))
+  const { context, outcome } = cliHarness(options)
+  return outcome(
+    await fixture.time.until(runCli(['mesh', ...line.split(' ')], { ...context, ...fixture.portsOf('cli') })),
+  )
 }
 
 test('mesh members lists all members but the command itself', async () => {
-  await shed.time.until((await shed.mesh('b')).joined())
+  await fixture.time.until((await fixture.mesh('b')).joined())
   const rows = JSON.parse((await run('members shed --join a:1 -o json')).out) as { address: string }[]
   expect(rows.map(({ address }) => address).toSorted()).toEqual(['a:1', 'b:1'])
 })
@@ -50,9 +52,9 @@ test.for(['members shed', 'watch shed --limit 1', 'watch shed t --limit 1'])(
 
 test('mesh run is a member until it is interrupted, and then leaves', async () => {
   const left = new Promise((resolve) => door.watch((member) => member.state === 'left' && resolve(member.address)))
-  const onInterrupt = (interrupt: () => void): void => void shed.time.after(2_000, interrupt)
+  const onInterrupt = (interrupt: () => void): void => void fixture.time.after(2_000, interrupt)
   const { code, err } = await run('run shed --listen cli:1 --join a:1', { onInterrupt })
-  expect([code, await shed.time.until(left)]).toEqual([0, 'cli:1'])
+  expect([code, await fixture.time.until(left)]).toEqual([0, 'cli:1'])
   expect(err).toContain(`alive  ${door.id}`)
 })
 

@@ -12,7 +12,7 @@ import { readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts
 import type { Node } from '../../src/node/index.ts'
 import { freePorts } from '../e2e/harness/index.ts'
 import { TrustWorld, until } from '../node/trust/world.ts'
-import { box, type Outcome } from './box.ts'
+import { cliHarness, type Outcome } from './box.ts'
 
 const world = new TrustWorld()
 const sizes = { logSegmentBytes: 1 << 20 }
@@ -22,7 +22,7 @@ const at = (name: string): string => join(home, name)
 const remembered = async (): Promise<unknown> => (await readIdentityFile(at('ada.json')))?.endpoints
 
 async function run(...args: string[]): Promise<Outcome> {
-  const { context, outcome } = box({ environment: { NITROSTATE_IDENTITY: at('ada.json') } })
+  const { context, outcome } = cliHarness({ environment: { NITROSTATE_IDENTITY: at('ada.json') } })
   return outcome(await runCli(args, { ...context, connect }))
 }
 
@@ -83,7 +83,7 @@ test('an identity learns new addresses from --endpoints, but only of its own clu
     return connect(options)
   }
   const args = ['get', 'a', '--identity', at('both.json'), '--endpoints', listen]
-  expect(await runCli(args, { ...box().context, connect: meanwhile })).toBe(0)
+  expect(await runCli(args, { ...cliHarness().context, connect: meanwhile })).toBe(0)
   expect((await readIdentityFile(at('both.json')))?.endpoints).toEqual(other.endpoints)
 
   expect((await run('get', 'a', '--endpoints', listen)).err).toContain(`it has new ones: ${listen}`)

@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { beginWithFlags, serverFlags, type BeginningProcess } from '../../src/cli/node-flags.ts'
+import { restartWithFlags, serverFlags, type RestartableProcess } from '../../src/cli/node-flags.ts'
 
 /** Returns the command lines with which the process re-executes itself. */
-function begun(part: Partial<BeginningProcess>): (readonly string[])[] {
+function begun(part: Partial<RestartableProcess>): (readonly string[])[] {
   const lines: (readonly string[])[] = []
-  beginWithFlags({
+  restartWithFlags({
     execPath: '/bin/node',
     execArgv: [],
     argv: ['/bin/node', 'main.js', 'server', '--name', 'n 1'],
@@ -50,7 +50,7 @@ test('it goes on as it is where Node can not do that, or another process would l
   expect(begun({ execve })).toEqual([])
   expect(begun({ send: () => true })).toEqual([])
   const { execve: _, ...without } = { execve, execPath: '', execArgv: [], argv: [], env: {} }
-  expect(() => beginWithFlags(without)).not.toThrow(Error)
+  expect(() => restartWithFlags(without)).not.toThrow(Error)
 })
 
 test('the Node that runs this knows the flags', () => {

@@ -7,12 +7,12 @@ import { utf8 } from '../../base/index.ts'
 import type { Auth } from '../../src/api/index.ts'
 import { root } from '../sources.ts'
 import { FakeStore } from './fake-store.ts'
-import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
 
 /** Runs `user add ada` or `user passwd ada`, and returns the password that the CLI sends. */
 async function given(
   word: 'add' | 'passwd',
-  options: BoxOptions,
+  options: HarnessOptions,
 ): Promise<Outcome & { password?: string | undefined }> {
   let password: string | undefined
   const auth = {
@@ -21,8 +21,10 @@ async function given(
     userChangePassword: async (_name: string, changed: string) => void (password = changed),
     userGet: async (name: string) => ({ name, roles: [], noPassword: false }),
   } as Partial<Auth> as Auth
-  const node = { store: new FakeStore(), leases: {}, session: {}, auth } as unknown as NonNullable<BoxOptions['node']>
-  return { ...(await runBoxed(['user', word, 'ada'], { node, ...options })), password }
+  const node = { store: new FakeStore(), leases: {}, session: {}, auth } as unknown as NonNullable<
+    HarnessOptions['node']
+  >
+  return { ...(await runInHarness(['user', word, 'ada'], { node, ...options })), password }
 }
 
 test('a terminal is asked, and Enter ends the password', async () => {
@@ -80,8 +82,10 @@ test('a user who was made without a password, and still has none, is no success'
     userChangePassword: async () => undefined,
     userGet: async () => ({ roles: [], noPassword: true }),
   } as unknown as Auth
-  const node = { store: new FakeStore(), leases: {}, session: {}, auth } as unknown as NonNullable<BoxOptions['node']>
-  const { code, out, err } = await runBoxed(['user', 'passwd', 'robot'], { node, input: 'pw\n' })
+  const node = { store: new FakeStore(), leases: {}, session: {}, auth } as unknown as NonNullable<
+    HarnessOptions['node']
+  >
+  const { code, out, err } = await runInHarness(['user', 'passwd', 'robot'], { node, input: 'pw\n' })
   expect({ code, out }).toEqual({ code: 1, out: '' })
   expect(err).toMatch(/NoPasswordUser: robot .* still has none\nhint: only the owner .* --data-dir/)
 })

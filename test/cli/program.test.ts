@@ -13,7 +13,7 @@ import { connect as connectTo } from '../../src/client/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { counterModule, guestModule } from '../support/wasm.ts'
-import { box, runBoxed, type BoxOptions, type Outcome } from './box.ts'
+import { cliHarness, runInHarness, type HarnessOptions, type Outcome } from './box.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'nitrostate-program-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -59,15 +59,16 @@ describe('with a node', () => {
     await node.ready()
   }
 
-  async function typed(words: readonly string[], options?: BoxOptions): Promise<Outcome> {
-    const { context, outcome } = box({
+  async function typed(words: readonly string[], options?: HarnessOptions): Promise<Outcome> {
+    const { context, outcome } = cliHarness({
       ...options,
       environment: { NITROSTATE_ENDPOINTS: 'a:1', ...options?.environment },
     })
     const connect: typeof context.connect = (given) => connectTo({ ...given, ports: world.clientPorts })
     return outcome(await runCli(words, { ...context, connect }))
   }
-  const run = (line: string, options?: BoxOptions): Promise<Outcome> => typed(['program', ...line.split(' ')], options)
+  const run = (line: string, options?: HarnessOptions): Promise<Outcome> =>
+    typed(['program', ...line.split(' ')], options)
 
   test('a program is deployed, called, replaced, rolled back, listed and removed', async () => {
     await start()
@@ -175,7 +176,9 @@ describe('with a node', () => {
     await start()
     for (const line of ['user add root', 'user grant-role root root', 'user add ann', 'role add ROLE', 'auth enable'])
       await typed(line.split(' '), { input: 'secret\n' })
-    const as = (user: string): BoxOptions => ({ environment: { NITROSTATE_USER: user, NITROSTATE_PASSWORD: 'secret' } })
+    const as = (user: string): HarnessOptions => ({
+      environment: { NITROSTATE_USER: user, NITROSTATE_PASSWORD: 'secret' },
+    })
     for (const line of ['call bank rate --query', 'call bank echo', `deploy ${counter}`]) {
       const [, hint = ''] = (await run(line, as('ann'))).err.split('root can allow it: ')
       expect(hint, line).toContain('--program')
@@ -214,28 +217,28 @@ test('a file that is no module is refused before anybody is asked', async () => 
     [file('zähler 2.wasm', counterModule()), 2, /must be 1 to 64 letters.*\nhint: .*--name/],
   ] as const
   for (const [path, code, err] of files) {
-    const outcome = await runBoxed(['program', 'deploy', path])
+    const outcome = await runInHarness(['program', 'deploy', path])
     expect(outcome, path).toMatchObject({ code, err: expect.stringMatching(err), connections: [] })
   }
 })
 
 test('a deploy has the long deadline of admin, unless one is typed', async () => {
   const deadlines: unknown[] = []
-  const admin: BoxOptions['admin'] = {
+  const admin: HarnessOptions['admin'] = {
     listPrograms: () => Promise.resolve([]),
     deployProgram(_name, _module, options) {
       deadlines.push(options?.timeoutMs)
       return Promise.reject(new NitroError('Timeout', 'late', { executed: 'yes' }))
     },
   }
-  await runBoxed(['--timeout', '2s', 'program', 'deploy', counter], { admin })
+  await runInHarness(['--timeout', '2s', 'program', 'deploy', counter], { admin })
   const err = expect.stringContaining('check before you retry')
-  expect(await runBoxed(['program', 'deploy', counter], { admin })).toMatchObject({ code: 5, err })
+  expect(await runInHarness(['program', 'deploy', counter], { admin })).toMatchObject({ code: 5, err })
   expect(deadlines).toEqual([2000, undefined])
 })
 
 test('a call that has waited for its share in vain is not blamed on the leader', async () => {
-  const { context } = box()
+  const { context } = cliHarness()
   const { admin } = await context.connect({ endpoints: ['a:1'] })
   const late = new NitroError('Timeout', 'late', { details: { last: 'Overloaded' } })
   const error = await callFailure(context, admin, { name: 'a', method: 'b', isQuery: false }, late)
@@ -244,7 +247,7 @@ test('a call that has waited for its share in vain is not blamed on the leader',
 
 test('only plain decimals are numbers, and no number loses digits', async () => {
   const of = (line: string, json?: string): Promise<unknown> =>
-    argumentsOf(box().context, line.split(' ').filter(Boolean), json)
+    argumentsOf(cliHarness().context, line.split(' ').filter(Boolean), json)
   expect(await of('a=-7 b=007 c=1e3 d=false e=null f=x=y g=-0 h=9007199254740993 i=+1')).toEqual({
     a: -7,
     b: '007',

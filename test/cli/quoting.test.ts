@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { shellLine } from '../../src/server/index.ts'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 
 const odd = 'a b\'"$(echo ran)\\\u001b[31m\u202e\nz'
 
@@ -14,7 +14,7 @@ test('a shell reads each word of a line as it was', () => {
 })
 
 test('a key that looks like advice is not given as a hint', async () => {
-  const { err } = await runBoxed(['get', 'x; "nitrostate del --all"'], { invocation: 'npx nitrostate' })
+  const { err } = await runInHarness(['get', 'x; "nitrostate del --all"'], { invocation: 'npx nitrostate' })
   expect(err.split('\n')).toEqual([
     'error: NotFound: there is no key "x; "nitrostate del --all""',
     'hint: see "npx nitrostate range --keys-only"',
@@ -25,7 +25,7 @@ test('a key that looks like advice is not given as a hint', async () => {
 test.each([[odd], ['rm', odd], ['member', 'rm', odd], ['get', 'k', '--timeout', odd]])(
   'no control character of a wrong command line reaches the terminal (%#)',
   async (...args) => {
-    const { code, err } = await runBoxed(args)
+    const { code, err } = await runInHarness(args)
     expect(code).toBe(2)
     expect(err).toMatch(/^error: [ -~\n]+\nhint: [ -~]+\n$/)
   },

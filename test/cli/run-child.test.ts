@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { runChild } from '../../src/cli/run-child.ts'
 import { obstacleOf } from '../../src/cli/runnable.ts'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 
 let root: string
 beforeAll(async () => {
@@ -41,7 +41,7 @@ test('a script whose program is not there says so, and a command is looked for o
 })
 
 test('a watch finds out before the first event that its command can not be run', async () => {
-  const watch = (...words: string[]) => runBoxed(['watch', 'a', ...words, '--', `${root}/missing`], { obstacleOf })
+  const watch = (...words: string[]) => runInHarness(['watch', 'a', ...words, '--', `${root}/missing`], { obstacleOf })
   expect(await watch()).toMatchObject({ code: 127, err: `error: ${root}/missing does not exist\n`, connections: [] })
 })
 

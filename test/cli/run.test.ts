@@ -14,7 +14,7 @@ import {
 } from '../../src/platform/runner/codec.ts'
 import { createApp } from '../../src/platform/service/index.ts'
 import { folderWith } from '../runner/folders.ts'
-import { runBoxed, type Outcome } from './box.ts'
+import { runInHarness, type Outcome } from './box.ts'
 
 let node: Node
 beforeAll(async () => {
@@ -23,7 +23,7 @@ beforeAll(async () => {
 })
 afterAll(() => node.close())
 
-const cli = (...args: string[]): Promise<Outcome> => runBoxed(args, { node })
+const cli = (...args: string[]): Promise<Outcome> => runInHarness(args, { node })
 const placeOf = (name: string) => ({ namespace: 'default', name })
 const valueAt = async (key: string): Promise<Uint8Array> => (await node.store.get(key))?.value ?? new Uint8Array()
 

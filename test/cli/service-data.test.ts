@@ -3,11 +3,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
-import { runBoxed, type BoxOptions, type Outcome } from './box.ts'
+import { runInHarness, type HarnessOptions, type Outcome } from './box.ts'
 
 let node: Node
 let app: App
-let cluster: NonNullable<BoxOptions['node']>
+let cluster: NonNullable<HarnessOptions['node']>
 
 beforeAll(async () => {
   node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
@@ -23,8 +23,8 @@ afterAll(async () => {
   await node.close()
 })
 
-const run = (line: string, options: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(['service', ...line.split(' ')], { node: cluster, ...options })
+const run = (line: string, options: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(['service', ...line.split(' ')], { node: cluster, ...options })
 const json = async (line: string): Promise<unknown> => JSON.parse((await run(`${line} -o json`)).out)
 
 describe('service config', () => {

@@ -3,7 +3,7 @@ import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 
 let root: string
 beforeAll(async () => {
@@ -12,10 +12,10 @@ beforeAll(async () => {
 afterAll(() => rm(root, { recursive: true, force: true }))
 
 test('a directory in place of the file is named before anything is fetched', async () => {
-  const { code, err, connections } = await runBoxed(['snapshot', 'save', root])
+  const { code, err, connections } = await runInHarness(['snapshot', 'save', root])
   expect({ code, connections }).toEqual({ code: 1, connections: [] })
   expect(err).toContain(`${root} is a directory; name a file in it, such as ${root}/backup.snap`)
-  expect((await runBoxed(['snapshot', 'verify', root])).err).toContain(`${root} is a directory, not a file`)
+  expect((await runInHarness(['snapshot', 'verify', root])).err).toContain(`${root} is a directory, not a file`)
 })
 
 // Root can read every file. The test is then omitted rather than skipped, because a skipped test means missing test
@@ -27,6 +27,8 @@ test.each(process.getuid?.() === 0 ? [] : ['secret.snap'])(
     await writeFile(file, '')
     await chmod(file, 0)
     const target = ['--name', 'n1', '--data-dir', join(root, 'n1'), '--listen', '127.0.0.1:7401']
-    expect((await runBoxed(['snapshot', 'restore', file, ...target])).err).toContain(`this user may not read ${file}`)
+    expect((await runInHarness(['snapshot', 'restore', file, ...target])).err).toContain(
+      `this user may not read ${file}`,
+    )
   },
 )

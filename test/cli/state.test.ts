@@ -9,7 +9,7 @@ import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { readSource } from '../sources.ts'
-import { type BoxOptions, type Outcome, runBoxed } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
 
 const world = new World()
 const directory = mkdtempSync(join(tmpdir(), 'nitrostate-cli-'))
@@ -32,8 +32,8 @@ beforeEach(async () => {
   for (const id of await node.leases.list()) await node.leases.revoke(id)
 })
 
-const run = (args: string, options: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(args.split(' '), { node, time: world.time, ...options })
+const run = (args: string, options: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(args.split(' '), { node, time: world.time, ...options })
 
 describe('history', () => {
   test('get and range read the past', async () => {

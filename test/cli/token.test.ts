@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { encodeInvite } from '../../src/identity/index.ts'
-import { runBoxed } from './box.ts'
-import type { BoxOptions, Outcome } from './box.ts'
+import { runInHarness } from './box.ts'
+import type { HarnessOptions, Outcome } from './box.ts'
 
 let HOME: string
 beforeAll(async () => {
@@ -13,8 +13,8 @@ beforeAll(async () => {
 })
 afterAll(() => rm(HOME, { recursive: true }))
 
-const run = (line: string, options: BoxOptions = {}): Promise<Outcome> =>
-  runBoxed(line.split(' '), { ...options, environment: { HOME, ...options.environment } })
+const run = (line: string, options: HarnessOptions = {}): Promise<Outcome> =>
+  runInHarness(line.split(' '), { ...options, environment: { HOME, ...options.environment } })
 
 const tokenUntil = (exp: number): string => `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.AA`
 

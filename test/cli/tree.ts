@@ -2,9 +2,9 @@
 import type { Command } from 'commander'
 import { wordsOf } from '../../src/cli/help.ts'
 import { buildProgram } from '../../src/cli/program.ts'
-import { box } from './box.ts'
+import { cliHarness } from './box.ts'
 
-export const root = buildProgram(box().context, 0)
+export const root = buildProgram(cliHarness().context, 0)
 
 const below = (command: Command): Command[] =>
   command.commands.filter((one) => one.name() !== '__complete').flatMap((one) => [one, ...below(one)])

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError, errorCodes, type ErrorCode } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
-import { runBoxed } from './box.ts'
+import { runInHarness } from './box.ts'
 import { errorText, exitCodeFor, exitCodes } from '../../src/cli/index.ts'
 
 test('usage errors exit with 2, print nothing on standard output and never connect', async () => {
@@ -26,7 +26,7 @@ test('usage errors exit with 2, print nothing on standard output and never conne
     [],
   ]
   for (const args of lines) {
-    const { code, out, err } = await runBoxed(args)
+    const { code, out, err } = await runInHarness(args)
     expect({ args, code, out }).toEqual({ args, code: 2, out: '' })
     expect(err).not.toBe('')
     expect(err).not.toContain('    at ')
@@ -44,7 +44,7 @@ test('a time that lost its unit is answered with the two that were meant, by eve
     'put a b --ttl 3000',
   ]
   for (const line of lines) {
-    const { code, err, connections } = await runBoxed(line.split(' '))
+    const { code, err, connections } = await runInHarness(line.split(' '))
     expect({ line, code, connections }).toEqual({ line, code: 2, connections: [] })
     expect(err).toMatch(/write (30|3000)s or \1ms/)
   }
@@ -52,14 +52,14 @@ test('a time that lost its unit is answered with the two that were meant, by eve
 
 test('a lifetime that is too short to be kept is not advised', async () => {
   for (const line of ['lease grant 30', 'lock a --ttl 30', 'elect a b --ttl 30', 'put a b --ttl 30']) {
-    const { code, err } = await runBoxed(line.split(' '))
+    const { code, err } = await runInHarness(line.split(' '))
     expect({ line, code }).toEqual({ line, code: 2 })
     expect(err).toContain('write 30s.')
   }
 })
 
 test('a misspelt command is answered with the one that was meant', async () => {
-  expect((await runBoxed(['gett'])).err).toContain('Did you mean get?')
+  expect((await runInHarness(['gett'])).err).toContain('Did you mean get?')
 })
 
 test('a mistake in words names the help that has them', async () => {
@@ -71,27 +71,27 @@ test('a mistake in words names the help that has them', async () => {
     ['snapshot make', 'snapshot --help'],
     ['member add n4 --nonsense', 'member add --help'],
   ] as const) {
-    expect((await runBoxed(line.split(' '))).err, line).toContain(`see "nitrostate ${help}"`)
+    expect((await runInHarness(line.split(' '))).err, line).toContain(`see "nitrostate ${help}"`)
   }
 })
 
 test('help and version go to standard output with exit code 0', async () => {
   for (const args of [['--help'], ['get', '--help'], ['member', 'add', '-h']]) {
-    const { code, out, err } = await runBoxed(args)
+    const { code, out, err } = await runInHarness(args)
     expect({ code, err }).toEqual({ code: 0, err: '' })
     expect(out).toContain('Usage: nitrostate')
   }
-  expect((await runBoxed(['--version'])).out).toMatch(/^\d+\.\d+\.\d+(-dev)?\n$/)
+  expect((await runInHarness(['--version'])).out).toMatch(/^\d+\.\d+\.\d+(-dev)?\n$/)
 })
 
 test('endpoints come from the flag, else the environment, else a local cluster', async () => {
   const store = new FakeStore()
   await store.put('a', 'x')
   const environment = { NITROSTATE_ENDPOINTS: 'b:1,c:2' }
-  const byFlag = await runBoxed(['get', 'a', '--endpoints', 'a:1'], { store, environment })
-  const beforeCommand = await runBoxed(['--endpoints', 'a:1', 'get', 'a'], { store, environment })
-  const byEnvironment = await runBoxed(['get', 'a'], { store, environment })
-  const byDefault = await runBoxed(['get', 'a'], { store, environment: { NITROSTATE_ENDPOINTS: '' } })
+  const byFlag = await runInHarness(['get', 'a', '--endpoints', 'a:1'], { store, environment })
+  const beforeCommand = await runInHarness(['--endpoints', 'a:1', 'get', 'a'], { store, environment })
+  const byEnvironment = await runInHarness(['get', 'a'], { store, environment })
+  const byDefault = await runInHarness(['get', 'a'], { store, environment: { NITROSTATE_ENDPOINTS: '' } })
   expect(byFlag.connections).toEqual([['a:1']])
   expect(beforeCommand.connections).toEqual([['a:1']])
   expect(byEnvironment.connections).toEqual([['b:1', 'c:2']])
@@ -99,11 +99,11 @@ test('endpoints come from the flag, else the environment, else a local cluster',
 })
 
 test('every connection is closed, also after an error', async () => {
-  expect((await runBoxed(['get', 'nobody'])).closed).toBe(1)
+  expect((await runInHarness(['get', 'nobody'])).closed).toBe(1)
 })
 
 test('an unreachable cluster exits with 5 and says what to try', async () => {
-  const { code, out, err } = await runBoxed(['get', 'a', '--endpoints', 'a:1'], { down: ['a:1'] })
+  const { code, out, err } = await runInHarness(['get', 'a', '--endpoints', 'a:1'], { down: ['a:1'] })
   expect({ code, out }).toEqual({ code: 5, out: '' })
   expect(err).toBe(
     'error: Unavailable: cannot reach a:1\n' +
@@ -114,7 +114,7 @@ test('an unreachable cluster exits with 5 and says what to try', async () => {
 test('advice names the program as it is typed here, also in texts that come from a server', async () => {
   const said = async (error: NitroError): Promise<string> => {
     const admin = { members: () => Promise.reject(error) }
-    return (await runBoxed(['member', 'list'], { admin, invocation: 'npx nitrostate' })).err
+    return (await runInHarness(['member', 'list'], { admin, invocation: 'npx nitrostate' })).err
   }
   expect(await said(new NitroError('IdentityLost', 'run `nitrostate member replace n2` then'))).toBe(
     'error: IdentityLost: run `npx nitrostate member replace n2` then\n',
@@ -166,6 +166,6 @@ test.each([
   ['start shop', 'service start shop'],
   ['start', 'dev'],
 ])('"%s" is answered with "%s"', async (typed, meant) => {
-  const { code, err } = await runBoxed(typed.split(' '))
+  const { code, err } = await runInHarness(typed.split(' '))
   expect([code, err.split('\n').at(-2)]).toEqual([2, `hint: nitrostate ${meant}`])
 })

@@ -6,7 +6,7 @@ import { verbs } from '../../src/cli/mistakes.ts'
 import { withOptionsBehind } from '../../src/cli/path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { namespacesPrefix, runsInKey, wantedKey } from '../../src/platform/runner/codec.ts'
-import { runBoxed, type Outcome } from './box.ts'
+import { runInHarness, type Outcome } from './box.ts'
 import { actions, commands, root } from './tree.ts'
 
 let node: Node
@@ -17,7 +17,7 @@ beforeAll(async () => {
 afterAll(() => node.close())
 
 const run = (line: string): Promise<Outcome> =>
-  runBoxed(line.split(' '), {
+  runInHarness(line.split(' '), {
     node,
     admin: { status: () => node.admin.status(), listPrograms: () => node.admin.listPrograms() },
   })
@@ -37,7 +37,7 @@ test('every group answers the other words for a thing with its own', async () =>
   for (const [path, command] of actions) {
     const others = path.includes(' ') ? (verbs.find((words) => words.includes(command.name())) ?? []) : []
     for (const other of others.filter((word) => word !== command.name())) {
-      const { code, err } = await runBoxed([...path.split(' ').slice(0, -1), other])
+      const { code, err } = await runInHarness([...path.split(' ').slice(0, -1), other])
       expect([code, err]).toEqual([2, `error: unknown command '${other}'\nhint: nitrostate ${path}\n`])
       tried++
     }

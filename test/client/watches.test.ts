@@ -14,7 +14,7 @@ const request: WireWatchRequest = {
   previous: false,
 }
 
-class Scene {
+class Fixture {
   asked = 0
   readonly heard: unknown[] = []
   readonly watches = new ConnectionWatches(() => this.asked++)
@@ -49,72 +49,72 @@ class Scene {
 
 describe('the watches of a connection', () => {
   test('progress of all is not for a watch that the node has not opened: its events may still be to come', () => {
-    const scene = new Scene()
-    scene.open('a')
-    scene.open('b')
-    scene.tell((node) => node.opened(1, 49))
-    scene.tell((node) => node.progressAll(100, []))
-    expect(scene.heard).toEqual([
+    const fixture = new Fixture()
+    fixture.open('a')
+    fixture.open('b')
+    fixture.tell((node) => node.opened(1, 49))
+    fixture.tell((node) => node.progressAll(100, []))
+    expect(fixture.heard).toEqual([
       ['a', 'opened', 49],
       ['a', 'progress', 100],
     ])
   })
 
   test('progress of all is not for those it names', () => {
-    const scene = new Scene()
-    for (const name of ['a', 'b', 'c']) scene.open(name)
-    scene.tell((node) => [1, 2, 3].forEach((id) => node.opened(id, 49)))
-    scene.heard.length = 0
-    scene.tell((node) => node.progressAll(100, [2]))
-    expect(scene.heard).toEqual([
+    const fixture = new Fixture()
+    for (const name of ['a', 'b', 'c']) fixture.open(name)
+    fixture.tell((node) => [1, 2, 3].forEach((id) => node.opened(id, 49)))
+    fixture.heard.length = 0
+    fixture.tell((node) => node.progressAll(100, [2]))
+    expect(fixture.heard).toEqual([
       ['a', 'progress', 100],
       ['c', 'progress', 100],
     ])
   })
 
   test('watches that see the same share one chunk, which is not the memory of the frame', () => {
-    const scene = new Scene()
-    scene.open('a')
-    scene.open('b')
+    const fixture = new Fixture()
+    fixture.open('a')
+    fixture.open('b')
     const writer = new WatchUpdateWriter()
     writer.events([1, 2], false, 7, Uint8Array.of(1, 2, 3))
     const frame = writer.take()
-    scene.watches.message(frame)
-    const [[, first], [, second]] = scene.heard as [[string, { bytes: Uint8Array }], [string, unknown]]
+    fixture.watches.message(frame)
+    const [[, first], [, second]] = fixture.heard as [[string, { bytes: Uint8Array }], [string, unknown]]
     expect(first).toBe(second)
     frame.fill(0)
     expect(first.bytes).toEqual(Uint8Array.of(1, 2, 3))
   })
 
   test('what is asked in a turn leaves in one frame, and nothing is asked of a watch that is closed', () => {
-    const scene = new Scene()
-    const port = scene.open('a')
-    scene.open('b')
+    const fixture = new Fixture()
+    const port = fixture.open('a')
+    fixture.open('b')
     port.credit(10)
     port.progress()
     port.close()
     port.credit(11)
     port.close()
-    expect(scene.asks()).toEqual([
+    expect(fixture.asks()).toEqual([
       ['open', 1, 50],
       ['open', 2, 50],
       ['credit', 1, 10],
       ['progress', 1],
       ['close', 1],
     ])
-    scene.tell((node) => node.events([1, 2], false, 7, new Uint8Array()))
-    expect(scene.heard).toMatchObject([['b', { through: 7 }]])
+    fixture.tell((node) => node.events([1, 2], false, 7, new Uint8Array()))
+    expect(fixture.heard).toMatchObject([['b', { through: 7 }]])
   })
 
   test('each hears once of the end of the connection, and nothing of a watch that has ended', () => {
-    const scene = new Scene()
-    scene.open('a')
-    scene.open('b')
-    scene.tell((node) => node.ended(1, new NitroError('Compacted', 'gone')))
-    scene.watches.endAll(new NitroError('ConnectionClosed', 'cut'))
-    scene.watches.endAll(new NitroError('ConnectionClosed', 'cut'))
-    scene.tell((node) => node.opened(2, 3))
-    expect(scene.heard).toEqual([
+    const fixture = new Fixture()
+    fixture.open('a')
+    fixture.open('b')
+    fixture.tell((node) => node.ended(1, new NitroError('Compacted', 'gone')))
+    fixture.watches.endAll(new NitroError('ConnectionClosed', 'cut'))
+    fixture.watches.endAll(new NitroError('ConnectionClosed', 'cut'))
+    fixture.tell((node) => node.opened(2, 3))
+    expect(fixture.heard).toEqual([
       ['a', 'Compacted'],
       ['b', 'ConnectionClosed'],
     ])

@@ -4,7 +4,7 @@
  */
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, Load, Promises, expect, nitrostate, writeCounterProgram } from '../e2e/harness/index.ts'
+import { Cluster, Load, ExpectedState, expect, nitrostate, writeCounterProgram } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { run } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
@@ -53,7 +53,7 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     args: ['--programs', program],
   })
   const backup = join(directory, 'backup.snap')
-  const promises = new Promises()
+  const promises = new ExpectedState()
   const endpoints = ['--endpoints', servers.endpoints().join(',')]
   try {
     servers.main = released.main
@@ -61,7 +61,7 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     const load = new Load(await Promise.all([1, 2, 3, 4].map(() => servers.client())), promises)
     load.start()
     await load.progress(500)
-    await typed(released.main, ['snapshot', 'save', backup, ...endpoints])
+    await runCommand(released.main, ['snapshot', 'save', backup, ...endpoints])
 
     await report.check('directories of three servers that were killed under load', async () => {
       await load.progress(500)
@@ -76,8 +76,8 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     })
     await report.check('a backup becomes a new cluster', async () => {
       const { address, dataDir } = fresh.at('n1')
-      await typed(current.main, ['snapshot', 'verify', backup])
-      await typed(current.main, [
+      await runCommand(current.main, ['snapshot', 'verify', backup])
+      await runCommand(current.main, [
         'snapshot',
         'restore',
         backup,
@@ -96,10 +96,10 @@ async function cluster(report: Report, { released, current }: Builds, directory:
     })
     await report.check('an export is imported', async () => {
       const at = ['--endpoints', fresh.at('n1').address]
-      const exported = await typed(released.main, ['export', ...at])
-      await typed(current.main, ['del', '--all', ...at])
-      await typed(current.main, ['import', ...at], exported)
-      const again = await typed(released.main, ['export', ...at])
+      const exported = await runCommand(released.main, ['export', ...at])
+      await runCommand(current.main, ['del', '--all', ...at])
+      await runCommand(current.main, ['import', ...at], exported)
+      const again = await runCommand(released.main, ['export', ...at])
       expect(again === exported, () => difference(exported, again))
       return `${exported.split('\n').length - 1} keys`
     })
@@ -116,7 +116,7 @@ export function expectNoRepair(servers: Cluster, names: readonly string[]): void
   }
 }
 
-async function typed(main: string, args: readonly string[], input = ''): Promise<string> {
+async function runCommand(main: string, args: readonly string[], input = ''): Promise<string> {
   const { code, out, err } = await nitrostate(args, input, main)
   expect(code === 0, `nitrostate ${args.join(' ')}: exit code ${code}\n${out}${err}`)
   return out

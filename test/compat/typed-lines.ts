@@ -4,10 +4,10 @@
  */
 
 /** A command line without `nitrostate`, and its standard input. */
-export type TypedLine = readonly [line: string, input?: string]
+export type CommandLine = readonly [line: string, input?: string]
 
 /** Command lines by topic. */
-export const sessions: Readonly<Record<string, readonly TypedLine[]>> = {
+export const sessions: Readonly<Record<string, readonly CommandLine[]>> = {
   keys: [
     ['put a one'],
     ['put a two --prev -o json'],

@@ -9,7 +9,7 @@ export interface StorageUser {
   kill(): Promise<void>
 }
 
-export interface StorageScene {
+export interface StorageFixture {
   /** Starts another process on the same storage location, which is initially empty. */
   begin(): Promise<StorageUser>
   /** Waits briefly so that other processes can make progress. */
@@ -18,7 +18,7 @@ export interface StorageScene {
 
 export interface StorageCase {
   readonly name: string
-  readonly run: (scene: StorageScene) => Promise<void>
+  readonly run: (fixture: StorageFixture) => Promise<void>
 }
 
 function same(found: unknown, expected: unknown, what: string): void {
@@ -29,10 +29,15 @@ function same(found: unknown, expected: unknown, what: string): void {
 const read = async (list: ChangeList): Promise<string[]> => (await list.items()).map((item) => latin1(item))
 
 /** Polls until it has taken over `count` change lists. */
-async function taken(scene: StorageScene, { storage }: StorageUser, name: string, count = 1): Promise<ChangeList[]> {
+async function taken(
+  fixture: StorageFixture,
+  { storage }: StorageUser,
+  name: string,
+  count = 1,
+): Promise<ChangeList[]> {
   const lists: ChangeList[] = []
   for (let tries = 0; lists.length < count && tries < 100; tries++) {
-    if (tries > 0) await scene.pause()
+    if (tries > 0) await fixture.pause()
     lists.push(...(await storage.takeOver(name)))
   }
   same(lists.length, count, `lists of ${name}`)
@@ -85,8 +90,8 @@ const names = [
 export const storageCases: readonly StorageCase[] = [
   {
     name: 'keeps a record, replaces it whole and removes it',
-    async run(scene) {
-      const [ann, ben] = [await scene.begin(), await scene.begin()]
+    async run(fixture) {
+      const [ann, ben] = [await fixture.begin(), await fixture.begin()]
       same(await ann.storage.read('n'), undefined, 'a missing record')
       await ann.storage.remove('n')
       const long = new Uint8Array(1 << 20).fill(7)
@@ -105,11 +110,11 @@ export const storageCases: readonly StorageCase[] = [
   },
   {
     name: 'takes any bytes as a name, and lists names by their beginning in order',
-    async run(scene) {
-      const { storage } = await scene.begin()
+    async run(fixture) {
+      const { storage } = await fixture.begin()
       const work = names.map(async (name, at) => {
         await storage.write(name, Uint8Array.of(at))
-        await (await begun({ storage, kill: scene.pause }, name, name)).close()
+        await (await begun({ storage, kill: fixture.pause }, name, name)).close()
       })
       await Promise.all(work)
       for (const [at, name] of names.entries())
@@ -127,8 +132,8 @@ export const storageCases: readonly StorageCase[] = [
   },
   {
     name: 'keeps a list in order, and replaces it in one step',
-    async run(scene) {
-      const ann = await scene.begin()
+    async run(fixture) {
+      const ann = await fixture.begin()
       const list = await begun(ann, 'n')
       same(await read(list), [], 'a new list')
       await list.replace([])
@@ -145,7 +150,7 @@ export const storageCases: readonly StorageCase[] = [
       same(await read(list), [], 'after removing')
       await list.append(utf8('g'))
       await list.close()
-      const [again] = (await taken(scene, ann, 'n')) as [ChangeList]
+      const [again] = (await taken(fixture, ann, 'n')) as [ChangeList]
       await again.append(utf8('h'))
       same(await read(again), ['g', 'h'], 'taken over')
       await again.replace([])
@@ -155,8 +160,8 @@ export const storageCases: readonly StorageCase[] = [
   },
   {
     name: 'leaves lists to their holder while it lives, and then to others',
-    async run(scene) {
-      const [ann, ben] = [await scene.begin(), await scene.begin()]
+    async run(fixture) {
+      const [ann, ben] = [await fixture.begin(), await fixture.begin()]
       const list = await begun(ann, 'n', 'a')
       await begun(ann, 'n', 'b')
       await begun(ann, 'm', 'c')
@@ -165,24 +170,24 @@ export const storageCases: readonly StorageCase[] = [
       same(await ann.storage.takeOver('n'), [], 'its own lists')
       await list.append(utf8('a'))
       await ann.kill()
-      const lists = await taken(scene, ben, 'n', 2)
+      const lists = await taken(fixture, ben, 'n', 2)
       same((await Promise.all(lists.map(read))).map((items) => items.join('')).sort(), ['aa', 'b'], 'what was left')
       same(await ben.storage.left(), ['m'], 'what is still left')
       await lists[0]?.append(utf8('d'))
-      const eve = await scene.begin()
+      const eve = await fixture.begin()
       same([await eve.storage.takeOver('n'), await eve.storage.left()], [[], ['m']], 'for a third one')
     },
   },
   {
     name: 'gives each list to one of those who want it',
-    async run(scene) {
-      const [ann, ...others] = [await scene.begin(), await scene.begin(), await scene.begin()] as const
+    async run(fixture) {
+      const [ann, ...others] = [await fixture.begin(), await fixture.begin(), await fixture.begin()] as const
       for (let number = 0; number < 10; number++) await (await begun(ann, 'n', String(number))).close()
       await begun(ann, 'n', 'x')
       await ann.kill()
       const found: string[] = []
       for (let tries = 0; found.length < 11 && tries < 100; tries++) {
-        if (tries > 0) await scene.pause()
+        if (tries > 0) await fixture.pause()
         // Each process also makes two concurrent calls, as it does when it opens many documents at once.
         const asked = [...others, ...others].map(({ storage }) => storage.takeOver('n'))
         for (const list of (await Promise.all(asked)).flat()) found.push(...(await read(list)))
@@ -192,12 +197,12 @@ export const storageCases: readonly StorageCase[] = [
   },
   {
     name: 'lets many write at the same time',
-    async run(scene) {
-      const users = [await scene.begin(), await scene.begin()]
+    async run(fixture) {
+      const users = [await fixture.begin(), await fixture.begin()]
       const work = users.flatMap(({ storage }, user) =>
         Array.from({ length: 20 }, async (_, at) => {
           await storage.write(`n${at % 10}`, fromLatin1(`${user}`.repeat(1000 + user)))
-          await begun({ storage, kill: scene.pause }, 'n', 'a', 'b')
+          await begun({ storage, kill: fixture.pause }, 'n', 'a', 'b')
         }),
       )
       await Promise.all(work)
@@ -212,8 +217,8 @@ export const storageCases: readonly StorageCase[] = [
   },
   {
     name: 'lets go of everything when it is closed, and refuses what comes then',
-    async run(scene) {
-      const [ann, ben] = [await scene.begin(), await scene.begin()]
+    async run(fixture) {
+      const [ann, ben] = [await fixture.begin(), await fixture.begin()]
       const list = await begun(ann, 'n', 'a')
       const last = list.append(utf8('b'))
       await last
@@ -226,7 +231,7 @@ export const storageCases: readonly StorageCase[] = [
       ]
       same(new Set(await Promise.all(late.map(codeOf))).size, 1, 'codes')
       same(await codeOf(storage.read('n')), 'Closed', 'the code')
-      const [again] = (await taken(scene, ben, 'n')) as [ChangeList]
+      const [again] = (await taken(fixture, ben, 'n')) as [ChangeList]
       same(await read(again), ['a', 'b'], 'what was left')
     },
   },

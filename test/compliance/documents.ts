@@ -18,15 +18,15 @@ let names = 0
 
 /** Registers the suite. */
 export function documentsSuite(open: () => Promise<OpenDocuments>): void {
-  let scene: OpenDocuments
+  let fixture: OpenDocuments
   beforeAll(async () => {
-    scene = await open()
+    fixture = await open()
   })
 
   /** The same new document in both stores. */
   const both = async (): Promise<readonly [LiveDocument, LiveDocument]> => {
     const key = `notes/${++names}`
-    return [await scene.store.doc(key), await scene.other.doc(key)]
+    return [await fixture.store.doc(key), await fixture.other.doc(key)]
   }
   const codeOf = async (work: Promise<unknown>): Promise<string> => {
     const error: unknown = await work.then(
@@ -56,19 +56,19 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
     test('a document and a key of one name never meet', async () => {
       const [note] = await both()
       await note.change((doc) => doc.register('a').set(1)).anchored()
-      expect(await scene.store.get(note.key)).toBeUndefined()
+      expect(await fixture.store.get(note.key)).toBeUndefined()
       await note.close()
     })
 
     test('documents are listed by key, in pages as long as one asks for', async () => {
       const prefix = `list${++names}/`
       for (const name of ['b', 'a', 'c']) {
-        await using note = await scene.store.doc(prefix + name)
+        await using note = await fixture.store.doc(prefix + name)
         await note.change((doc) => doc.register('name').set(name)).anchored()
       }
       const listed = async (limit?: number): Promise<string[]> => {
         const keys: string[] = []
-        for await (const { key } of scene.other.docs({ prefix, limit })) keys.push(key.slice(prefix.length))
+        for await (const { key } of fixture.other.docs({ prefix, limit })) keys.push(key.slice(prefix.length))
         return keys
       }
       expect(await listed()).toEqual(['a', 'b', 'c'])
@@ -89,12 +89,12 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
       const key = `filled/${++names}`
       const initial = (doc: { text(name: string): { insert(at: number, text: string): void } }): void =>
         doc.text('body').insert(0, '# Title')
-      const notes = await Promise.all([scene.store.doc(key, { initial }), scene.other.doc(key, { initial })])
+      const notes = await Promise.all([fixture.store.doc(key, { initial }), fixture.other.doc(key, { initial })])
       const receipts = notes.map((note) => note.change((doc) => doc.counter('open').add(1)).anchored())
       const revisions = (await Promise.all(receipts)).map(({ revision }) => revision)
       for (const note of notes) await note.reach(Math.max(...revisions))
       expect(notes.map((note) => note.value())).toEqual(Array(2).fill({ body: '# Title', open: 2 }))
-      await using late = await scene.other.doc(key, { initial: (doc) => doc.text('body').insert(0, 'other') })
+      await using late = await fixture.other.doc(key, { initial: (doc) => doc.text('body').insert(0, 'other') })
       expect(late.text('body').toString()).toBe('# Title')
       await Promise.all(notes.map((note) => note.close()))
     })
@@ -104,10 +104,10 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
       const { revision } = await ann.change((doc) => doc.counter('edits').add(1)).anchored()
       await ben.reach(revision)
       const gone = new Promise<void>((resolve) => void ben.on('deleted', resolve))
-      expect(await scene.store.deleteDoc(ann.key)).toMatchObject({ deleted: true })
+      expect(await fixture.store.deleteDoc(ann.key)).toMatchObject({ deleted: true })
       await gone
       expect(() => ben.change((doc) => doc.counter('edits').add(1))).toThrow('deleted')
-      expect(await scene.store.deleteDoc(ann.key)).toMatchObject({ deleted: false })
+      expect(await fixture.store.deleteDoc(ann.key)).toMatchObject({ deleted: false })
     })
 
     test('undoing takes back own changes only', async () => {
@@ -130,7 +130,7 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
       const { revision } = await ann.change((doc) => doc.register('bid').set(5)).anchored()
       await ben.reach(revision)
       const decide = (note: LiveDocument): Promise<{ readonly succeeded: boolean }> =>
-        scene.store
+        fixture.store
           .txn()
           .if(unchanged(note))
           .then(put(`highest/${note.key}`, String(note.register('bid').get())))
@@ -140,7 +140,7 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
       const receipt = ann.change((doc) => doc.register('bid').set(6))
       expect(() => unchanged(ann)).toThrow('anchored')
       await receipt.anchored()
-      const late = await scene.store.txn().if(unchanged(seen)).then(put('late', '')).commit()
+      const late = await fixture.store.txn().if(unchanged(seen)).then(put('late', '')).commit()
       expect(late.succeeded).toBe(false)
       await Promise.all([ann.close(), ben.close()])
     })
@@ -148,18 +148,18 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
     test('a transaction can build on an exclusive change at once', async () => {
       const [ann, ben] = await both()
       await ann.exclusive((doc) => doc.register('state').set('closed'))
-      const result = scene.store.txn().if(unchanged(ann)).then(put('winner', 'ann')).commit()
+      const result = fixture.store.txn().if(unchanged(ann)).then(put('winner', 'ann')).commit()
       expect(await result).toMatchObject({ succeeded: true })
       await Promise.all([ann.close(), ben.close()])
     })
 
     test('a document ends with the lease that it began with', async () => {
       const key = `leased/${++names}`
-      const { id: lease } = await scene.leases.grant({ ttl: 60_000 })
-      await using note = await scene.store.doc(key, { lease })
+      const { id: lease } = await fixture.leases.grant({ ttl: 60_000 })
+      await using note = await fixture.store.doc(key, { lease })
       await note.change((doc) => doc.counter('edits').add(1)).anchored()
       const gone = new Promise<void>((resolve) => void note.on('deleted', resolve))
-      await scene.leases.revoke(lease)
+      await fixture.leases.revoke(lease)
       await gone
       expect((await note.read()).createRevision).toBe(0)
     })
@@ -174,7 +174,7 @@ export function documentsSuite(open: () => Promise<OpenDocuments>): void {
     })
 
     test('wrong names and options are refused at once', async () => {
-      const { store } = scene
+      const { store } = fixture
       expect(await codeOf(store.doc(''))).toBe('KeyTooLarge')
       expect(await codeOf(store.doc('a'.repeat(5_000)))).toBe('KeyTooLarge')
       expect(await codeOf(store.doc(Uint8Array.of(0xff, 0xfe)))).toBe('InvalidArgument')

@@ -1,21 +1,21 @@
 /** Compliance suite for elections, shared locks, barriers and latches. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Lock, Sync } from '../../src/api/index.ts'
-import { SyncScene, outcome } from './sync-scene.ts'
+import { SyncFixture, outcome } from './sync-scene.ts'
 import type { OpenSync } from './sync-scene.ts'
 
 /** Registers the suite. */
 export function leaderSuite(open: () => OpenSync): void {
-  const scene = new SyncScene(open)
+  const fixture = new SyncFixture(open)
   let opened: OpenSync
   let sync: Sync
   let other: Sync
   let name: string
   beforeEach(() => {
-    ;({ opened, name } = scene)
+    ;({ opened, name } = fixture)
     ;({ sync, other } = opened)
   })
-  const isGuarded = (lock: Pick<Lock, 'guard'>): Promise<boolean> => scene.isGuarded(lock)
+  const isGuarded = (lock: Pick<Lock, 'guard'>): Promise<boolean> => fixture.isGuarded(lock)
 
   describe('a leader', () => {
     test('is one; the next follows when it resigns, and a late resign deposes nobody', async () => {

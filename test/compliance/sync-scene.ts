@@ -27,7 +27,7 @@ export function outcome<T>(promise: Promise<T>): { value?: T; error?: unknown } 
 let names = 0
 
 /** Two interfaces of one cluster, opened anew for each test, and a name that no test has used. */
-export class SyncScene {
+export class SyncFixture {
   opened!: OpenSync
   name = ''
 

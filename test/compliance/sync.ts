@@ -7,7 +7,7 @@ import { utf8 } from '../../base/index.ts'
 import { graceMs } from '../support/protocol.ts'
 import type { Lock, Store, Sync } from '../../src/api/index.ts'
 import { leaderSuite } from './sync-leaders.ts'
-import { SyncScene, outcome } from './sync-scene.ts'
+import { SyncFixture, outcome } from './sync-scene.ts'
 import type { OpenSync } from './sync-scene.ts'
 
 /** Registers all suites for `Sync`. */
@@ -17,18 +17,18 @@ export function syncSuite(open: () => OpenSync): void {
 }
 
 function lockSuite(open: () => OpenSync): void {
-  const scene = new SyncScene(open)
+  const fixture = new SyncFixture(open)
   let opened: OpenSync
   let sync: Sync
   let other: Sync
   let store: Store
   let name: string
   beforeEach(() => {
-    ;({ opened, name } = scene)
+    ;({ opened, name } = fixture)
     ;({ sync, other, store } = opened)
   })
-  const waiting = (count: number, of = name): Promise<void> => scene.waiting(count, of)
-  const isGuarded = (lock: Pick<Lock, 'guard'>): Promise<boolean> => scene.isGuarded(lock)
+  const waiting = (count: number, of = name): Promise<void> => fixture.waiting(count, of)
+  const isGuarded = (lock: Pick<Lock, 'guard'>): Promise<boolean> => fixture.isGuarded(lock)
 
   describe('a lock', () => {
     test('is held by one at a time, in the order of asking, with a rising token each', async () => {

@@ -2,7 +2,7 @@
 import type { RaftConfig } from '../../consensus/index.ts'
 
 /** mulberry32: small, seeded, good enough to draw schedules. */
-export function draws(seed: number): (bound: number) => number {
+export function seededIntegers(seed: number): (bound: number) => number {
   let state = seed >>> 0
   return (bound) => {
     state = (state + 0x6d2b79f5) >>> 0

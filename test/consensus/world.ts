@@ -14,10 +14,10 @@ import {
   isLocalTarget,
 } from '../../consensus/index.ts'
 import type { ConfChangeSingle, ConfState, Entry, HardState, Message, Snapshot } from '../../consensus/index.ts'
-import { draws } from './draws.ts'
+import { seededIntegers } from './draws.ts'
 import type { Settings } from './draws.ts'
 
-interface Body {
+interface SimulatedNode {
   readonly id: number
   readonly storage: MemoryStorage
   node: RawNode
@@ -42,7 +42,7 @@ const same = (a: Entry, b: Entry): boolean =>
 export class World {
   readonly draw: (bound: number) => number
   readonly settings: Settings
-  readonly bodies: Body[] = []
+  readonly bodies: SimulatedNode[] = []
   private starts = new Map<number, number>()
   network: Envelope[] = []
   /** The id of the partitioned node, or 0. */
@@ -57,7 +57,7 @@ export class World {
   private lastApplied = 0
 
   constructor(seed: number, settings: Settings) {
-    this.draw = draws(seed)
+    this.draw = seededIntegers(seed)
     this.settings = settings
     const voters = Array.from({ length: settings.nodes }, (_, i) => i + 1)
     for (const id of voters) {
@@ -68,7 +68,7 @@ export class World {
     }
   }
 
-  private born(id: number, storage: MemoryStorage): Body {
+  private born(id: number, storage: MemoryStorage): SimulatedNode {
     this.starts.set(id, (this.starts.get(id) ?? 0) + 1)
     const { meta, data } = storage.snapshot()
     const node = new RawNode({
@@ -88,13 +88,13 @@ export class World {
     return `${this.starts.get(m.from)}/${this.starts.get(m.to)}`
   }
 
-  crash(body: Body): void {
+  crash(body: SimulatedNode): void {
     this.bodies[body.id - 1] = { ...this.born(body.id, body.storage), up: false }
   }
 
   /** Performs one random step. */
   step(): void {
-    const body = this.bodies[this.draw(this.bodies.length)] as Body
+    const body = this.bodies[this.draw(this.bodies.length)] as SimulatedNode
     if (!body.up && this.draw(10) === 0) body.up = true
     const roll = this.draw(100)
     if (roll < 45) this.deliverOne()
@@ -111,11 +111,11 @@ export class World {
     this.check()
   }
 
-  tick(body: Body): void {
+  tick(body: SimulatedNode): void {
     for (const one of this.settings.lockstep ? this.bodies : [body]) if (one.up) one.node.tick()
   }
 
-  private toggle(body: Body): void {
+  private toggle(body: SimulatedNode): void {
     if (this.bodies.filter(({ up }) => !up).length < 2) this.crash(body)
   }
 
@@ -126,7 +126,7 @@ export class World {
     else this.isolated = this.draw(2) === 0 && leader !== undefined ? leader.id : 1 + this.draw(this.bodies.length)
   }
 
-  private propose(body: Body): void {
+  private propose(body: SimulatedNode): void {
     if (!body.up) return
     try {
       body.node.propose(utf8(`p${this.names++}`))
@@ -135,18 +135,18 @@ export class World {
     }
   }
 
-  private read(body: Body): void {
+  private read(body: SimulatedNode): void {
     if (!body.up) return
     const name = `r${this.names++}`
     this.reads.set(name, this.lastApplied)
     body.node.readIndex(utf8(name))
   }
 
-  private handOver(body: Body): void {
+  private handOver(body: SimulatedNode): void {
     if (body.up && body.node.isLeader) body.node.transferLeadership(1 + this.draw(this.bodies.length))
   }
 
-  private change(body: Body): void {
+  private change(body: SimulatedNode): void {
     if (!body.up || !body.node.isLeader) return
     const steps: ConfChangeSingle[] = []
     for (let i = 0; i <= this.draw(2); i++) {
@@ -169,7 +169,7 @@ export class World {
     }
   }
 
-  private compact(body: Body): void {
+  private compact(body: SimulatedNode): void {
     if (!body.up || body.appliedIndex <= body.storage.snapshot().meta.index) return
     if (body.appliedIndex > body.storage.lastIndex()) return
     body.storage.createSnapshot(body.appliedIndex, body.confState, utf8(JSON.stringify(body.applied)))
@@ -197,7 +197,7 @@ export class World {
   }
 
   /** Performs a random piece of a node's pending work. In asynchronous mode, writes stay in flight for a while. */
-  work(body: Body): void {
+  work(body: SimulatedNode): void {
     if (!body.up) return
     const roll = this.draw(3)
     if (roll === 0 && body.appendWork.length > 0) this.append(body)
@@ -205,28 +205,28 @@ export class World {
     else if (body.node.hasReady()) this.handle(body)
   }
 
-  private append(body: Body): void {
+  private append(body: SimulatedNode): void {
     const work = body.appendWork.shift()
     if (work === undefined) return
     this.persist(body, { term: work.term, vote: work.vote, commit: work.commit }, work.entries, work.snapshot)
     this.respond(body, work)
   }
 
-  private applyWork(body: Body): void {
+  private applyWork(body: SimulatedNode): void {
     const work = body.applyWork.shift()
     if (work === undefined) return
     for (const entry of work.entries) this.apply(body, entry)
     this.respond(body, work)
   }
 
-  private respond(body: Body, work: Message): void {
+  private respond(body: SimulatedNode, work: Message): void {
     for (const m of work.responses) {
       if (m.to === body.id) body.node.step(m)
       else this.send([m])
     }
   }
 
-  private handle(body: Body): void {
+  private handle(body: SimulatedNode): void {
     const ready = body.node.ready()
     const async = this.settings.options.asyncStorageWrites ?? false
     for (const { context, index } of ready.readStates) this.answer(text(context), index)
@@ -249,7 +249,7 @@ export class World {
     body.node.advance()
   }
 
-  private route(body: Body, messages: readonly Message[]): void {
+  private route(body: SimulatedNode, messages: readonly Message[]): void {
     for (const m of messages) {
       if (!isLocalTarget(m.to)) this.send([m])
       else if (m.type === 'MsgStorageAppend') body.appendWork.push(m)
@@ -258,7 +258,7 @@ export class World {
   }
 
   private persist(
-    body: Body,
+    body: SimulatedNode,
     state: HardState | undefined,
     entries: readonly Entry[],
     snapshot: Snapshot | undefined,
@@ -272,7 +272,7 @@ export class World {
     body.storage.append(entries)
   }
 
-  private apply(body: Body, entry: Entry): void {
+  private apply(body: SimulatedNode, entry: Entry): void {
     // A snapshot may overtake entries that were handed out before it.
     if (entry.index <= body.appliedIndex && (this.settings.options.asyncStorageWrites ?? false)) return
     // State machine safety: nobody applies another entry at the same index. And in order, without gaps.
@@ -353,13 +353,13 @@ export class World {
   }
 
   /** Acts as the driver: reports a failure for every follower that still waits for a snapshot. */
-  private reportLostSnapshots(leader: Body): void {
+  private reportLostSnapshots(leader: SimulatedNode): void {
     for (const [id, { state }] of leader.node.status().progress) {
       if (state === 'snapshot') leader.node.reportSnapshot(id, 'failed')
     }
   }
 
-  private drain(body: Body): void {
+  private drain(body: SimulatedNode): void {
     while (body.appendWork.length > 0) this.append(body)
     while (body.applyWork.length > 0) this.applyWork(body)
     while (body.node.hasReady()) {

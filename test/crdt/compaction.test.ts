@@ -122,18 +122,18 @@ describe('a compacted document', () => {
 })
 
 /** A bundle in flight, with its author's version at the time. */
-interface Letter {
+interface BundleInFlight {
   readonly from: number
   readonly bundle: Uint8Array
   readonly version: Version
 }
 
 /** Three replicas, each of which knows the versions that the others last reported. */
-class Correspondence {
+class ReplicaGroup {
   readonly docs = [1, 2, 3].map((replica) => new Doc({ replica }))
   /** Receives every update and is never compacted. */
   readonly control = new Doc({ replica: 9 })
-  private readonly boxes: Letter[][] = [[], [], []]
+  private readonly boxes: BundleInFlight[][] = [[], [], []]
   private readonly said: Version[][] = this.docs.map(() => this.docs.map(() => new Map<number, number>()))
 
   edit(who: number, what: number): void {
@@ -149,14 +149,14 @@ class Correspondence {
 
   /** Delivers a message. Messages of one author arrive in order. */
   read(who: number, which: number): void {
-    const box = this.boxes[who] as Letter[]
+    const box = this.boxes[who] as BundleInFlight[]
     if (box.length === 0) return
-    const { from } = box[which % box.length] as Letter
+    const { from } = box[which % box.length] as BundleInFlight
     const [letter] = box.splice(
       box.findIndex((one) => one.from === from),
       1,
     )
-    const { bundle, version } = letter as Letter
+    const { bundle, version } = letter as BundleInFlight
     ;(this.docs[who] as Doc).apply(bundle)
     ;(this.said[who] as Version[])[from] = version
   }
@@ -189,7 +189,7 @@ describe('the stable version', () => {
     let forgotten = 0
     fc.assert(
       fc.property(fc.array(step, { minLength: 40, maxLength: 120, size: 'max' }), (steps) => {
-        const all = new Correspondence()
+        const all = new ReplicaGroup()
         for (const { what, who, n } of steps) {
           if (what === 'edit') all.edit(who, n)
           else if (what === 'read') all.read(who, n)

@@ -6,7 +6,7 @@ import { CausalGraph } from '../../crdt/graph/graph.ts'
 import type { Ranges } from '../../crdt/graph/walk.ts'
 
 /** What peers need of a sequence. */
-export interface Exchanged {
+export interface PeerSequence {
   writeOperations(writer: ByteWriter, ranges: Ranges): void
   readOperations(reader: ByteReader, events: number): unknown
   receive(read: never, lvOf: (event: number) => number): void
@@ -14,7 +14,7 @@ export interface Exchanged {
 }
 
 /** One replica. */
-export class Peer<S extends Exchanged> {
+export class Peer<S extends PeerSequence> {
   readonly rid: number
   readonly graph = new CausalGraph()
   readonly sequence: S
@@ -85,7 +85,7 @@ export function peerSteps(maxLength: number): fc.Arbitrary<PeerStep[]> {
 }
 
 /** Creates three replicas. `settle` synchronizes them all. */
-export function threePeers<S extends Exchanged>(
+export function threePeers<S extends PeerSequence>(
   make: (graph: CausalGraph) => S,
 ): { peers: readonly [Peer<S>, Peer<S>, Peer<S>]; settle(): void } {
   const peers = [new Peer(1, make), new Peer(2, make), new Peer(3, make)] as const

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fromLatin1, latin1, utf8 } from '../../base/index.ts'
 import type { Access, Permission, Store } from '../../src/api/index.ts'
-import { fill } from '../../src/cli/txn/document.ts'
+import { buildTxn } from '../../src/cli/txn/document.ts'
 import { commandFor, commit, transactionOf, cliCommand } from '../../src/platform/dashboard/data/changes.ts'
 import {
   allowedSpans,
@@ -144,7 +144,9 @@ describe('on a node', () => {
     const { store } = node
     const { id } = await node.leases.grant({ ttl: 3_600_000 })
     const byLine: typeof commit = async (_store, change) =>
-      (await fill(store.txn(), JSON.parse(transactionOf(change))).commit()).succeeded ? undefined : { found: undefined }
+      (await buildTxn(store.txn(), JSON.parse(transactionOf(change))).commit()).succeeded
+        ? undefined
+        : { found: undefined }
     for (const [key, make] of [
       ['made\xff', commit],
       ['typed\xff', byLine],

@@ -42,10 +42,10 @@ const healthy: NodeStatus = {
   waiting: '',
 }
 
-type Said = Partial<NodeStatus> | 'away' | 'silent'
+type MemberReply = Partial<NodeStatus> | 'away' | 'silent'
 
 /** Returns the cluster status of members n1, n2, ... after one more polling round. */
-function round(all: readonly Said[], before?: Cluster, last: Partial<MemberInfo> = {}): Cluster {
+function round(all: readonly MemberReply[], before?: Cluster, last: Partial<MemberInfo> = {}): Cluster {
   const table = all.map((said, i): MemberInfo => ({
     name: `n${i + 1}`,
     id: i + 1,
@@ -66,7 +66,7 @@ function round(all: readonly Said[], before?: Cluster, last: Partial<MemberInfo>
 
 const told = (findings: readonly Finding[]): string[] =>
   findings.map(({ tone, what, follows }) => `${tone}: ${what}. ${follows}`)
-const whats = (...all: Said[]): string[] => clusterProblems(round(all)).map(({ what }) => what)
+const whats = (...all: MemberReply[]): string[] => clusterProblems(round(all)).map(({ what }) => what)
 
 describe('problems of the cluster', () => {
   test('a healthy cluster has none, with one member or three', () => {
@@ -92,7 +92,7 @@ describe('problems of the cluster', () => {
   })
 
   test('a BFT cluster of seven bears two losses, where Raft bears three', () => {
-    const seven = (said: Said): Said[] => [said, said, said, said, 'away', 'away', 'away']
+    const seven = (said: MemberReply): MemberReply[] => [said, said, said, said, 'away', 'away', 'away']
     expect(whats(...seven({ evidence: [] }))).toContain('The cluster has no majority')
     expect(whats(...seven({}))).not.toContain('The cluster has no majority')
   })

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, LiveDocument } from '../../src/api/index.ts'
 import { MemoryDisk } from '../../src/documents/device/memory.ts'
-import { Scene } from './scene.ts'
+import { Fixture } from './scene.ts'
 
 const type = (note: LiveDocument, text: string): void =>
   void note.change((doc) => doc.text('body').insert(doc.text('body').length, text))
@@ -10,10 +10,10 @@ const textOf = (note: LiveDocument): string => note.text('body').toString()
 
 describe('a device', () => {
   test('has everything after a restart without a network, and sends what the log lacks', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
-    const first = scene.process()
-    const note = await scene.open(first.documents)
+    const fixture = new Fixture()
+    const { time, log } = fixture
+    const first = fixture.process()
+    const note = await fixture.open(first.documents)
     type(note, 'one ')
     await time.pass(3_000)
     log.network = 'down'
@@ -23,8 +23,8 @@ describe('a device', () => {
     await time.pass(100)
     await first.crash()
 
-    const second = scene.process()
-    const again = await scene.open(second.documents)
+    const second = fixture.process()
+    const again = await fixture.open(second.documents)
     expect(textOf(again)).toBe('one two three')
     type(again, '!')
     await time.pass(100)
@@ -32,30 +32,30 @@ describe('a device', () => {
     second.documents.retryNow()
     await time.pass(3_000)
     expect(log.value('n')).toEqual({ body: 'one two three!' })
-    expect([again.open, scene.disk.lists.size]).toEqual([0, 0])
+    expect([again.open, fixture.disk.lists.size]).toEqual([0, 0])
   })
 
   test('sends what was left although nobody opens the document', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
+    const fixture = new Fixture()
+    const { time, log } = fixture
     log.network = 'down'
-    const first = scene.process()
-    type(await scene.open(first.documents), 'left')
+    const first = fixture.process()
+    type(await fixture.open(first.documents), 'left')
     await time.pass(100)
     await first.crash()
     log.network = 'up'
-    scene.process()
+    fixture.process()
     await time.pass(3_000)
     expect(log.value('n')).toEqual({ body: 'left' })
-    expect(scene.disk.lists.size).toBe(0)
+    expect(fixture.disk.lists.size).toBe(0)
   })
 
   test('shows what was left, whenever a program opens the document', async () => {
     for (let turns = 0; turns < 30; turns++) {
-      const scene = new Scene()
-      const { time, log } = scene
-      const first = scene.process()
-      const note = await scene.open(first.documents)
+      const fixture = new Fixture()
+      const { time, log } = fixture
+      const first = fixture.process()
+      const note = await fixture.open(first.documents)
       type(note, 'here')
       await time.pass(3_000)
       log.network = 'down'
@@ -63,20 +63,20 @@ describe('a device', () => {
       await time.pass(100)
       await first.crash()
       log.network = 'up'
-      const { documents } = scene.process()
+      const { documents } = fixture.process()
       // Meanwhile the device begins to send it by itself.
       for (let turn = 0; turn < turns; turn++) await Promise.resolve()
-      expect(textOf(await scene.open(documents)), `after ${turns} turns`).toBe('here and there')
+      expect(textOf(await fixture.open(documents)), `after ${turns} turns`).toBe('here and there')
     }
   })
 
   test('two tabs share it, and neither loses nor doubles anything', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
+    const fixture = new Fixture()
+    const { time, log } = fixture
     log.network = 'down'
-    const tabs = [scene.process(), scene.process()]
+    const tabs = [fixture.process(), fixture.process()]
     const notes: LiveDocument[] = []
-    for (const { documents } of tabs) notes.push(await scene.open(documents))
+    for (const { documents } of tabs) notes.push(await fixture.open(documents))
     for (const note of notes) note.change((doc) => doc.counter('edits').add(1))
     await time.pass(100)
     await tabs[0]?.crash()
@@ -88,17 +88,17 @@ describe('a device', () => {
   })
 
   test('a copy of a device sends the same changes, and they count once', async () => {
-    const scene = new Scene()
-    const { time, log, disk } = scene
+    const fixture = new Fixture()
+    const { time, log, disk } = fixture
     log.network = 'down'
-    const first = scene.process()
-    type(await scene.open(first.documents), 'once')
+    const first = fixture.process()
+    type(await fixture.open(first.documents), 'once')
     await time.pass(100)
     await first.crash()
     const copy = new MemoryDisk()
     for (const list of disk.lists) copy.lists.add({ ...list })
     log.network = 'up'
-    const notes = [await scene.open(scene.process().documents), await scene.open(scene.process(copy).documents)]
+    const notes = [await fixture.open(fixture.process().documents), await fixture.open(fixture.process(copy).documents)]
     for (const note of notes) type(note, '!')
     await time.pass(5_000)
     expect(log.value('n')).toEqual({ body: 'once!!' })
@@ -106,13 +106,13 @@ describe('a device', () => {
   })
 
   test('keeps what its first changes build on, also when history is cut off while it is away', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
-    const far = await scene.open(scene.process(new MemoryDisk()).documents)
+    const fixture = new Fixture()
+    const { time, log } = fixture
+    const far = await fixture.open(fixture.process(new MemoryDisk()).documents)
     type(far, 'shared ')
     await time.pass(100)
-    const first = scene.process()
-    const note = await scene.open(first.documents)
+    const first = fixture.process()
+    const note = await fixture.open(first.documents)
     log.network = 'down'
     type(note, 'mine')
     await time.pass(10)
@@ -121,9 +121,9 @@ describe('a device', () => {
     far.change((doc) => doc.text('body').insert(0, 'all '))
     await time.pass(100)
     log.fold('n', (doc) => doc.settle(doc.version()))
-    const again = await scene.open(scene.process().documents)
+    const again = await fixture.open(fixture.process().documents)
     await time.pass(3_000)
-    expect([textOf(again), scene.disk.lists.size]).toEqual(['all shared mine', 0])
+    expect([textOf(again), fixture.disk.lists.size]).toEqual(['all shared mine', 0])
     expect(log.value('n')).toEqual({ body: 'all shared mine' })
   })
 
@@ -133,62 +133,62 @@ describe('a device', () => {
   ])(
     'keeps what waiting changes build on, when other tabs give the record new histories $pace',
     async ({ pauseMs }) => {
-      const scene = new Scene()
-      const { time, log } = scene
-      const first = scene.process()
-      const note = await scene.open(first.documents)
+      const fixture = new Fixture()
+      const { time, log } = fixture
+      const first = fixture.process()
+      const note = await fixture.open(first.documents)
       type(note, 'shared ')
       await time.pass(3_000)
       first.cut()
       type(note, 'mine')
-      const far = await scene.open(scene.process(new MemoryDisk()).documents)
+      const far = await fixture.open(fixture.process(new MemoryDisk()).documents)
       for (const word of ['c ', 'b ', 'a ']) {
         far.change((doc) => doc.text('body').insert(0, word))
         await time.pass(200)
         log.fold('n', (doc) => doc.settle(doc.version()))
-        const tab = scene.process()
+        const tab = fixture.process()
         log.network = 'down'
-        const other = await scene.open(tab.documents)
+        const other = await fixture.open(tab.documents)
         other.change((doc) => doc.counter('tabs').add(1))
-        scene.reconnect()
+        fixture.reconnect()
         await time.pass(pauseMs)
         await tab.crash()
       }
       await first.crash()
-      const again = await scene.open(scene.process().documents)
+      const again = await fixture.open(fixture.process().documents)
       await time.pass(3_000)
-      expect([textOf(again), scene.disk.lists.size]).toEqual(['a b c shared mine', 0])
+      expect([textOf(again), fixture.disk.lists.size]).toEqual(['a b c shared mine', 0])
       expect(log.value('n')).toEqual({ body: 'a b c shared mine', tabs: 3 })
     },
   )
 
   test('fills a document once, also when others began it and its first life was short', async () => {
-    const scene = new Scene()
-    const { time, log, disk } = scene
+    const fixture = new Fixture()
+    const { time, log, disk } = fixture
     log.network = 'down'
-    const first = scene.process()
+    const first = fixture.process()
     const initial = (doc: DocumentChanges): void => doc.text('body').insert(0, 'Title ')
     const note = await time.until(first.documents.doc('n', { initial }))
     type(note, 'mine')
     await time.pass(1_000)
     await first.crash()
     log.network = 'up'
-    const far = await scene.open(scene.process(new MemoryDisk()).documents)
+    const far = await fixture.open(fixture.process(new MemoryDisk()).documents)
     type(far, 'theirs ')
     await time.pass(100)
     log.fold('n', (doc) => doc.settle(doc.version()))
     disk.records.clear()
-    const again = await scene.open(scene.process().documents)
+    const again = await fixture.open(fixture.process().documents)
     await time.pass(3_000)
     expect(log.value('n')).toEqual({ body: 'theirs mine' })
     expect([textOf(again), disk.lists.size]).toEqual(['theirs mine', 0])
   })
 
   test('a document that was deleted meanwhile does not come back, and its changes are handed out', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
-    const first = scene.process()
-    const note = await scene.open(first.documents)
+    const fixture = new Fixture()
+    const { time, log } = fixture
+    const first = fixture.process()
+    const note = await fixture.open(first.documents)
     type(note, 'old ')
     await time.pass(3_000)
     log.network = 'down'
@@ -197,9 +197,9 @@ describe('a device', () => {
     await first.crash()
     log.remove('n')
     log.network = 'up'
-    const second = scene.process()
+    const second = fixture.process()
     await time.pass(3_000)
-    const again = await scene.open(second.documents)
+    const again = await fixture.open(second.documents)
     const copies: string[] = []
     again.on('refused', ({ error, copy }) => {
       copies.push(`${isNitroError(error) ? error.code : ''}: ${copy.text('body').toString()}`)
@@ -207,16 +207,16 @@ describe('a device', () => {
     await time.pass(1_000)
     expect(copies).toEqual(['DocumentGone: old new'])
     expect(log.value('n')).toBeUndefined()
-    expect((await scene.open(second.documents)).value()).toEqual({})
+    expect((await fixture.open(second.documents)).value()).toEqual({})
   })
 
   test.each(['new', 'older'])(
     'keeps nothing of a document (%s) for a page that reloads at its deletion',
     async (age) => {
-      const scene = new Scene()
-      const { time, log } = scene
-      const first = scene.process()
-      const note = await scene.open(first.documents)
+      const fixture = new Fixture()
+      const { time, log } = fixture
+      const first = fixture.process()
+      const note = await fixture.open(first.documents)
       let crashed: Promise<void> | undefined
       note.on('deleted', () => void (crashed = first.crash()))
       type(note, 'in the ')
@@ -229,7 +229,7 @@ describe('a device', () => {
       await time.pass(300)
       expect(crashed).toBeDefined()
       await crashed
-      const again = await scene.open(scene.process().documents)
+      const again = await fixture.open(fixture.process().documents)
       const told: string[] = []
       again.on('refused', () => told.push('refused'))
       again.on('deleted', () => told.push('deleted'))
@@ -239,10 +239,10 @@ describe('a device', () => {
   )
 
   test('a document that is missing after its end does not get what was made before', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
-    const first = scene.process()
-    const note = await scene.open(first.documents)
+    const fixture = new Fixture()
+    const { time, log } = fixture
+    const first = fixture.process()
+    const note = await fixture.open(first.documents)
     type(note, 'old ')
     await time.pass(200)
     log.network = 'down'
@@ -251,27 +251,27 @@ describe('a device', () => {
     await first.crash()
     log.remove('n')
     log.network = 'up'
-    const again = await scene.open(scene.process().documents)
+    const again = await fixture.open(fixture.process().documents)
     type(again, 'another')
     await time.pass(3_000)
     expect([textOf(again), log.value('n')]).toEqual(['another', { body: 'another' }])
   })
 
   test('keeps a prefix fresh, for when there is no network', async () => {
-    const scene = new Scene()
-    const { time, log } = scene
-    const elsewhere = scene.process(undefined).documents
-    const far = await scene.open(elsewhere, 'notes/1')
+    const fixture = new Fixture()
+    const { time, log } = fixture
+    const elsewhere = fixture.process(undefined).documents
+    const far = await fixture.open(elsewhere, 'notes/1')
     type(far, 'one')
     await time.pass(100)
-    const { documents } = scene.process()
+    const { documents } = fixture.process()
     const kept = documents.keepDocs({ prefix: 'notes/' })
     await time.until(kept.fresh)
     type(far, ' more')
-    type(await scene.open(elsewhere, 'notes/2'), 'two')
+    type(await fixture.open(elsewhere, 'notes/2'), 'two')
     await time.pass(5_000)
     log.network = 'down'
-    expect(textOf(await scene.open(documents, 'notes/1'))).toBe('one more')
-    expect(textOf(await scene.open(documents, 'notes/2'))).toBe('two')
+    expect(textOf(await fixture.open(documents, 'notes/1'))).toBe('one more')
+    expect(textOf(await fixture.open(documents, 'notes/2'))).toBe('two')
   })
 })

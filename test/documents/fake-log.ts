@@ -19,7 +19,7 @@ import { baseKey, holdKey, updateKey } from '../../execution/format/document-key
 import type { Engine, WatchHandle, WatchListener, WatchRequest } from '../../src/api/index.ts'
 import type { VirtualTime } from '../net/schedulers.ts'
 
-interface Stored {
+interface StoredDocument {
   readonly created: number
   changed: number
   base: Uint8Array
@@ -37,7 +37,7 @@ interface Watcher {
 
 export class FakeLog implements Engine {
   revision = 1
-  readonly documents = new Map<string, Stored>()
+  readonly documents = new Map<string, StoredDocument>()
   /** Every merge that reached the log. */
   readonly merges: MergeArgs[] = []
   /** `down`: nothing arrives. `deaf`: everything arrives, but no answer comes back. */
@@ -89,7 +89,7 @@ export class FakeLog implements Engine {
         .sort()
         .slice(0, limit)
         .map((name) => {
-          const { created, changed, base } = this.documents.get(name) as Stored
+          const { created, changed, base } = this.documents.get(name) as StoredDocument
           const facts = { lease: 0, kind: documentKinds.nitro, sizeBytes: base.length }
           return { key: fromLatin1(name), created, changed, ...facts }
         })
@@ -113,12 +113,12 @@ export class FakeLog implements Engine {
   }
 
   /** Takes a backup. It has only the bases, so the documents must be folded. */
-  backup(): ReadonlyMap<string, Stored> {
+  backup(): ReadonlyMap<string, StoredDocument> {
     return new Map([...this.documents].map(([name, stored]) => [name, { ...stored, updates: [] }]))
   }
 
   /** Restores a backup, and continues at revisions that were never used. */
-  restore(backup: ReadonlyMap<string, Stored>): void {
+  restore(backup: ReadonlyMap<string, StoredDocument>): void {
     this.revision += 1_000
     this.documents.clear()
     for (const [name, stored] of backup) {
@@ -199,7 +199,7 @@ export class FakeLog implements Engine {
 
   /** Folds a document, and releases it if it is held. `settle` may rewrite its history. */
   fold(name: string, settle: (doc: Doc) => void = () => undefined): void {
-    const found = this.documents.get(name) as Stored
+    const found = this.documents.get(name) as StoredDocument
     const doc = found.base.length === 0 ? new Doc({ replica: 0 }) : Doc.decode(found.base, { replica: 0 })
     doc.applyAll(found.updates.map(({ update }) => update))
     settle(doc)

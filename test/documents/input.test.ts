@@ -4,7 +4,7 @@ import { isNitroError } from '../../base/index.ts'
 import { documentLimits } from '../../execution/index.ts'
 import type { DocumentChanges, DocumentOptions, LiveDocument } from '../../src/api/index.ts'
 import { unchanged } from '../../src/store/index.ts'
-import { Scene } from './scene.ts'
+import { Fixture } from './scene.ts'
 
 /** Returns the code of the thrown or rejected error, or its name if it has no code. */
 async function codeOf(work: () => unknown): Promise<string> {
@@ -19,7 +19,7 @@ async function codeOf(work: () => unknown): Promise<string> {
 const add = (doc: DocumentChanges): void => doc.counter('n').add(1)
 
 test('keys and options that make no sense are refused before anything is opened', async () => {
-  const { documents } = new Scene().process()
+  const { documents } = new Fixture().process()
   const options: readonly unknown[] = [
     { initial: 5 },
     { initial: async (doc: DocumentChanges) => add(doc) },
@@ -45,14 +45,14 @@ test('keys and options that make no sense are refused before anything is opened'
 })
 
 test('what an open document can not do is refused at once, and changes nothing', async () => {
-  const scene = new Scene()
-  const note = await scene.open(scene.process().documents)
+  const fixture = new Fixture()
+  const note = await fixture.open(fixture.process().documents)
   const anything = note as unknown as Record<keyof LiveDocument, (...given: readonly unknown[]) => unknown>
   const later = async (doc: DocumentChanges): Promise<void> => add(doc)
   const wrong: readonly (() => unknown)[] = [
     () => anything.change(5),
     () => anything.exclusive(5),
-    () => scene.time.until(note.exclusive(later as unknown as () => void)),
+    () => fixture.time.until(note.exclusive(later as unknown as () => void)),
     () => anything.on('changes', add),
     () => anything.on('change', undefined),
     () => anything.reach('7'),
@@ -78,16 +78,16 @@ test('what an open document can not do is refused at once, and changes nothing',
     }
     expect(await codeOf(() => note.change(both)), String(one)).toBe('LimitExceeded')
   }
-  expect([note.value(), note.open, scene.log.merges.length]).toEqual([{}, 0, 0])
-  await scene.time.until(note.change(add).anchored())
-  expect(scene.log.value('n')).toEqual({ n: 1 })
+  expect([note.value(), note.open, fixture.log.merges.length]).toEqual([{}, 0, 0])
+  await fixture.time.until(note.change(add).anchored())
+  expect(fixture.log.value('n')).toEqual({ n: 1 })
 })
 
 test('a device brings back everything that it has made, also when that is longer than an update may be', async () => {
-  const scene = new Scene()
-  const first = scene.process()
-  const note = await scene.open(first.documents)
-  scene.log.network = 'down'
+  const fixture = new Fixture()
+  const first = fixture.process()
+  const note = await fixture.open(first.documents)
+  fixture.log.network = 'down'
   const part = 'x'.repeat(documentLimits.updateBytes / 8)
   for (let i = 0; i < 20; i++) {
     note.change((doc) => {
@@ -95,46 +95,46 @@ test('a device brings back everything that it has made, also when that is longer
       add(doc)
     })
   }
-  await scene.time.pass(1_000)
+  await fixture.time.pass(1_000)
   await first.crash()
-  scene.reconnect()
-  const again = await scene.open(scene.process().documents)
-  await scene.time.pass(10_000)
+  fixture.reconnect()
+  const again = await fixture.open(fixture.process().documents)
+  await fixture.time.pass(10_000)
   expect(again.open).toBe(0)
-  expect(scene.log.value('n')).toMatchObject({ n: 20 })
-  expect((scene.log.value('n') as { t: string }).t).toHaveLength(20 * part.length)
-  expect(Math.max(...scene.log.merges.map(({ update }) => update.length))).toBeLessThanOrEqual(
+  expect(fixture.log.value('n')).toMatchObject({ n: 20 })
+  expect((fixture.log.value('n') as { t: string }).t).toHaveLength(20 * part.length)
+  expect(Math.max(...fixture.log.merges.map(({ update }) => update.length))).toBeLessThanOrEqual(
     documentLimits.updateBytes,
   )
 })
 
 test('a change whose parts are of very different length comes in whole', async () => {
-  const scene = new Scene()
-  const note = await scene.open(scene.process().documents)
+  const fixture = new Fixture()
+  const note = await fixture.open(fixture.process().documents)
   const value = 'x'.repeat(documentLimits.updateBytes * 0.7)
   const receipt = note.change((doc) => {
     for (let i = 0; i < 50; i++) doc.counter(`c${i}`).add(1)
     for (const key of ['a', 'b', 'c']) doc.map('m').set(key, value)
   })
-  await scene.time.until(receipt.anchored())
-  expect(Math.max(...scene.log.merges.map(({ update }) => update.length))).toBeLessThanOrEqual(
+  await fixture.time.until(receipt.anchored())
+  expect(Math.max(...fixture.log.merges.map(({ update }) => update.length))).toBeLessThanOrEqual(
     documentLimits.updateBytes,
   )
-  expect(scene.log.value('n')).toEqual(note.value())
+  expect(fixture.log.value('n')).toEqual(note.value())
 })
 
 test('exclusive changes of one opening take turns and are not in each other’s way', async () => {
-  const scene = new Scene()
-  const note = await scene.open(scene.process().documents)
-  await scene.time.until(Promise.all(Array.from({ length: 120 }, () => note.exclusive(add))))
-  expect(scene.log.value('n')).toEqual({ n: 120 })
-  expect(scene.log.merges).toHaveLength(120)
+  const fixture = new Fixture()
+  const note = await fixture.open(fixture.process().documents)
+  await fixture.time.until(Promise.all(Array.from({ length: 120 }, () => note.exclusive(add))))
+  expect(fixture.log.value('n')).toEqual({ n: 120 })
+  expect(fixture.log.merges).toHaveLength(120)
 })
 
 test('a cluster that was restored from a backup gets back what a device has', async () => {
-  const scene = new Scene()
-  const { log, time } = scene
-  const [ann, ben] = [await scene.open(scene.process().documents), await scene.open(scene.process().documents)]
+  const fixture = new Fixture()
+  const { log, time } = fixture
+  const [ann, ben] = [await fixture.open(fixture.process().documents), await fixture.open(fixture.process().documents)]
   const write = (note: LiveDocument, text: string): Promise<unknown> =>
     time.until(note.change((doc) => doc.text('t').insert(0, text)).anchored())
   await write(ann, 'old ')
@@ -153,11 +153,11 @@ test('a cluster that was restored from a backup gets back what a device has', as
 })
 
 test('who may neither write nor read any more is told so, and can not go on', async () => {
-  const scene = new Scene()
-  const note = await scene.open(scene.process().documents)
-  await scene.time.until(note.change(add).anchored())
-  scene.log.isForbidden = true
+  const fixture = new Fixture()
+  const note = await fixture.open(fixture.process().documents)
+  await fixture.time.until(note.change(add).anchored())
+  fixture.log.isForbidden = true
   const receipt = note.change(add)
-  expect(await codeOf(() => scene.time.until(receipt.anchored()))).toBe('PermissionDenied')
+  expect(await codeOf(() => fixture.time.until(receipt.anchored()))).toBe('PermissionDenied')
   expect(await codeOf(() => note.change(add))).toBe('PermissionDenied')
 })

@@ -7,14 +7,14 @@ import { Documents } from '../../src/documents/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 
-interface Scene {
+interface Fixture {
   readonly time: VirtualTime
   readonly log: FakeLog
   /** Another process. */
   readonly process: () => Documents
 }
 
-function scene(): Scene {
+function fixture(): Fixture {
   const time = new VirtualTime()
   const log = new FakeLog(time)
   let seed = 1
@@ -44,7 +44,7 @@ describe('opening at a member that is behind', () => {
   }
 
   test.each(Object.entries(meanwhiles))('%s', async (_name, meanwhile) => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const documents = process()
     const note = await time.until(documents.doc('n'))
     await time.until(note.change((doc) => doc.text('body').insert(0, 'a')).anchored())
@@ -65,7 +65,7 @@ describe('opening at a member that is behind', () => {
 
 describe('changes on their way into the log', () => {
   test('the first change leaves at once, later ones together', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const note = await time.until(process().doc('notes/7'))
     const first = note.change((doc) => doc.text('body').insert(0, 'a'))
     expect(first.state).toBe('local')
@@ -84,7 +84,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('who types without a pause sends ten times a second', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const note = await time.until(process().doc('n'))
     for (let key = 0; key < 50; key++) {
       note.change((doc) => doc.counter('keys').add(1))
@@ -96,7 +96,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('who waits for a change does not wait for others to gather', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const note = await time.until(process().doc('n'))
     const startMs = time.monotonicMs()
     for (let key = 0; key < 50; key++) await time.until(note.change((doc) => doc.counter('keys').add(1)).anchored())
@@ -105,7 +105,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('changes that are made together leave together, also by many who each wait for their own', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const note = await time.until(process().doc('n'))
     const typist = async (letter: string): Promise<void> => {
       for (let key = 0; key < 3; key++) await note.change((doc) => doc.text('body').insert(0, letter)).anchored()
@@ -116,7 +116,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('what one process changes, another one is told of', async () => {
-    const { time, process } = scene()
+    const { time, process } = fixture()
     const [ann, ben] = [await time.until(process().doc('n')), await time.until(process().doc('n'))]
     const heard: DocumentChange[] = []
     ben.on('change', (change) => heard.push(change))
@@ -133,7 +133,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('without a network changes wait, and a sending without an answer is repeated, and counts once', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const note = await time.until(process().doc('n'))
     log.network = 'down'
     const receipt = note.change((doc) => doc.counter('edits').add(1))
@@ -153,7 +153,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('a change that throws has changed nothing, nor has one that returns a promise', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const note = await time.until(process().doc('n'))
     await time.until(note.change((doc) => doc.text('body').insert(0, 'kept')).anchored())
     const heard: DocumentChange[] = []
@@ -177,7 +177,7 @@ describe('changes on their way into the log', () => {
   })
 
   test('a deleted document refuses open changes with a copy, and takes no others', async () => {
-    const { time, log, process } = scene()
+    const { time, log, process } = fixture()
     const documents = process()
     const note = await time.until(documents.doc('n'))
     await time.until(note.change((doc) => doc.counter('edits').add(1)).anchored())

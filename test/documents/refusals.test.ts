@@ -8,7 +8,7 @@ import { Documents } from '../../src/documents/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 
-class Scene {
+class Fixture {
   readonly time = new VirtualTime()
   readonly log = new FakeLog(this.time)
   readonly refused: RefusedChange[] = []
@@ -41,28 +41,28 @@ const textOf = (note: LiveDocument): string => note.text('body').toString()
 
 describe('a change that the log refuses', () => {
   test('leaves the document, later ones are made again without it, and it can be tried once more', async () => {
-    const scene = new Scene()
-    const { log } = scene
-    const note = await scene.open()
-    await scene.outcome(type(note, 'one '))
+    const fixture = new Fixture()
+    const { log } = fixture
+    const note = await fixture.open()
+    await fixture.outcome(type(note, 'one '))
     const body = note.text('body')
     const denied = new NitroError('PermissionDenied', 'no')
     log.refusals.push(denied, denied)
     const [bad, good] = [type(note, 'two '), type(note, 'three')]
-    expect(await scene.outcome(bad)).toBe('PermissionDenied')
+    expect(await fixture.outcome(bad)).toBe('PermissionDenied')
     log.refusals.length = 0
-    expect(await scene.outcome(good)).toBe('anchored')
+    expect(await fixture.outcome(good)).toBe('anchored')
     expect([bad.state, good.state, body.toString()]).toEqual(['refused', 'anchored', 'one three'])
-    const [refused] = scene.refused as [RefusedChange]
+    const [refused] = fixture.refused as [RefusedChange]
     expect(refused.copy.text('body').toString()).toBe('one two three')
-    expect(await scene.outcome(refused.retry())).toBe('anchored')
+    expect(await fixture.outcome(refused.retry())).toBe('anchored')
     expect(log.value('n')).toEqual({ body: 'one two three' })
   })
 
   test('is found among several that were sent together', async () => {
-    const scene = new Scene()
-    const { log } = scene
-    const note = await scene.open()
+    const fixture = new Fixture()
+    const { log } = fixture
+    const note = await fixture.open()
     const receipts = [type(note, 'a')]
     await Promise.resolve()
     receipts.push(type(note, 'b'), type(note, 'c'), type(note, 'd'))
@@ -76,7 +76,7 @@ describe('a change that the log refuses', () => {
       return refuse(...args)
     }
     const outcomes: unknown[] = []
-    for (const receipt of receipts) outcomes.push(await scene.outcome(receipt))
+    for (const receipt of receipts) outcomes.push(await fixture.outcome(receipt))
     expect(outcomes).toEqual(['anchored', 'anchored', 'LimitExceeded', 'anchored'])
     expect([textOf(note), log.value('n')]).toEqual(['abd', { body: 'abd' }])
   })
@@ -84,8 +84,8 @@ describe('a change that the log refuses', () => {
 
 describe('what nobody notices', () => {
   test('a read that found no document, and is answered after the first change, is no deletion', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
+    const fixture = new Fixture()
+    const { log, time } = fixture
     // In a new cluster a document is read once more after it was opened.
     log.revision = 0
     const query = log.query.bind(log)
@@ -94,39 +94,39 @@ describe('what nobody notices', () => {
       await new Promise<void>((resolve) => time.after(500, resolve))
       return answer
     }
-    const note = await scene.open()
-    expect(await scene.outcome(type(note, 'one '))).toBe('anchored')
+    const note = await fixture.open()
+    expect(await fixture.outcome(type(note, 'one '))).toBe('anchored')
     await time.pass(2_000)
-    expect(await scene.outcome(type(note, 'two'))).toBe('anchored')
+    expect(await fixture.outcome(type(note, 'two'))).toBe('anchored')
     expect(log.value('n')).toEqual({ body: 'one two' })
   })
 
   test('two processes that draw one replica id: the second one takes another', async () => {
-    const scene = new Scene()
-    const [ann, ben] = [await scene.open(7), await scene.open(7)]
+    const fixture = new Fixture()
+    const [ann, ben] = [await fixture.open(7), await fixture.open(7)]
     const receipts = [type(ann, 'ann'), type(ben, 'benjamin')]
-    for (const receipt of receipts) expect(await scene.outcome(receipt)).toBe('anchored')
-    await scene.time.pass(200)
+    for (const receipt of receipts) expect(await fixture.outcome(receipt)).toBe('anchored')
+    await fixture.time.pass(200)
     expect(['annbenjamin', 'benjaminann']).toContain(textOf(ann))
-    expect([textOf(ben), scene.log.value('n')]).toEqual([textOf(ann), { body: textOf(ann) }])
-    expect(scene.refused).toEqual([])
+    expect([textOf(ben), fixture.log.value('n')]).toEqual([textOf(ann), { body: textOf(ann) }])
+    expect(fixture.refused).toEqual([])
   })
 
   test('a clock that is far ahead', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const note = await scene.open(1, 3_600_000)
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const note = await fixture.open(1, 3_600_000)
     const details = { reason: 'ahead', latestMs: 3_600_000, wallMs: time.wallMs() }
     log.refusals.push(new NitroError('InvalidArgument', 'ahead', { details }))
-    expect(await scene.outcome(note.change((doc) => doc.register('a').set(1)))).toBe('anchored')
+    expect(await fixture.outcome(note.change((doc) => doc.register('a').set(1)))).toBe('anchored')
     expect(log.merges).toHaveLength(2)
     expect(log.value('n')).toEqual({ a: 1 })
   })
 
   test('a clock that is far ahead when a change is exclusive', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const note = await scene.open(1, 3_600_000)
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const note = await fixture.open(1, 3_600_000)
     const details = { reason: 'ahead', latestMs: 3_600_000, wallMs: time.wallMs() }
     log.refusals.push(new NitroError('InvalidArgument', 'ahead', { details }))
     await time.until(note.exclusive((doc) => doc.register('a').set(1)))
@@ -136,28 +136,28 @@ describe('what nobody notices', () => {
   })
 
   test('history that was cut off while a change was open', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const [note, other] = [await scene.open(), await scene.open()]
-    await scene.outcome(type(note, 'shared '))
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const [note, other] = [await fixture.open(), await fixture.open()]
+    await fixture.outcome(type(note, 'shared '))
     await time.pass(50)
     log.network = 'down'
     const receipt = type(note, 'mine')
     await time.pass(1_000)
     log.network = 'up'
-    await scene.outcome(other.change((doc) => doc.text('body').insert(0, '> ')))
+    await fixture.outcome(other.change((doc) => doc.text('body').insert(0, '> ')))
     log.fold('n', (doc) => doc.compact(doc.version()))
-    expect(await scene.outcome(receipt)).toBe('anchored')
+    expect(await fixture.outcome(receipt)).toBe('anchored')
     await time.pass(200)
     expect(log.value('n')).toEqual({ body: '> shared mine' })
-    expect([textOf(note), textOf(other), scene.refused]).toEqual(['> shared mine', '> shared mine', []])
+    expect([textOf(note), textOf(other), fixture.refused]).toEqual(['> shared mine', '> shared mine', []])
   })
 
   test('several changes of the same values, which end as they were left', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const [note, other] = [await scene.open(), await scene.open()]
-    await scene.outcome(type(note, 'a'))
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const [note, other] = [await fixture.open(), await fixture.open()]
+    await fixture.outcome(type(note, 'a'))
     await time.pass(50)
     log.network = 'down'
     const receipts = ['draft', 'final'].map((state) =>
@@ -169,18 +169,18 @@ describe('what nobody notices', () => {
     )
     await time.pass(1_000)
     log.network = 'up'
-    await scene.outcome(type(other, 'b'))
+    await fixture.outcome(type(other, 'b'))
     log.fold('n', (doc) => doc.compact(doc.version()))
-    for (const receipt of receipts) expect(await scene.outcome(receipt)).toBe('anchored')
+    for (const receipt of receipts) expect(await fixture.outcome(receipt)).toBe('anchored')
     await time.pass(200)
     expect([log.value('n'), note.value()]).toEqual(Array(2).fill({ body: 'ab', state: 'final' }))
   })
 
   test('a document that is held for a moment', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const note = await scene.open()
-    await scene.outcome(type(note, 'a'))
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const note = await fixture.open()
+    await fixture.outcome(type(note, 'a'))
     ;(log.documents.get('n') as { isHeld: boolean }).isHeld = true
     const receipt = type(note, 'b')
     await time.pass(2_000)
@@ -192,9 +192,9 @@ describe('what nobody notices', () => {
 })
 
 test('an exclusive change whose answer was lost counts once', async () => {
-  const scene = new Scene()
-  const { log, time } = scene
-  const note = await scene.open()
+  const fixture = new Fixture()
+  const { log, time } = fixture
+  const note = await fixture.open()
   const command = log.command.bind(log)
   let isLost = false
   log.command = async (...args) => {
@@ -209,10 +209,10 @@ test('an exclusive change whose answer was lost counts once', async () => {
 })
 
 test('a document that is deleted while it is read anew does not come back', async () => {
-  const scene = new Scene()
-  const { log, time } = scene
-  const note = await scene.open()
-  await scene.outcome(type(note, 'old'))
+  const fixture = new Fixture()
+  const { log, time } = fixture
+  const note = await fixture.open()
+  await fixture.outcome(type(note, 'old'))
   await time.pass(50)
   const command = log.command.bind(log)
   log.command = (...args) => {
@@ -245,32 +245,32 @@ describe('a change that left before there was a document, while others began two
   }
 
   test('is refused if it came into the first one, which is gone', async () => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const note = await scene.open()
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const note = await fixture.open()
     // Watches are slow.
     log.tell = () => undefined
     const answer = delay(log, 'back')
     const receipt = type(note, 'mine')
     await time.pass(50)
     log.remove('n')
-    expect(await scene.outcome(type(await scene.open(), 'other'))).toBe('anchored')
+    expect(await fixture.outcome(type(await fixture.open(), 'other'))).toBe('anchored')
     await time.until(note.reach(log.revision))
     answer()
-    expect(await scene.outcome(receipt)).toBe('DocumentGone')
-    expect(scene.refused.map(({ copy }) => copy.text('body').toString())).toEqual([expect.stringContaining('mine')])
+    expect(await fixture.outcome(receipt)).toBe('DocumentGone')
+    expect(fixture.refused.map(({ copy }) => copy.text('body').toString())).toEqual([expect.stringContaining('mine')])
     expect(log.value('n')).toEqual({ body: 'other' })
   })
 
   test.each(['shared', 'exclusive'])('counts if it came into the second one: %s', async (kind) => {
-    const scene = new Scene()
-    const { log, time } = scene
-    const note = await scene.open()
+    const fixture = new Fixture()
+    const { log, time } = fixture
+    const note = await fixture.open()
     const arrive = delay(log, 'there')
     const done =
       kind === 'shared' ? type(note, 'mine').anchored() : note.exclusive((doc) => doc.text('body').insert(0, 'mine'))
     await time.pass(50)
-    expect(await scene.outcome(type(await scene.open(), 'other'))).toBe('anchored')
+    expect(await fixture.outcome(type(await fixture.open(), 'other'))).toBe('anchored')
     await time.pass(50)
     expect(textOf(note)).toContain('other')
     log.remove('n')

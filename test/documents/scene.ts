@@ -16,7 +16,7 @@ import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 
 /** One process's connection to the log. */
-class Line implements Engine {
+class LogConnection implements Engine {
   isCut = false
   isUp: () => void = () => undefined
   private readonly log: FakeLog
@@ -53,11 +53,11 @@ class Line implements Engine {
 }
 
 /** A log, and a device whose processes can crash. */
-export class Scene {
+export class Fixture {
   readonly time = new VirtualTime()
   readonly log = new FakeLog(this.time)
   readonly disk = new MemoryDisk()
-  private readonly lines = new Set<Line>()
+  private readonly lines = new Set<LogConnection>()
   private seed: number
 
   constructor(seed = 1) {
@@ -73,7 +73,7 @@ export class Scene {
     const storage = disk && new MemoryStorage(disk)
     const network = { isUp: () => log.network !== 'down', known: () => Promise.resolve() }
     const ports = { clock: time, scheduler: time, random: seededRandom(this.seed++), network }
-    const line = new Line(log)
+    const line = new LogConnection(log)
     this.lines.add(line)
     const upkeep = storage && ((host: MaintenanceHost) => new DeviceMaintenance(host, storage, silentLogger))
     const documents = new Documents({ engine: line, ports, maintenance: upkeep })

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import type { LiveDocument } from '../../src/api/index.ts'
 import { MemoryDisk } from '../../src/documents/device/memory.ts'
 import { seededRandom } from '../net/schedulers.ts'
-import { Scene } from './scene.ts'
+import { Fixture } from './scene.ts'
 
 const runs = Number(process.env['DOCUMENT_STORMS'] ?? 5)
 const first = Number(process.env['DOCUMENT_SEED'] ?? 1)
@@ -21,12 +21,12 @@ interface Person {
 async function storm(seed: number): Promise<readonly unknown[]> {
   const random = seededRandom(seed)
   const below = (bound: number): number => random.u32() % bound
-  const scene = new Scene(seed * 1_000)
-  const { time, log } = scene
+  const fixture = new Fixture(seed * 1_000)
+  const { time, log } = fixture
   const refused: string[] = []
   const begin = async (disk: MemoryDisk): Promise<Person> => {
-    const { documents, crash } = scene.process(disk)
-    const note = await scene.open(documents)
+    const { documents, crash } = fixture.process(disk)
+    const note = await fixture.open(documents)
     note.on('refused', ({ copy }) => refused.push(copy.text('body').toString()))
     return { disk, note, crash }
   }
@@ -50,7 +50,7 @@ async function storm(seed: number): Promise<readonly unknown[]> {
       })
     } else if (dice < 16) {
       const network = below(4)
-      if (network < 2) scene.reconnect()
+      if (network < 2) fixture.reconnect()
       else log.network = network === 2 ? 'down' : 'deaf'
     } else if (dice === 16 && log.documents.has('n')) log.fold('n', (doc) => doc.settle(doc.version()))
     else if (dice === 17) {
@@ -61,7 +61,7 @@ async function storm(seed: number): Promise<readonly unknown[]> {
     }
     await time.pass([1, 20, 150, 2_000][below(4)] as number)
   }
-  scene.reconnect()
+  fixture.reconnect()
   await time.pass(60_000)
   const body = (log.value('n') as { body?: string } | undefined)?.body ?? ''
   const wrong = words.filter((word) => body.split(word).length !== 2 && !refused.some((copy) => copy.includes(word)))

@@ -6,11 +6,11 @@
  */
 import { join } from 'node:path'
 import { main } from './harness/index.ts'
-import type { Scene } from './harness/index.ts'
+import type { ScenarioContext } from './harness/index.ts'
 import { Lane, names } from './damage/lane.ts'
-import { runPromiseCase } from './damage/promise-case.ts'
+import { runLogCase } from './damage/promise-case.ts'
 import { runStateCase } from './damage/state-case.ts'
-import { ownLogCases, promiseCases, stateCases } from './damage/table.ts'
+import { ownLogCases, logCases, stateCases } from './damage/table.ts'
 import type { Case } from './damage/table.ts'
 
 type Run = (lane: Lane, one: Case, victim: string) => Promise<string>
@@ -24,13 +24,11 @@ interface Plan {
   readonly before?: (lane: Lane) => Promise<void>
 }
 
-const inTurn = (at: number): string => names[at % names.length] as string
+const roundRobin = (at: number): string => names[at % names.length] as string
 
 const plans: Readonly<Record<string, readonly Plan[]>> = {
-  log: [{ cases: promiseCases.filter(({ target }) => target === 'log segment'), run: runPromiseCase, victim: inTurn }],
-  witness: [
-    { cases: promiseCases.filter(({ target }) => target !== 'log segment'), run: runPromiseCase, victim: inTurn },
-  ],
+  log: [{ cases: logCases.filter(({ target }) => target === 'log segment'), run: runLogCase, victim: roundRobin }],
+  witness: [{ cases: logCases.filter(({ target }) => target !== 'log segment'), run: runLogCase, victim: roundRobin }],
   state: [
     { cases: ownLogCases, run: runStateCase, victim: () => 'n2' },
     { cases: stateCases, run: runStateCase, victim: () => 'n3', before: makeJoined },
@@ -43,8 +41,8 @@ async function makeJoined(lane: Lane): Promise<void> {
   await lane.replace('n3')
 }
 
-async function runLane(scene: Scene, name: string, part: string): Promise<void> {
-  const { report, directory } = scene
+async function runLane(context: ScenarioContext, name: string, part: string): Promise<void> {
+  const { report, directory } = context
   const lane = await Lane.make(join(directory, name))
   try {
     for (const { cases, run, victim, before } of plans[name] as readonly Plan[]) {
@@ -62,9 +60,9 @@ async function runLane(scene: Scene, name: string, part: string): Promise<void> 
   }
 }
 
-await main('damage', async (scene) => {
-  const [lanes = '', part = ''] = scene.only
+await main('damage', async (context) => {
+  const [lanes = '', part = ''] = context.only
   const chosen = Object.keys(plans).filter((name) => lanes === '' || lanes.split(',').includes(name))
-  scene.report.section(`damage, lanes ${chosen.join(', ')}`)
-  await Promise.all(chosen.map((name) => runLane(scene, name, part)))
+  context.report.section(`damage, lanes ${chosen.join(', ')}`)
+  await Promise.all(chosen.map((name) => runLane(context, name, part)))
 })

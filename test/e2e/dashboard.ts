@@ -21,9 +21,9 @@ import { revoked, rough } from './dashboard/rough.ts'
 import { returning } from './dashboard/returning.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
-import { runOnStage } from './dashboard/stage.ts'
+import { runWithFixture } from './dashboard/stage.ts'
 
-await runOnStage({
+await runWithFixture({
   // One part on each line.
   checks,
   links,

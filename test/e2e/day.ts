@@ -13,29 +13,29 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { packedRelease } from '../compat/builds.ts'
-import { company, type Company } from './day/company.ts'
-import { Day, type Effort } from './day/day.ts'
-import { effortTable } from './day/efforts.ts'
+import { setUpDeployment, type Deployment } from './day/company.ts'
+import { Day, type StepCost } from './day/day.ts'
+import { summaryTable } from './day/efforts.ts'
 import { install, pack } from './day/install.ts'
-import { morning } from './day/morning.ts'
+import { quickstart } from './day/morning.ts'
 import { note } from './day/note.ts'
-import { Places } from './day/places.ts'
+import { Substitutions } from './day/places.ts'
 import { money, settings } from './day/services.ts'
-import { killed, replaced, restored } from './day/trouble.ts'
+import { killServer, replaceMember, restoreBackup } from './day/trouble.ts'
 import { upgrade } from './day/upgrade.ts'
-import { chosenParts, Failed, main } from './harness/index.ts'
+import { chosenParts, CheckFailed, main } from './harness/index.ts'
 
-const inCompany = new Map<string, (day: Day, company: Company) => Promise<void>>(
-  Object.entries({ document: note, money, settings, kill: killed, replace: replaced, restore: restored }),
+const deploymentSteps = new Map<string, (day: Day, deployment: Deployment) => Promise<void>>(
+  Object.entries({ document: note, money, settings, kill: killServer, replace: replaceMember, restore: restoreBackup }),
 )
-const parts = Object.fromEntries(['dev', ...inCompany.keys(), 'upgrade'].map((name) => [name, name]))
+const parts = Object.fromEntries(['dev', ...deploymentSteps.keys(), 'upgrade'].map((name) => [name, name]))
 const chosen = chosenParts('day', parts).chosen.map(([name]) => name)
 
 function earlierRelease(): string | undefined {
   try {
     return packedRelease('0.1.0')
   } catch (error) {
-    if (error instanceof Failed) return undefined
+    if (error instanceof CheckFailed) return undefined
     throw error
   }
 }
@@ -43,9 +43,9 @@ function earlierRelease(): string | undefined {
 await main('day', async ({ report, directory }) => {
   const release = chosen.includes('upgrade') ? earlierRelease() : undefined
   const shelf = process.env['SHELF'] ?? join(directory, 'shelf')
-  const efforts = new Map<string, readonly Effort[]>()
+  const efforts = new Map<string, readonly StepCost[]>()
   if (process.env['SHELF'] === undefined) {
-    const day = new Day({ report, shelf, directory: shelf, node: process.execPath, places: await Places.find() })
+    const day = new Day({ report, shelf, directory: shelf, node: process.execPath, places: await Substitutions.find() })
     pack(shelf)
     await day.chapter(() => install(day, release))
     if (day.efforts.length === 0) return
@@ -55,12 +55,18 @@ await main('day', async ({ report, directory }) => {
   for (const node of (process.env['NODES'] ?? process.execPath).split(':')) {
     const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()
     report.section(`a day on Node ${version}`)
-    const day = new Day({ report, shelf, directory: join(directory, version), node, places: await Places.find() })
-    if (chosen.includes('dev')) await day.chapter(() => morning(day))
-    const steps = chosen.flatMap((name) => inCompany.get(name) ?? [])
+    const day = new Day({
+      report,
+      shelf,
+      directory: join(directory, version),
+      node,
+      places: await Substitutions.find(),
+    })
+    if (chosen.includes('dev')) await day.chapter(() => quickstart(day))
+    const steps = chosen.flatMap((name) => deploymentSteps.get(name) ?? [])
     if (steps.length > 0) {
       await day.chapter(async () => {
-        const made = await company(day)
+        const made = await setUpDeployment(day)
         for (const step of steps) await step(day, made)
       })
     }
@@ -71,5 +77,5 @@ await main('day', async ({ report, directory }) => {
   }
 
   report.section('lines that a person typed, and seconds that the machine took')
-  for (const row of effortTable(efforts)) report.note(row)
+  for (const row of summaryTable(efforts)) report.note(row)
 })

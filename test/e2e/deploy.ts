@@ -7,7 +7,7 @@
  */
 import { scriptArgs } from '../../bench/harness/usage.ts'
 import { alerts } from './deploy/alerts.ts'
-import { aside } from './deploy/aside.ts'
+import { runInBackground } from './deploy/aside.ts'
 import { docker } from './deploy/docker.ts'
 import { Image } from './deploy/image.ts'
 import { kubernetes } from './deploy/kubernetes.ts'
@@ -30,7 +30,7 @@ await main('deploy', async ({ report, directory }) => {
   const image = await Image.layOut(directory)
   const chosen = Object.entries(parts).flatMap(([name, run]) => (only.includes(name) ? [run] : []))
   // This part takes as long as all others together, so it runs in the background.
-  const last = chosen.includes(kubernetes) ? aside((checks) => kubernetes(checks, image)) : undefined
+  const last = chosen.includes(kubernetes) ? runInBackground((checks) => kubernetes(checks, image)) : undefined
   for (const run of chosen) if (run !== kubernetes) await run(report, image)
   await last?.(report)
 })

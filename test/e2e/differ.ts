@@ -10,7 +10,7 @@ import { messageOf } from '../../base/index.ts'
 import { Pair } from './differ/pair.ts'
 import { request } from './differ/requests.ts'
 import type { Request } from './differ/requests.ts'
-import { Failed, expect, main } from './harness/index.ts'
+import { CheckFailed, expect, main } from './harness/index.ts'
 
 await main('differ', async ({ report, directory, only }) => {
   const { values } = parseArgs({
@@ -42,7 +42,7 @@ await main('differ', async ({ report, directory, only }) => {
       try {
         await fc.assert(fc.asyncProperty(requests, compare), { numRuns, seed })
       } catch (error) {
-        throw new Failed(`${messageOf(error)}\n${error instanceof Error ? messageOf(error.cause) : ''}`)
+        throw new CheckFailed(`${messageOf(error)}\n${error instanceof Error ? messageOf(error.cause) : ''}`)
       }
       return `${asked} requests, seed ${seed}`
     })

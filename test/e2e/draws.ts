@@ -12,6 +12,6 @@ import { chosenParts, main } from './harness/index.ts'
 
 const { chosen } = chosenParts('draws', { three, beacons, cheat, five, closed })
 
-await main('draws', async (scene) => {
-  for (const [name, part] of chosen) await part({ ...scene, directory: join(scene.directory, name) })
+await main('draws', async (context) => {
+  for (const [name, part] of chosen) await part({ ...context, directory: join(context.directory, name) })
 })

@@ -8,9 +8,9 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { breakBuild } from './durability/broken-build.ts'
-import type { Lie } from './durability/broken-build.ts'
+import type { SyncFault } from './durability/broken-build.ts'
 import { checkTrace } from './durability/check.ts'
-import type { Rule, Verdict } from './durability/check.ts'
+import type { Rule, TraceResult } from './durability/check.ts'
 import { runTraced } from './durability/run.ts'
 import { expect, main } from './harness/index.ts'
 
@@ -28,7 +28,7 @@ await main('durability', async ({ report, directory, only }) => {
   expect(error === undefined, 'strace is not installed')
 
   report.section('the build as it is')
-  let honest: Verdict | undefined
+  let honest: TraceResult | undefined
   await report.check(
     `a cluster with one traced server takes ${puts} puts, ${elections} elections, ${puts} puts`,
     async () => {
@@ -59,9 +59,9 @@ await main('durability', async ({ report, directory, only }) => {
     })
   }
 
-  for (const lie of ['skipped', 'late'] as const satisfies readonly Lie[]) {
+  for (const lie of ['skipped', 'late'] as const satisfies readonly SyncFault[]) {
     report.section(`a build whose fdatasync is ${lie}`)
-    let verdict: Verdict | undefined
+    let verdict: TraceResult | undefined
     await report.check('it runs just as well', async () => {
       const place = join(directory, lie)
       const executable = breakBuild(join(place, 'build'), lie)

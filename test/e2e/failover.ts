@@ -11,7 +11,7 @@ import { Faults } from './failover/faults.ts'
 import type { Outage } from './failover/faults.ts'
 import { hangLeader } from './failover/hang.ts'
 import { Writers } from './failover/writers.ts'
-import { Cluster, expect, main, measured, writeCounterProgram } from './harness/index.ts'
+import { Cluster, expect, main, recordFigure, writeCounterProgram } from './harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 const clientCount = 8
@@ -63,7 +63,7 @@ await main('failover', async ({ report, directory, only }) => {
     report.note(`all ${faults.outages.length} kills, until a write: ${spread(faults.outages, 'writeMs')}`)
     report.note(`${plain.length} kills with both others running, until a leader: ${spread(plain, 'leaderMs')}`)
     report.note(`${plain.length} kills with both others running, until a write: ${spread(plain, 'writeMs')}`)
-    if (plain.length > 0) measured(reactions.newLeader, quantile(plain, 'leaderMs', 0.5))
+    if (plain.length > 0) recordFigure(reactions.newLeader, quantile(plain, 'leaderMs', 0.5))
     report.section('the leader hangs, and its connections stay open')
     for (let round = 1; round <= hangs; round++) {
       await report.check("a follower's clients go on", () => hangLeader(cluster, names))

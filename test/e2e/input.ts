@@ -7,7 +7,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { main } from './harness/index.ts'
-import type { Scene } from './harness/index.ts'
+import type { ScenarioContext } from './harness/index.ts'
 import { badEndpoints, badOptions } from './input/command-line.ts'
 import { fullDisks } from './input/disk.ts'
 import { garbage } from './input/garbage.ts'
@@ -15,7 +15,7 @@ import { limitsAndQuorum } from './input/limits.ts'
 import { badPlaces } from './input/places.ts'
 import { strangers } from './input/strangers.ts'
 
-const parts: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+const parts: Readonly<Record<string, (context: ScenarioContext) => Promise<void>>> = {
   options: badOptions,
   endpoints: badEndpoints,
   cluster: limitsAndQuorum,
@@ -25,11 +25,11 @@ const parts: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   places: badPlaces,
 }
 
-await main('input', async (scene) => {
+await main('input', async (context) => {
   for (const [name, part] of Object.entries(parts)) {
-    if (scene.only.length > 0 && !scene.only.includes(name)) continue
-    const directory = join(scene.directory, name)
+    if (context.only.length > 0 && !context.only.includes(name)) continue
+    const directory = join(context.directory, name)
     mkdirSync(directory, { recursive: true, mode: 0o755 })
-    await part({ ...scene, directory })
+    await part({ ...context, directory })
   }
 })

@@ -12,9 +12,9 @@ import { parseArgs } from 'node:util'
 import { connect } from '../../src/client/index.ts'
 import { Writers } from './failover/writers.ts'
 import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterProgram } from './harness/index.ts'
-import { askMuch } from './liar/asking.ts'
-import { answersFalsely, lies, votesTwice } from './liar/lies.ts'
-import { Ordeal } from './liar/ordeal.ts'
+import { verifyAnswers } from './liar/asking.ts'
+import { answersFalsely, behaviours, votesTwice } from './liar/lies.ts'
+import { CrashInjector } from './liar/ordeal.ts'
 
 const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'
@@ -28,7 +28,7 @@ await main('liar', async ({ directory, only, report }) => {
     options: { seconds: { type: 'string', default: '60' }, requests: { type: 'string', default: '10000' } },
   })
   const requests = Number(values.requests)
-  const ways = Object.entries(lies).map(([way, patches], at) => {
+  const ways = Object.entries(behaviours).map(([way, patches], at) => {
     return { way, main: patches && patchedBuild(join(directory, `build-${at}`), patches) }
   })
   const msEach = (Number(values.seconds) * 1_000) / ways.length
@@ -36,7 +36,7 @@ await main('liar', async ({ directory, only, report }) => {
   const program = writeCounterProgram(join(directory, 'counter.mjs'))
   const args = ['--consensus', 'bft', '--programs', program]
   const cluster = await Cluster.make({ directory, founders: names, args })
-  const ordeal = new Ordeal(cluster, honest, liar)
+  const ordeal = new CrashInjector(cluster, honest, liar)
   try {
     await ordeal.start(names)
     const writers = new Writers(await Promise.all(honest.map(() => cluster.client(honest))), counters, pauseMs)
@@ -49,7 +49,7 @@ await main('liar', async ({ directory, only, report }) => {
       if (way === answersFalsely) {
         const client = await connect({ endpoints: cluster.endpoints(), agree: true, connectTimeoutMs: 30_000 })
         await report.check(`${requests} answers are right for a client that asks several members`, () =>
-          askMuch(client, ledger, requests),
+          verifyAnswers(client, ledger, requests),
         )
         await client.close()
         await report.check('a client of the liar alone is deceived', async () => {

@@ -62,7 +62,7 @@ await main('locks', async ({ report, directory, only }) => {
 async function guardedRound(report: Report, options: RoundOptions): Promise<void> {
   const round = await Round.start(options)
   try {
-    await troubled(report, round)
+    await runWithFaults(report, round)
     const { ledger } = round
     await report.check('no token is given twice', () => ledger.checkTokens())
     await report.check(
@@ -103,7 +103,7 @@ async function guardedRound(report: Report, options: RoundOptions): Promise<void
 async function unguardedRound(report: Report, options: RoundOptions): Promise<void> {
   const round = await Round.start(options)
   try {
-    await troubled(report, round)
+    await runWithFaults(report, round)
     await report.check('updates are lost', async () => {
       const client = await options.cluster.client()
       const { written, counted } = await round.ledger.count(client, round.prefix, locks, false)
@@ -116,7 +116,7 @@ async function unguardedRound(report: Report, options: RoundOptions): Promise<vo
 }
 
 /** The steps that both rounds share. */
-async function troubled(report: Report, round: Round): Promise<void> {
+async function runWithFaults(report: Report, round: Round): Promise<void> {
   await report.check('every contender begins', () => round.allBegin())
   await report.check('servers and contenders are killed and stopped', async () => {
     await round.trouble.run()

@@ -5,7 +5,7 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { answerHelp } from '../../bench/harness/usage.ts'
+import { handleHelp } from '../../bench/harness/usage.ts'
 import { expect, Report } from './harness/report.ts'
 
 const scripts: Readonly<Record<string, string>> = {
@@ -75,7 +75,7 @@ if (names.length === 0 || names.some((name) => !Object.hasOwn(scripts, name))) {
 }
 
 if (names.length === 1) {
-  answerHelp(`test/e2e/${names[0]}.ts`, options)
+  handleHelp(`test/e2e/${names[0]}.ts`, options)
   process.argv.splice(2, 1)
   await import(`./${names[0]}.ts`)
 } else {

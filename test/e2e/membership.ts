@@ -6,22 +6,22 @@
  */
 import { join } from 'node:path'
 import { main } from './harness/index.ts'
-import type { Scene } from './harness/index.ts'
+import type { ScenarioContext } from './harness/index.ts'
 import { growUnderLoad } from './membership/grow.ts'
 import { crashedFounder } from './membership/intent.ts'
 import { signedChanges } from './membership/signed.ts'
 import { wipedFounder } from './membership/wiped.ts'
 
-const parts: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
+const parts: Readonly<Record<string, (context: ScenarioContext) => Promise<void>>> = {
   grow: growUnderLoad,
   wiped: wipedFounder,
   intent: crashedFounder,
   signed: signedChanges,
 }
 
-await main('membership', async (scene) => {
+await main('membership', async (context) => {
   for (const [name, part] of Object.entries(parts)) {
-    if (scene.only.length > 0 && !scene.only.includes(name)) continue
-    await part({ ...scene, directory: join(scene.directory, name) })
+    if (context.only.length > 0 && !context.only.includes(name)) continue
+    await part({ ...context, directory: join(context.directory, name) })
   }
 })

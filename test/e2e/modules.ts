@@ -19,10 +19,10 @@ const parts = { three, hostile, versions, upgrade, unable }
 const { chosen, isShort } = chosenParts('modules', parts)
 const areAll = chosen.length === Object.keys(parts).length
 
-await main('modules', async (scene) => {
+await main('modules', async (context) => {
   for (const [name, part] of isShort && areAll ? chosen.slice(0, 3) : chosen) {
-    const directory = join(scene.directory, name)
+    const directory = join(context.directory, name)
     mkdirSync(directory)
-    await part({ ...scene, directory }, isShort)
+    await part({ ...context, directory }, isShort)
   }
 })

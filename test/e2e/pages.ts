@@ -3,13 +3,13 @@
  * services. Needs Debian's `chromium`.
  */
 import { serve } from '../service/door/fake.ts'
-import type { Served, ServedOptions } from '../service/door/fake.ts'
+import type { TestServer, TestServerOptions } from '../service/door/fake.ts'
 import { expect, main, until } from './harness/index.ts'
 import { attempts, listedCall } from './pages/attempts.ts'
 import { open } from './pages/browser.ts'
 import { Page } from './pages/page.ts'
 
-const victim = (options: ServedOptions = {}): Promise<Served> =>
+const victim = (options: TestServerOptions = {}): Promise<TestServer> =>
   serve({ victim: { read: { reads: true, run: (input) => input }, write: { run: (input) => input } } }, options)
 
 await main('pages', async ({ report, directory }) => {

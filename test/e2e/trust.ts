@@ -14,18 +14,18 @@ import { etcdClients } from './trust/etcd-clients.ts'
 import { expired } from './trust/expired.ts'
 import { failover } from './trust/failover.ts'
 import { lines } from './trust/lines.ts'
-import type { Scenery } from './trust/lines.ts'
+import type { SharedSetup } from './trust/lines.ts'
 import { logins } from './trust/logins.ts'
 import { refusals } from './trust/refusals.ts'
 import { renewal } from './trust/renewal.ts'
 import { restored } from './trust/restored.ts'
 import { revocation } from './trust/revocation.ts'
 
-type PartOnOne = (report: Report, scenery: Scenery) => Promise<void>
+type SharedClusterPart = (report: Report, setup: SharedSetup) => Promise<void>
 type Part = (report: Report, directory: string, isShort: boolean) => Promise<void>
 
 /** Parts that share the cluster which the part `lines` sets up. */
-const onOne: Readonly<Record<string, PartOnOne>> = {
+const sharedClusterParts: Readonly<Record<string, SharedClusterPart>> = {
   etcd: etcdClients,
   refusals,
   revocation,
@@ -36,7 +36,7 @@ const onOne: Readonly<Record<string, PartOnOne>> = {
   },
 }
 /** Parts that start their own clusters. */
-const alone: Readonly<Record<string, Part>> = { renewal, failover, change, expired }
+const standaloneParts: Readonly<Record<string, Part>> = { renewal, failover, change, expired }
 
 await main('trust', async ({ report, directory, only }) => {
   const { values, positionals: asked } = parseArgs({
@@ -45,13 +45,14 @@ await main('trust', async ({ report, directory, only }) => {
     options: { short: { type: 'boolean', default: false } },
   })
   const isAsked = (name: string): boolean => asked.length === 0 || asked.includes(name)
-  if (['lines', ...Object.keys(onOne)].some(isAsked)) {
-    const scenery = await lines(report, directory)
+  if (['lines', ...Object.keys(sharedClusterParts)].some(isAsked)) {
+    const setup = await lines(report, directory)
     try {
-      for (const [name, run] of Object.entries(onOne)) if (isAsked(name)) await run(report, scenery)
+      for (const [name, run] of Object.entries(sharedClusterParts)) if (isAsked(name)) await run(report, setup)
     } finally {
-      await scenery.closed.cluster.close()
+      await setup.closed.cluster.close()
     }
   }
-  for (const [name, run] of Object.entries(alone)) if (isAsked(name)) await run(report, directory, values.short)
+  for (const [name, run] of Object.entries(standaloneParts))
+    if (isAsked(name)) await run(report, directory, values.short)
 })

@@ -6,8 +6,8 @@
  */
 import { parseArgs } from 'node:util'
 import { memory, reactions } from '../../bench/budgets/limits.ts'
-import { Cluster, expect, main, measured, sleep, until } from './harness/index.ts'
-import type { Scene } from './harness/index.ts'
+import { Cluster, expect, main, recordFigure, sleep, until } from './harness/index.ts'
+import type { ScenarioContext } from './harness/index.ts'
 import { VolumeLoad, keyName } from './volume/load.ts'
 import { sizesOf } from './volume/sizes.ts'
 import type { Sizes } from './volume/sizes.ts'
@@ -17,7 +17,7 @@ const keysMax = 100_000
 const valueBytes = 256
 const clientCount = 4
 const lookEveryMs = 500
-const tellEvery = 10
+const reportEvery = 10
 const sampleKeys = 2_000
 /** 16 MiB are retained; segments are dropped whole, and the next one is prepared ahead. */
 const logMax = 128
@@ -35,7 +35,7 @@ await main('volume', async ({ report, directory, only }) => {
     const load = new VolumeLoad(clients, keys, valueBytes)
     const peaks = new Map<string, { rss: number; log: number }>()
     await report.check('every put is acknowledged', () => loadWatched(report, cluster, load, total, peaks))
-    for (const [name, { rss }] of peaks) report.note(`${name} has taken ${measured(memory.server, rss)} at most`)
+    for (const [name, { rss }] of peaks) report.note(`${name} has taken ${recordFigure(memory.server, rss)} at most`)
     await report.check(`no log takes more than ${logMax} MiB`, () => {
       const shown = names.map((name) => `${name} ${peaks.get(name)?.log.toFixed(0)} MiB`).join(', ')
       expect(
@@ -52,12 +52,12 @@ await main('volume', async ({ report, directory, only }) => {
 
     report.section('all three die and come back')
     await Promise.all(names.map((name) => cluster.server(name).kill()))
-    await report.check('they serve again', () => comeBack(cluster))
+    await report.check('they serve again', () => restartAll(cluster))
     await report.check(`${sampleKeys} keys have their last value on each`, () => verifySample(cluster, load, keys))
     await report.check('state hashes are equal again', () => cluster.hashesAgree(names))
     for (const name of names) {
       const sizes = sizesOf(cluster, name)
-      measured(memory.server, sizes.peakRss, 'after the restart')
+      recordFigure(memory.server, sizes.peakRss, 'after the restart')
       report.note(`${name}: ${shownSizes(sizes)}`)
     }
   } finally {
@@ -67,7 +67,7 @@ await main('volume', async ({ report, directory, only }) => {
 
 /** Runs the load, and periodically prints its progress and the servers' memory and disk use. */
 async function loadWatched(
-  report: Scene['report'],
+  report: ScenarioContext['report'],
   cluster: Cluster,
   load: VolumeLoad,
   total: number,
@@ -88,7 +88,7 @@ async function loadWatched(
   const watching = (async () => {
     for (let looks = 1; !done; looks++) {
       await sleep(lookEveryMs)
-      look(looks % tellEvery === 0)
+      look(looks % reportEvery === 0)
     }
   })()
   try {
@@ -134,7 +134,7 @@ async function leaveBehind(cluster: Cluster, load: VolumeLoad): Promise<string> 
 }
 
 /** Starts all; they serve when all are ready under one leader and a put is acknowledged. */
-async function comeBack(cluster: Cluster): Promise<string> {
+async function restartAll(cluster: Cluster): Promise<string> {
   const startedMs = performance.now()
   for (const name of names) cluster.start(name)
   const client = await cluster.client()
@@ -143,7 +143,7 @@ async function comeBack(cluster: Cluster): Promise<string> {
   await cluster.whole(names, 60_000)
   const wholeMs = performance.now() - startedMs
   const told = `a write after ${writeMs.toFixed(0)} ms, all three serve after ${wholeMs.toFixed(0)} ms`
-  measured(reactions.restart, wholeMs, told)
+  recordFigure(reactions.restart, wholeMs, told)
   return told
 }
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { decodeValue, encodeValue, utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
 import { bank } from '../../examples/bank.ts'
-import { Box, call, codeOf, payloadOf } from '../execution/harness.ts'
+import { MachineHarness, call, codeOf, payloadOf } from '../execution/harness.ts'
 
 const account = fc.constantFrom('ada', 'grace', 'edsger')
 const amount = fc.integer({ min: -1, max: 60 })
@@ -16,7 +16,7 @@ const command = fc.oneof(
 )
 const step = fc.record({ command, ms: fc.integer({ min: 0, max: 1500 }) })
 
-const ask = (box: Box, query: string, args: Value): number =>
+const ask = (box: MachineHarness, query: string, args: Value): number =>
   decodeValue(payloadOf(box.machine.query('bank', query, encodeValue(args)))) as number
 
 describe('the bank', () => {
@@ -24,7 +24,7 @@ describe('the bank', () => {
     let accepted = 0
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
-        const box = new Box({ programs: [bank], checkPrograms: true })
+        const box = new MachineHarness({ programs: [bank], checkPrograms: true })
         let now = 0
         let deposited = 0
         for (const { command, ms } of steps) {
@@ -54,7 +54,7 @@ describe('the bank', () => {
   })
 
   it('gives held money back when its time is over, and pays it once', () => {
-    const box = new Box({ programs: [bank] })
+    const box = new MachineHarness({ programs: [bank] })
     const run = (now: number, method: string, args: Value): Uint8Array =>
       box.apply([call('bank', method, encodeValue(args))], now)[0] as Uint8Array
     run(0, 'deposit', { to: 'ada', amount: 100 })
@@ -68,7 +68,7 @@ describe('the bank', () => {
   })
 
   it('tells those who watch of every transfer', () => {
-    const box = new Box({ programs: [bank] })
+    const box = new MachineHarness({ programs: [bank] })
     box.apply([call('bank', 'deposit', encodeValue({ to: 'ada', amount: 10 }))], 0)
     box.apply([call('bank', 'transfer', encodeValue({ from: 'ada', to: 'grace', amount: 4 }))], 0, 1234)
     const told: unknown[] = []

@@ -9,7 +9,7 @@ import type { Program, ProgramSet } from '../../execution/index.ts'
 import { afterActivation, lacking } from '../../execution/format/program-set.ts'
 import { encodeOffer } from '../../src/replica/members/offers.ts'
 import { activateCommand } from '../support/activation.ts'
-import { Box, call, codeOf, payloadOf, put } from './harness.ts'
+import { MachineHarness, call, codeOf, payloadOf, put } from './harness.ts'
 
 /** A program that returns its version. */
 const bank = (version: number): Program => ({
@@ -30,38 +30,38 @@ const setOf = (programs: readonly Program[], flags: readonly number[] = []): Pro
 const who = call('bank', 'who', encodeValue(null))
 const answer = (result: Uint8Array): unknown => decodeValue(payloadOf(result))
 /** A test machine on which the first given version is active. */
-const boxOf = (...programs: Program[]): Box => {
+const harnessOf = (...programs: Program[]): MachineHarness => {
   const [first] = programs as [Program]
-  const box = new Box({ programs, activate: false })
-  box.run(activateCommand(setOf([first])))
-  return box
+  const harness = new MachineHarness({ programs, activate: false })
+  harness.run(activateCommand(setOf([first])))
+  return harness
 }
 
 describe('an activation', () => {
   test('switches commands and queries at its place in the entry, also back to back with calls', () => {
-    const box = boxOf(bank(1), bank(2))
-    expect(answer(box.run(who))).toBe(1)
-    const results = box.apply([who, activateCommand(setOf([bank(2)])), who])
+    const harness = harnessOf(bank(1), bank(2))
+    expect(answer(harness.run(who))).toBe(1)
+    const results = harness.apply([who, activateCommand(setOf([bank(2)])), who])
     expect([results[0], results[2]].map((one) => answer(one as Uint8Array))).toEqual([1, 2])
-    expect(answer(box.machine.query('bank', 'which', encodeValue(null)))).toBe(2)
-    expect(box.get('who')).toBe('2')
+    expect(answer(harness.machine.query('bank', 'which', encodeValue(null)))).toBe(2)
+    expect(harness.get('who')).toBe('2')
   })
 
   test('is needed: what is only registered is unknown, on every machine alike', () => {
-    const [with1, without] = [new Box({ programs: [bank(1)], activate: false }), new Box()]
-    for (const box of [with1, without]) expect(codeOf(box.run(who))).toBe('UnknownProgram')
+    const [with1, without] = [new MachineHarness({ programs: [bank(1)], activate: false }), new MachineHarness()]
+    for (const harness of [with1, without]) expect(codeOf(harness.run(who))).toBe('UnknownProgram')
     expect(with1.hash()).toBe(without.hash())
     expect([with1, without].map(({ machine }) => machine.activation.awaits('bank'))).toEqual([true, false])
   })
 
   test('never goes back: an older one changes nothing', () => {
-    const box = boxOf(bank(1), bank(2))
-    for (const version of [2, 1, 2]) box.run(activateCommand(setOf([bank(version)])))
-    expect(answer(box.run(who))).toBe(2)
+    const harness = harnessOf(bank(1), bank(2))
+    for (const version of [2, 1, 2]) harness.run(activateCommand(setOf([bank(version)])))
+    expect(answer(harness.run(who))).toBe(2)
   })
 
   test('is part of the hash and of the stored state', () => {
-    const [old, switched] = [boxOf(bank(1), bank(2)), boxOf(bank(1), bank(2))]
+    const [old, switched] = [harnessOf(bank(1), bank(2)), harnessOf(bank(1), bank(2))]
     const empty = activateCommand({ programs: [], flags: [] })
     expect(old.hash()).toBe(switched.hash())
     old.run(empty)
@@ -76,12 +76,12 @@ describe('an activation', () => {
   })
 
   test('turns flags on, which stay on', () => {
-    const box = new Box({ flags: [1, 3], activate: false })
-    expect(box.machine.activation.flagOn(3)).toBe(false)
-    box.run(activateCommand({ programs: [], flags: [3] }))
-    box.flush()
-    box.restart()
-    expect([1, 3].map((flag) => box.machine.activation.flagOn(flag))).toEqual([false, true])
+    const harness = new MachineHarness({ flags: [1, 3], activate: false })
+    expect(harness.machine.activation.flagOn(3)).toBe(false)
+    harness.run(activateCommand({ programs: [], flags: [3] }))
+    harness.flush()
+    harness.restart()
+    expect([1, 3].map((flag) => harness.machine.activation.flagOn(flag))).toEqual([false, true])
   })
 
   test.each([
@@ -90,30 +90,30 @@ describe('an activation', () => {
     ['program', setOf([{ name: 'shop', version: 1, methods: {} }]), 'shop 1'],
     ['flag', { programs: [], flags: [7] }, 'flag 7'],
   ])('of a %s that a machine lacks stops it before anything of the entry is applied', (_, changes, missing) => {
-    const box = boxOf(bank(1))
-    const before = box.hash()
-    expect(() => box.apply([put('a', '1'), activateCommand(changes)])).toThrow(
+    const harness = harnessOf(bank(1))
+    const before = harness.hash()
+    expect(() => harness.apply([put('a', '1'), activateCommand(changes)])).toThrow(
       expect.objectContaining({ code: 'UnsupportedVersion', details: { missing } }),
     )
-    expect(box.machine.revision).toBe(0)
-    expect(box.hash()).toBe(before)
+    expect(harness.machine.revision).toBe(0)
+    expect(harness.hash()).toBe(before)
   })
 
   test('that a stored state holds stops a machine without it from loading', () => {
-    const box = boxOf(bank(2))
-    box.flush()
-    expect(() => new Box({ programs: [bank(1), bank(3)], activate: false }, box.disk)).toThrow(
+    const harness = harnessOf(bank(2))
+    harness.flush()
+    expect(() => new MachineHarness({ programs: [bank(1), bank(3)], activate: false }, harness.disk)).toThrow(
       expect.objectContaining({ code: 'UnsupportedVersion', details: { missing: 'bank 2' } }),
     )
   })
 
   test('with bytes that are none is answered so, and changes nothing', () => {
-    const box = boxOf(bank(1), bank(2))
+    const harness = harnessOf(bank(1), bank(2))
     const bytes = encodeOffer(setOf([bank(2)]))
     for (let length = 0; length < bytes.length; length++) {
-      expect(codeOf(box.run(call('system', 'activate', bytes.subarray(0, length))))).toBe('MalformedFrame')
+      expect(codeOf(harness.run(call('system', 'activate', bytes.subarray(0, length))))).toBe('MalformedFrame')
     }
-    expect(answer(box.run(who))).toBe(1)
+    expect(answer(harness.run(who))).toBe(1)
   })
 })
 

@@ -25,18 +25,18 @@ const step = fc.record({
   ago: fc.nat(6),
 })
 
-interface Seen {
+interface ReturnedBlock {
   readonly id: number
   readonly bytes: Uint8Array
 }
 
 /** Tracks the bytes that a cache returned, and checks that each stays unchanged for as long as it must. */
-class Watcher {
+class CacheChecker {
   readonly cache: BlockCache
   private readonly sizes: number[] = []
   /** Returned since the last write. */
-  private seen: Seen[] = []
-  private readonly kept: Seen[] = []
+  private seen: ReturnedBlock[] = []
+  private readonly kept: ReturnedBlock[] = []
 
   constructor(bytesMax: number, pieceBytes: number, sparePieces: number | undefined) {
     this.cache = new BlockCache(bytesMax, pieceBytes, sparePieces)
@@ -91,7 +91,7 @@ test('a cache gives the bytes that it was given or nothing, keeps to its bound, 
       anyCapacity,
       (steps, piecesMax, pieceBytes, sparePieces) => {
         const bytesMax = piecesMax * pieceBytes
-        const watcher = new Watcher(bytesMax, pieceBytes, sparePieces)
+        const watcher = new CacheChecker(bytesMax, pieceBytes, sparePieces)
         for (const one of steps) {
           const [part = 0, more = 0] = one.size
           watcher.run(one.do, part * pieceBytes + more, one.ago)

@@ -3,16 +3,16 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BlockStore } from '../../execution/keys/block-store.ts'
 import { Records } from '../../execution/keys/records.ts'
-import { Box, put } from './harness.ts'
+import { MachineHarness, put } from './harness.ts'
 
 test('a block has all the records that fit it, in their order, and no more', () => {
   const lengths = fc.array(fc.integer({ min: 0, max: 150 }), { minLength: 1, maxLength: 30, size: 'max' })
   fc.assert(
     fc.property(fc.integer({ min: 2, max: 5 }), lengths, (capacity, all) => {
-      const box = new Box({ capacity })
-      box.apply(all.map((length, at) => put(`k${at}`, 'v'.repeat(length))))
-      box.flush()
-      const blocks = [...box.disk].filter(([key]) => key.startsWith('b')).sort(([a], [b]) => (a < b ? -1 : 1))
+      const harness = new MachineHarness({ capacity })
+      harness.apply(all.map((length, at) => put(`k${at}`, 'v'.repeat(length))))
+      harness.flush()
+      const blocks = [...harness.disk].filter(([key]) => key.startsWith('b')).sort(([a], [b]) => (a < b ? -1 : 1))
       const views = blocks.map(([, bytes]) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length))
       const fullBytes = 64 * capacity
       for (const [at, view] of views.entries()) {

@@ -2,25 +2,25 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NitroError, latin1, text, utf8 } from '../../base/index.ts'
 import { EntryBuilder, decodeGetResult, decodeResult, encodeRangeArgs } from '../../execution/index.ts'
-import { Box, call, codeOf, del, numbered, open, put } from './harness.ts'
+import { MachineHarness, call, codeOf, del, numbered, open, put } from './harness.ts'
 import { activateAll } from '../support/activation.ts'
 import type { Disk } from './harness.ts'
 
 /** Keys, tombstones and sessions over three flushes. */
-function stored(): Box {
-  const box = new Box()
-  box.apply([open(1), open(2), put('a', 'first', numbered(1, 1)), put('b', 'second', numbered(2, 1))])
-  box.flush()
-  box.apply([put('a', 'changed'), put('c', 'third', numbered(1, 2, 1))])
-  box.flush()
-  box.apply([del({ start: utf8('b') }), put('d', 'fourth')])
-  box.machine.applyConfiguration(box.machine.appliedIndex + 1, 1, utf8('members'))
-  box.flush()
-  return box
+function stored(): MachineHarness {
+  const harness = new MachineHarness()
+  harness.apply([open(1), open(2), put('a', 'first', numbered(1, 1)), put('b', 'second', numbered(2, 1))])
+  harness.flush()
+  harness.apply([put('a', 'changed'), put('c', 'third', numbered(1, 2, 1))])
+  harness.flush()
+  harness.apply([del({ start: utf8('b') }), put('d', 'fourth')])
+  harness.machine.applyConfiguration(harness.machine.appliedIndex + 1, 1, utf8('members'))
+  harness.flush()
+  return harness
 }
 
 const expectDamaged = (disk: Disk) => {
-  expect(() => new Box({}, disk)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+  expect(() => new MachineHarness({}, disk)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
 }
 
 describe('damage to stored records', () => {
@@ -90,13 +90,13 @@ describe('damage to stored records', () => {
         fc.integer({ min: 0, max: 255 }),
         fc.boolean(),
         (key, at, flip, gone) => {
-          const box = new Box({ cacheBytes: 0 }, new Map(disk))
+          const harness = new MachineHarness({ cacheBytes: 0 }, new Map(disk))
           const bad = (disk.get(key) as Uint8Array).slice()
           bad[at % bad.length]! ^= flip
-          if (gone) box.disk.delete(key)
-          else box.disk.set(key, bad)
+          if (gone) harness.disk.delete(key)
+          else harness.disk.set(key, bad)
           for (const name of keys) {
-            const result = decodeResult(box.machine.query('kv', 'get', utf8(name)))
+            const result = decodeResult(harness.machine.query('kv', 'get', utf8(name)))
             if (!result.ok) {
               expect(result.error.code).toBe('StateDamaged')
               continue
@@ -112,27 +112,27 @@ describe('damage to stored records', () => {
   })
 
   it('ends the machine: nothing is applied, sealed or answered after it was found', () => {
-    const box = stored()
-    box.restart()
-    for (const key of box.disk.keys()) if (key.startsWith('b')) box.disk.delete(key)
-    expect(codeOf(box.machine.query('kv', 'range', encodeRangeArgs({ start: utf8('a'), fromKey: true })))).toBe(
+    const harness = stored()
+    harness.restart()
+    for (const key of harness.disk.keys()) if (key.startsWith('b')) harness.disk.delete(key)
+    expect(codeOf(harness.machine.query('kv', 'range', encodeRangeArgs({ start: utf8('a'), fromKey: true })))).toBe(
       'StateDamaged',
     )
-    expect(box.machine.damage).toMatchObject({ code: 'StateDamaged' })
-    expect(codeOf(box.machine.query('kv', 'get', utf8('nothing here')))).toBe('StateDamaged')
-    expect(() => box.run(put('x', 'y'))).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
-    expect(() => box.machine.seal()).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+    expect(harness.machine.damage).toMatchObject({ code: 'StateDamaged' })
+    expect(codeOf(harness.machine.query('kv', 'get', utf8('nothing here')))).toBe('StateDamaged')
+    expect(() => harness.run(put('x', 'y'))).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+    expect(() => harness.machine.seal()).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
   })
 
   it('met by a query in the middle of an entry stops the next command', () => {
-    const box = stored()
-    box.restart()
-    for (const key of box.disk.keys()) if (key.startsWith('b')) box.disk.delete(key)
+    const harness = stored()
+    harness.restart()
+    for (const key of harness.disk.keys()) if (key.startsWith('b')) harness.disk.delete(key)
     const builder = new EntryBuilder()
     builder.add(put('x', 'y'))
-    box.machine.startEntry(box.machine.appliedIndex + 1, 1, builder.finish(0, 0))
-    box.machine.query('kv', 'get', utf8('a'))
-    expect(() => box.machine.step(() => {})).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+    harness.machine.startEntry(harness.machine.appliedIndex + 1, 1, builder.finish(0, 0))
+    harness.machine.query('kv', 'get', utf8('a'))
+    expect(() => harness.machine.step(() => {})).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
   })
 
   it('stops a program that reads it, even one that swallows the error', () => {
@@ -150,13 +150,13 @@ describe('damage to stored records', () => {
         },
       },
     }
-    const box = new Box({ programs: [program] }, stored().disk)
-    activateAll(box.machine)
-    for (const key of box.disk.keys()) if (key.startsWith('b')) box.disk.delete(key)
-    expect(() => box.run(call('reader', 'read', Uint8Array.of(0)))).toThrow(
+    const harness = new MachineHarness({ programs: [program] }, stored().disk)
+    activateAll(harness.machine)
+    for (const key of harness.disk.keys()) if (key.startsWith('b')) harness.disk.delete(key)
+    expect(() => harness.run(call('reader', 'read', Uint8Array.of(0)))).toThrow(
       expect.objectContaining({ code: 'StateDamaged' }),
     )
-    expect(box.machine.keyCount).toBe(3)
+    expect(harness.machine.keyCount).toBe(3)
   })
 
   it.each(['swallows', 'passes on'])('a disk that does not read stops a program that %s that', (what) => {
@@ -169,30 +169,30 @@ describe('damage to stored records', () => {
       }
       return null
     }
-    const box = new Box({ programs: [{ name: 'reader', version: 1, methods: { read } }] }, stored().disk)
-    activateAll(box.machine)
-    box.disk.get = () => {
+    const harness = new MachineHarness({ programs: [{ name: 'reader', version: 1, methods: { read } }] }, stored().disk)
+    activateAll(harness.machine)
+    harness.disk.get = () => {
       throw new NitroError('DiskFailed', 'read: input/output error')
     }
-    const result = box.machine.query('kv', 'range', encodeRangeArgs({ start: utf8('a'), fromKey: true }))
-    expect([codeOf(result), box.machine.damage]).toEqual(['DiskFailed', undefined])
-    box.run(put('x', 'a command that reads nothing'))
-    expect(() => box.run(call('reader', 'read', Uint8Array.of(0)))).toThrow(
+    const result = harness.machine.query('kv', 'range', encodeRangeArgs({ start: utf8('a'), fromKey: true }))
+    expect([codeOf(result), harness.machine.damage]).toEqual(['DiskFailed', undefined])
+    harness.run(put('x', 'a command that reads nothing'))
+    expect(() => harness.run(call('reader', 'read', Uint8Array.of(0)))).toThrow(
       expect.objectContaining({ code: 'DiskFailed' }),
     )
   })
 
   it('in a block that is being rewritten is not carried into a new block', () => {
-    const box = new Box({ garbageBytes: 0, cacheBytes: 0, limits: { historyRevisions: 1 } })
-    box.run(put('cold', 'x'.repeat(50)))
-    box.flush()
-    const first = box.disk.get('b\0\0\0\0\0\0\0\x01') as Uint8Array
+    const harness = new MachineHarness({ garbageBytes: 0, cacheBytes: 0, limits: { historyRevisions: 1 } })
+    harness.run(put('cold', 'x'.repeat(50)))
+    harness.flush()
+    const first = harness.disk.get('b\0\0\0\0\0\0\0\x01') as Uint8Array
     first[90]! ^= 1
-    for (let i = 0; i < 5; i++) box.run(put('hot', 'y'.repeat(200)))
+    for (let i = 0; i < 5; i++) harness.run(put('hot', 'y'.repeat(200)))
     const churn = () => {
       for (let i = 0; i < 20; i++) {
-        box.run(put('hot', 'y'.repeat(200)))
-        box.flush()
+        harness.run(put('hot', 'y'.repeat(200)))
+        harness.flush()
       }
     }
     expect(churn).toThrow(expect.objectContaining({ code: 'StateDamaged' }))

@@ -7,7 +7,7 @@ import type { Program, PutOperation } from '../../execution/index.ts'
 import { StateDigest } from '../../execution/machine/digest.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { anyCapacity } from './capacities.ts'
-import { Box, call, codeOf, del, numbered, open, put } from './harness.ts'
+import { MachineHarness, call, codeOf, del, numbered, open, put } from './harness.ts'
 import type { Disk, Options } from './harness.ts'
 import { acquire, cancel, grantLease, keepAlive, resource, revoke } from './sync-box.ts'
 
@@ -121,12 +121,12 @@ const isOfDisk = (step: Request | DiskStep): step is DiskStep => step.do === 'fl
 
 /** A member whose disk is behind what it has applied. */
 class Member {
-  readonly box: Box
+  readonly box: MachineHarness
   private applied = 0
   private flushed = 0
 
   constructor(options: Options) {
-    this.box = new Box(options)
+    this.box = new MachineHarness(options)
   }
 
   follow(log: readonly Logged[], done: Set<string>): void {
@@ -185,7 +185,7 @@ test('members that wrote at other times and started anew have equal digests, tho
 
 test('a deleted key does not count when its record outlives what says so', () => {
   const options = { capacity: 2, limits: { historyRevisions: 30 } }
-  const busy = new Box({ ...options, garbageBytes: 1 })
+  const busy = new MachineHarness({ ...options, garbageBytes: 1 })
   const log: Uint8Array[] = []
   for (let at = 0; at < 120; at++) {
     // Keys that are deleted later get relocated while they are still in the history.
@@ -195,7 +195,7 @@ test('a deleted key does not count when its record outlives what says so', () =>
     busy.run(log[at] as Uint8Array)
     busy.flush()
     if (at % 10 > 0) continue
-    const calm = new Box(options)
+    const calm = new MachineHarness(options)
     for (const one of log) calm.run(one)
     calm.flush()
     expect(digestOf(busy.disk)).toBe(digestOf(calm.disk))
@@ -203,7 +203,7 @@ test('a deleted key does not count when its record outlives what says so', () =>
 })
 
 test('one command more is another digest', () => {
-  const box = new Box({ programs })
+  const box = new MachineHarness({ programs })
   for (const key of ['a', 'b', 'c']) box.run(put(key, 'v'))
   box.flush()
   const before = digestOf(box.disk)

@@ -16,7 +16,7 @@ import {
 } from '../../execution/index.ts'
 import type { DocumentList, DocumentState, FoldArgs, MergeArgs, MergeResult } from '../../execution/index.ts'
 import { activateCommand } from '../support/activation.ts'
-import { Box, call, payloadOf } from './harness.ts'
+import { MachineHarness, call, payloadOf } from './harness.ts'
 import type { Disk, Options } from './harness.ts'
 
 type Merge = Partial<Omit<MergeArgs, 'key' | 'update'>>
@@ -31,7 +31,7 @@ export const fold = (key: string, args: Omit<FoldArgs, 'key'>): Uint8Array =>
 
 export const hold = (key: string): Uint8Array => call('nitro documents', 'hold', encodeDocumentKey(utf8(key)))
 
-export class DocumentBox extends Box {
+export class DocumentHarness extends MachineHarness {
   constructor(options: Options = {}, disk: Disk = new Map()) {
     super({ ...options, activate: false }, disk)
     if (this.machine.activation.flagOn(4)) return
@@ -108,9 +108,9 @@ export class Writer {
 }
 
 /** Summarizes the watch events from a revision on. */
-export function eventsOf(box: Box, from = 1): string[] {
+export function eventsOf(harness: MachineHarness, from = 1): string[] {
   const events: string[] = []
-  box.machine.visitEvents(
+  harness.machine.visitEvents(
     from,
     (view) => {
       const { kind, revision, createRevision, version, lease } = view

@@ -24,18 +24,18 @@ describe('documents', () => {
   })
 
   it('do not come back when what replaced them has left the disk before them', () => {
-    const box = new Node({ capacity: 2, garbageBytes: 1 })
-    box.shorten()
+    const harness = new Node({ capacity: 2, garbageBytes: 1 })
+    harness.shorten()
     const ann = new Writer(2)
     for (let i = 0; i < 60; i++) {
-      if (i % 4 === 0) box.merge('a', new Writer(10 + i).type('x'))
-      else if (i % 4 === 1) box.delete('a')
-      else box.merge('b', ann.type('x'))
-      if (i % 7 === 6) expect(box.fold('b')).toBe('ok')
-      box.flush()
-      const hash = box.hash()
-      box.restart()
-      expect(box.hash()).toBe(hash)
+      if (i % 4 === 0) harness.merge('a', new Writer(10 + i).type('x'))
+      else if (i % 4 === 1) harness.delete('a')
+      else harness.merge('b', ann.type('x'))
+      if (i % 7 === 6) expect(harness.fold('b')).toBe('ok')
+      harness.flush()
+      const hash = harness.hash()
+      harness.restart()
+      expect(harness.hash()).toBe(hash)
     }
   })
 
@@ -52,14 +52,14 @@ describe('documents', () => {
       fc.property(fc.constantFrom(...updates), damage, (update, changes) => {
         const bytes = update.slice()
         for (const [at, value] of changes) bytes[at % bytes.length] = value
-        const box = new Node({ capacity: undefined })
-        box.merge('a', start)
-        const answer = box.try(merge('a', bytes))
+        const harness = new Node({ capacity: undefined })
+        harness.merge('a', start)
+        const answer = harness.try(merge('a', bytes))
         const { doc } = new Writer(3)
         doc.apply(start)
         // Every document must accept an update that the log accepts.
         if (answer === 'ok') doc.apply(bytes)
-        expect(box.open('a').value()).toEqual(doc.value())
+        expect(harness.open('a').value()).toEqual(doc.value())
       }),
       { numRuns: Number(process.env['NITROSTATE_RUNS'] ?? 60) },
     )

@@ -5,14 +5,14 @@ import { utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { EntryBuilder, encodeDocumentKey, encodeLeaseGrantArgs, encodeLeaseRevokeArgs } from '../../execution/index.ts'
 import { RevisionWindow } from '../../execution/keys/kept-revisions.ts'
-import { DocumentBox, Writer, eventsOf, fold, merge } from './documents-box.ts'
+import { DocumentHarness, Writer, eventsOf, fold, merge } from './documents-box.ts'
 import { call, codeOf, put } from './harness.ts'
 
 const keepRevisions = 6
 const names = ['a', 'b', 'a\0', 'ab']
 
 /** Keeps little history, so that short runs reach its end. */
-export class Node extends DocumentBox {
+export class Node extends DocumentHarness {
   shorten(): void {
     const documents = Reflect.get(this.machine, 'documents') as { kept: RevisionWindow }
     const { marks } = documents.kept

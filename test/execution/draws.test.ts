@@ -12,7 +12,7 @@ const points = (count: number, key: number, rest = key): Uint8Array =>
   new Uint8Array(96 * count).fill(rest).fill(key, 0, 96)
 
 /** The `draws` program, with members whose statements the test scripts. */
-class Table {
+class DrawsHarness {
   readonly state = new State(() => undefined, 1 << 20)
   readonly draws: Draws
 
@@ -76,7 +76,7 @@ test('the threshold is one more than may fail, and two at least of several', () 
 
 describe('names', () => {
   test('are refused past the limit, while known ones are still drawn', () => {
-    const table = new Table(2)
+    const table = new DrawsHarness(2)
     table.shareAmong(three)
     expect(['a', 'b', 'c', 'a'].map((name) => table.run('draw', utf8(name)))).toEqual([
       'ok',
@@ -87,7 +87,7 @@ describe('names', () => {
   })
 
   test('keep their first signature, which must be of the present key and of a name that was drawn', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     const settle = (key: number, name: string, byte: number): string =>
       table.say(1, 'settle', { key, drawn: [{ name: utf8(name), signature: new Uint8Array(48).fill(byte) }] })
     table.shareAmong(three, 8)
@@ -106,7 +106,7 @@ describe('names', () => {
 
 describe('a round', () => {
   test('hears each awaited member once, and nobody late or from outside', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     table.deal(three)
     table.say(1, 'speak', { good: three })
     const { revision } = table.state
@@ -122,7 +122,7 @@ describe('a round', () => {
   })
 
   test('keeps an accused dealer that answers and is found good, and drops one that is silent', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     table.deal(three)
     table.phase(three, (by) => ({ good: by === 3 ? [3] : three }))
     expect(awaitedIn(table.ceremony)).toEqual([1, 2])
@@ -132,14 +132,14 @@ describe('a round', () => {
   })
 
   test('asks no dealer to reveal a threshold of shares', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     table.deal(three)
     table.phase(three, (by) => ({ good: by === 3 ? three : [1, 2] }))
     expect([table.ceremony.round?.phase, table.dealers]).toEqual(['hold', [1, 2]])
   })
 
   test('makes no key of fewer dealers than the threshold, which could all cheat', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     table.deal(three)
     table.phase(three, () => ({ good: [1] }))
     expect(table.ceremony).toMatchObject({ round: null, shared: null, keys: 0 })
@@ -151,7 +151,7 @@ describe('a round', () => {
     ['it has another threshold', () => points(1, 9), 1],
     ['nothing is wrong with the new one: then not', (by: number) => points(2, 9, by === 4 ? 4 : 5), 2],
   ])('leaves the old sharing if %s', (_, commitments, round) => {
-    const table = new Table()
+    const table = new DrawsHarness()
     table.shareAmong(three)
     table.deal([2, 3, 4], [1, 2, 3, 4])
     table.phase([2, 3, 4], () => ({ good: three }))
@@ -164,14 +164,14 @@ describe('a round', () => {
   })
 
   test('does not begin to deal without a threshold of the old holders', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     table.shareAmong(three)
     table.deal([3, 4, 5])
     expect(table.ceremony).toMatchObject({ round: null, shared: { round: 1 } })
   })
 
   test('takes no statement that would make the state large', () => {
-    const table = new Table()
+    const table = new DrawsHarness()
     const many = Array.from({ length: 16 }, (_, at) => at + 1)
     for (const members of [[], [1, 1], many]) {
       expect(table.say(1, 'begin', { cluster, round: 1, members, isNew: true })).toBe('MalformedFrame')

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
-import { Box, del, numbered, open, put } from './harness.ts'
+import { MachineHarness, del, numbered, open, put } from './harness.ts'
 
 type Step =
   | { readonly do: 'put'; readonly key: number; readonly bytes: number; readonly session: number }
@@ -31,8 +31,8 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
 /** Little history and garbage, so that blocks are soon moved and dropped. */
 const options = { capacity: 4, garbageBytes: 256, limits: { historyRevisions: 8, sessions } }
 
-const stored = (box: Box): string =>
-  [...box.disk]
+const stored = (harness: MachineHarness): string =>
+  [...harness.disk]
     .map(([key, value]) => `${Buffer.from(key, 'latin1').toString('hex')} ${latin1(value)}`)
     .sort()
     .join('\n')
@@ -41,23 +41,23 @@ test('seals at the same indexes store the same bytes', () => {
   let blocks = 0
   fc.assert(
     fc.property(fc.array(anyStep, { minLength: 40, maxLength: 160 }), (steps) => {
-      const prompt = new Box(options)
+      const prompt = new MachineHarness(options)
       // Its batches reach the disk only right before the next seal.
-      const late = new Box(options)
-      const restarting = new Box(options)
+      const late = new MachineHarness(options)
+      const restarting = new MachineHarness(options)
       const boxes = [prompt, late, restarting]
       let sinceSeal: Uint8Array[] = []
       const all = (command: Uint8Array): void => {
         sinceSeal.push(command)
-        for (const box of boxes) box.run(command)
+        for (const harness of boxes) harness.run(command)
       }
-      const end = (box: Box): void => {
-        box.write()
-        box.flushed()
+      const end = (harness: MachineHarness): void => {
+        harness.write()
+        harness.flushed()
       }
       const seal = (): void => {
         end(late)
-        for (const box of boxes) box.seal()
+        for (const harness of boxes) harness.seal()
         end(prompt)
         end(restarting)
         sinceSeal = []

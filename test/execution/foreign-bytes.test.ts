@@ -23,7 +23,7 @@ import {
   leaseMethods,
   syncMethods,
 } from '../../execution/index.ts'
-import { Box, call, codeOf, put } from './harness.ts'
+import { MachineHarness, call, codeOf, put } from './harness.ts'
 
 const { kv, lease, sync } = builtins
 const door = { kind: 1, namespace: utf8('n'), name: utf8('door') }
@@ -101,19 +101,22 @@ describe('arguments of foreign bytes', () => {
     let taken = 0
     fc.assert(
       fc.property(fc.array(foreign, { maxLength: 8 }), (commands) => {
-        const boxes = [new Box(), new Box()]
-        for (const box of boxes)
-          box.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, 60_000)), put('k', 'v'), put('m', 'v')])
+        const boxes = [new MachineHarness(), new MachineHarness()]
+        for (const harness of boxes)
+          harness.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, 60_000)), put('k', 'v'), put('m', 'v')])
         for (const [[program, method, sample], changes, cut] of commands) {
           const args = sample.slice(0, Math.max(1, cut))
           for (const [at, byte] of changes) args[at % args.length] = byte
           const command = Uint8Array.from([0, program, method, ...args])
-          const look = (box: Box) => [box.range({ start: utf8(''), fromKey: true }), box.machine.leaseCount]
-          const before = look(boxes[0] as Box)
-          const [first, second] = boxes.map((box) => box.run(command))
+          const look = (harness: MachineHarness) => [
+            harness.range({ start: utf8(''), fromKey: true }),
+            harness.machine.leaseCount,
+          ]
+          const before = look(boxes[0] as MachineHarness)
+          const [first, second] = boxes.map((harness) => harness.run(command))
           expect(second).toEqual(first)
           if (codeOf(first as Uint8Array) === 'ok') taken++
-          else expect(look(boxes[0] as Box)).toEqual(before)
+          else expect(look(boxes[0] as MachineHarness)).toEqual(before)
         }
         expect(boxes[0]?.hash()).toBe(boxes[1]?.hash())
       }),
@@ -123,14 +126,14 @@ describe('arguments of foreign bytes', () => {
   })
 
   it('are answered when they are queries', () => {
-    const box = new Box()
-    box.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, 60_000)), put('k', 'v')])
+    const harness = new MachineHarness()
+    harness.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, 60_000)), put('k', 'v')])
     fc.assert(
       fc.property(fc.constantFrom(...queries), fc.uint8Array({ maxLength: 20 }), ([program, method], args) => {
-        expect(() => decodeResult(box.machine.query(program, method, args))).not.toThrow()
+        expect(() => decodeResult(harness.machine.query(program, method, args))).not.toThrow()
       }),
       { numRuns: 1000 },
     )
-    expect(box.machine.damage).toBeUndefined()
+    expect(harness.machine.damage).toBeUndefined()
   })
 })

@@ -4,30 +4,30 @@ import { emptyBytes, utf8 } from '../../base/index.ts'
 import { encodeTrustArgs } from '../../execution/index.ts'
 import { activateCommand } from '../support/activation.ts'
 import { command } from './auth/box.ts'
-import { DocumentBox, Writer } from './documents-box.ts'
-import { Box, put } from './harness.ts'
+import { DocumentHarness, Writer } from './documents-box.ts'
+import { MachineHarness, put } from './harness.ts'
 
 /**
  * Returns the format of the first stored record as the first release reads it, if the record looks like a user or role.
  */
-function formatOfFirst(box: Box): number | undefined {
-  box.flush()
-  const [first = ''] = [...box.disk.keys()].sort()
-  return first.startsWith('a') ? box.disk.get(first)?.[0] : undefined
+function formatOfFirst(harness: MachineHarness): number | undefined {
+  harness.flush()
+  const [first = ''] = [...harness.disk.keys()].sort()
+  return first.startsWith('a') ? harness.disk.get(first)?.[0] : undefined
 }
 
 test('a state with documents or records of trust begins with a user of a later format, and opens here', () => {
-  const plain = new Box()
+  const plain = new MachineHarness()
   plain.run(put('k', 'v'))
   expect(formatOfFirst(plain)).toBeUndefined()
 
-  const documents = new DocumentBox()
+  const documents = new DocumentHarness()
   documents.merge('a', new Writer(1).type('hello'))
   expect(formatOfFirst(documents)).toBe(2)
   documents.restart()
   expect(documents.open('a').value()).toEqual({ body: 'hello' })
 
-  const trust = new Box({ activate: false })
+  const trust = new MachineHarness({ activate: false })
   trust.run(activateCommand({ programs: [], flags: [1, 2, 3] }))
   const found = {
     epoch: 1,

@@ -80,7 +80,7 @@ export const revisionOf = (result: Uint8Array): number => decodePutResult(payloa
 export const deletedOf = (result: Uint8Array): number => decodeDeleteResult(payloadOf(result)).deleted
 export const saidYes = (result: Uint8Array): boolean => decodeSessionResult(payloadOf(result))
 
-export class Box {
+export class MachineHarness {
   readonly options: Options
   readonly disk: Disk
   machine: Machine

@@ -5,7 +5,7 @@ import { encodeValue, isNitroError, latin1, text, utf8 } from '../../base/index.
 import { ProgramError, decodeHistoryResult, encodeCompactArgs, encodeHistoryArgs } from '../../execution/index.ts'
 import type { Program, RangeRequest, RangeSort } from '../../execution/index.ts'
 import { anyCapacity } from './capacities.ts'
-import { Box, call, codeOf, payloadOf } from './harness.ts'
+import { MachineHarness, call, codeOf, payloadOf } from './harness.ts'
 
 interface Change {
   readonly kind: 'put' | 'delete' | 'emit'
@@ -184,7 +184,7 @@ const look = fc.record({
   bounds: fc.option(fc.tuple(share, share, share, share), { nil: undefined }),
   key: fc.constantFrom(...names),
 })
-type Look = typeof look extends fc.Arbitrary<infer T> ? T : never
+type Query = typeof look extends fc.Arbitrary<infer T> ? T : never
 
 const between = (model: Model, part: number): number =>
   Math.max(1, Math.round(model.compactRevision + (model.revision - model.compactRevision) * part))
@@ -205,7 +205,7 @@ function refusal(model: Model, revision: number): unknown[] | undefined {
   return undefined
 }
 
-function rangeOf(model: Model, { start, end, limit, reverse, sort, bounds }: Look, revision: number): RangeRequest {
+function rangeOf(model: Model, { start, end, limit, reverse, sort, bounds }: Query, revision: number): RangeRequest {
   const [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision] =
     bounds?.map((part) => (part < 0.3 ? 0 : between(model, part))) ?? []
   const range = end === undefined ? { fromKey: true } : { end: utf8(end) }
@@ -213,7 +213,7 @@ function rangeOf(model: Model, { start, end, limit, reverse, sort, bounds }: Loo
   return { start: utf8(start), ...range, limit, reverse, sort, revision, ...filters }
 }
 
-function seenRange(box: Box, request: RangeRequest) {
+function seenRange(box: MachineHarness, request: RangeRequest) {
   return outcome(() => {
     const { count, more, records } = box.range(request)
     return {
@@ -224,7 +224,7 @@ function seenRange(box: Box, request: RangeRequest) {
   })
 }
 
-function seenEvents(box: Box, from: number) {
+function seenEvents(box: MachineHarness, from: number) {
   return outcome(() => {
     const seen: unknown[] = []
     box.machine.visitEvents(from, (event) => {
@@ -239,7 +239,7 @@ function seenEvents(box: Box, from: number) {
   })
 }
 
-function seenVersions(box: Box, key: string, revision: number) {
+function seenVersions(box: MachineHarness, key: string, revision: number) {
   return outcome(() => {
     const answer = box.machine.query('kv', 'history', encodeHistoryArgs({ key: utf8(key), revision }))
     return decodeHistoryResult(payloadOf(answer)).versions.map((r) => [
@@ -253,7 +253,7 @@ function seenVersions(box: Box, key: string, revision: number) {
   })
 }
 
-function check(box: Box, model: Model, looks: readonly Look[]): void {
+function check(box: MachineHarness, model: Model, looks: readonly Query[]): void {
   expect([box.machine.revision, box.machine.compactRevision]).toEqual([model.revision, model.compactRevision])
   for (const one of looks) {
     const revision = between(model, one.share)
@@ -270,13 +270,13 @@ function check(box: Box, model: Model, looks: readonly Look[]): void {
 }
 
 /** A node that flushes and restarts at arbitrary points. */
-class Flushing {
-  box: Box
+class FlushingNode {
+  box: MachineHarness
   private readonly log: Uint8Array[][] = []
   private isWritten = false
 
   constructor(historyRevisions: number, capacity: number | undefined) {
-    this.box = new Box({ ...optionsOf(historyRevisions), garbageBytes: 0, cacheBytes: 500, capacity })
+    this.box = new MachineHarness({ ...optionsOf(historyRevisions), garbageBytes: 0, cacheBytes: 500, capacity })
   }
 
   entry(commands: Uint8Array[]): Uint8Array[] {
@@ -297,7 +297,7 @@ class Flushing {
     } else {
       this.isWritten = false
       // A copy acts as another node that received a snapshot. In both cases the unflushed entries are replayed.
-      if (kind === 'copy') this.box = new Box(this.box.options, new Map(this.box.disk))
+      if (kind === 'copy') this.box = new MachineHarness(this.box.options, new Map(this.box.disk))
       else this.box.restart()
       // The first entry of a test machine activates its program.
       for (let at = this.box.machine.appliedIndex - 1; at < this.log.length; at++) {
@@ -313,11 +313,11 @@ function play(
   historyRevisions: number,
   capacity: number | undefined,
   steps: readonly Step[],
-  looks: readonly Look[],
+  looks: readonly Query[],
 ): void {
   const model = new Model()
-  const steady = new Box(optionsOf(historyRevisions))
-  const flushing = new Flushing(historyRevisions, capacity)
+  const steady = new MachineHarness(optionsOf(historyRevisions))
+  const flushing = new FlushingNode(historyRevisions, capacity)
   let batch: { bytes: Uint8Array; expected: string }[] = []
   const applyBatch = (): void => {
     const commands = batch.map(({ bytes }) => bytes)

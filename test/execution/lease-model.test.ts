@@ -13,7 +13,7 @@ import {
 } from '../../execution/index.ts'
 import { DeadlineHeap } from '../../execution/leases/deadline-heap.ts'
 import { Lease } from '../../execution/leases/lease.ts'
-import { Box, call, codeOf, payloadOf, put } from './harness.ts'
+import { MachineHarness, call, codeOf, payloadOf, put } from './harness.ts'
 
 const sweepMax = 2
 
@@ -110,15 +110,15 @@ const write = (key: string, lease: number): Uint8Array =>
       )
 
 /** Runs one command in its own entry on the machine and on the model, and compares the results. */
-function play(step: Step, box: Box, model: Model): void {
+function play(step: Step, harness: MachineHarness, model: Model): void {
   if (step.kind === 'flush' || step.kind === 'restart') {
-    box.flush()
-    if (step.kind === 'restart') box.restart()
+    harness.flush()
+    if (step.kind === 'restart') harness.restart()
     return
   }
   const stamp = step.kind === 'time' ? Math.max(0, model.logTime + step.ms) : model.logTime
   const run = (command?: Uint8Array): Uint8Array =>
-    box.apply(command === undefined ? [] : [command], stamp)[0] ?? new Uint8Array()
+    harness.apply(command === undefined ? [] : [command], stamp)[0] ?? new Uint8Array()
   model.advance(stamp)
   if (step.kind === 'time') run()
   else if (step.kind === 'grant') {
@@ -148,16 +148,16 @@ function play(step: Step, box: Box, model: Model): void {
   }
 }
 
-function check(box: Box, model: Model): void {
-  const { records } = box.range({ start: utf8(''), fromKey: true })
+function check(harness: MachineHarness, model: Model): void {
+  const { records } = harness.range({ start: utf8(''), fromKey: true })
   expect(new Map(records.map((record) => [latin1(record.key), record.lease]))).toEqual(model.keys)
-  expect(box.machine.revision).toBe(model.revision)
-  expect(box.machine.leaseCount).toBe(model.leases.length)
-  const listed = decodeLeaseListResult(payloadOf(box.machine.query('lease', 'list', new Uint8Array())))
+  expect(harness.machine.revision).toBe(model.revision)
+  expect(harness.machine.leaseCount).toBe(model.leases.length)
+  const listed = decodeLeaseListResult(payloadOf(harness.machine.query('lease', 'list', new Uint8Array())))
   const alive = model.leases.filter((lease) => model.alive(lease.id) === lease).map((lease) => lease.id)
   expect(listed).toEqual(alive.sort((a, b) => a - b))
   const first = Math.min(...model.leases.map(({ deadline }) => deadline))
-  expect(box.machine.nextDeadline).toBe(model.leases.length === 0 ? undefined : first)
+  expect(harness.machine.nextDeadline).toBe(model.leases.length === 0 ? undefined : first)
 }
 
 describe('leases against a model', () => {
@@ -165,15 +165,15 @@ describe('leases against a model', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
         const model = new Model()
-        const box = new Box({ limits: { leaseExpiriesPerEntry: sweepMax } })
-        const steady = new Box({ limits: { leaseExpiriesPerEntry: sweepMax } })
+        const harness = new MachineHarness({ limits: { leaseExpiriesPerEntry: sweepMax } })
+        const steady = new MachineHarness({ limits: { leaseExpiriesPerEntry: sweepMax } })
         const shadow = new Model()
         for (const one of steps) {
-          play(one, box, model)
-          check(box, model)
+          play(one, harness, model)
+          check(harness, model)
           if (one.kind === 'flush' || one.kind === 'restart') continue
           play(one, steady, shadow)
-          expect(box.hash()).toBe(steady.hash())
+          expect(harness.hash()).toBe(steady.hash())
         }
       }),
       { numRuns: 300 },
@@ -186,16 +186,16 @@ describe('leases against a model', () => {
         fc.integer({ min: 1000, max: 5000 }),
         fc.array(fc.record({ ms: fc.integer({ min: 0, max: 6000 }), renew: fc.boolean() }), { maxLength: 30 }),
         (ttlMs, entries) => {
-          const box = new Box()
-          box.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, ttlMs)), write('k', 1)], 0)
+          const harness = new MachineHarness()
+          harness.apply([call('lease', 'grant', encodeLeaseGrantArgs(1, ttlMs)), write('k', 1)], 0)
           let now = 0
           let renewed = 0
           for (const { ms, renew } of entries) {
             now += ms
             const isOver = now >= renewed + ttlMs
             const command = call('lease', 'keepAlive', encodeKeepAliveArgs([1]))
-            const [result] = box.apply(renew ? [command] : [], now)
-            expect(box.get('k')).toBe(isOver ? undefined : 'v')
+            const [result] = harness.apply(renew ? [command] : [], now)
+            expect(harness.get('k')).toBe(isOver ? undefined : 'v')
             if (isOver) return
             if (result !== undefined) renewed = now
           }

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import { anyCapacity } from './capacities.ts'
-import { Box, del, deletedOf, put, revisionOf } from './harness.ts'
+import { MachineHarness, del, deletedOf, put, revisionOf } from './harness.ts'
 
 interface ModelRecord {
   value: string
@@ -73,13 +73,13 @@ function command(step: Step): Uint8Array | undefined {
  * The node that flushes. A restart replays the log from the last flush, and the stages of a flush interleave with
  * entries.
  */
-class Flushing {
-  readonly box: Box
+class FlushingNode {
+  readonly box: MachineHarness
   private readonly log: Uint8Array[][] = []
   private written = false
 
   constructor(capacity: number | undefined) {
-    this.box = new Box({ garbageBytes: 0, cacheBytes: 300, capacity })
+    this.box = new MachineHarness({ garbageBytes: 0, cacheBytes: 300, capacity })
   }
 
   entry(commands: Uint8Array[]): Uint8Array[] {
@@ -108,7 +108,7 @@ class Flushing {
   }
 }
 
-function check(box: Box, model: Model): void {
+function check(box: MachineHarness, model: Model): void {
   const { records, count } = box.range({ start: utf8(''), fromKey: true })
   const seen = records.map((r) => [latin1(r.key), latin1(r.value), r.createRevision, r.modRevision, r.version, r.lease])
   const expected = [...model.records].sort(([a], [b]) => (a < b ? -1 : 1))
@@ -121,8 +121,8 @@ function check(box: Box, model: Model): void {
 /** Each of the three nodes has its own capacity. */
 function play([ofSteady, ofFlushing, ofCopy]: readonly (number | undefined)[], steps: readonly Step[]): void {
   const model = new Model()
-  const steady = new Box({ capacity: ofSteady })
-  const flushing = new Flushing(ofFlushing)
+  const steady = new MachineHarness({ capacity: ofSteady })
+  const flushing = new FlushingNode(ofFlushing)
   let batch: { bytes: Uint8Array; expected: number; kind: Step['kind'] }[] = []
   const applyBatch = () => {
     const commands = batch.map(({ bytes }) => bytes)
@@ -153,7 +153,7 @@ function play([ofSteady, ofFlushing, ofCopy]: readonly (number | undefined)[], s
   check(flushing.box, model)
   expect(flushing.box.hash()).toBe(steady.hash())
   flushing.box.flush()
-  const copy = new Box({ capacity: ofCopy }, new Map(flushing.box.disk))
+  const copy = new MachineHarness({ capacity: ofCopy }, new Map(flushing.box.disk))
   check(copy, model)
   expect(copy.hash()).toBe(steady.hash())
   expect(copy.apply([put('k1', 'after')], 1e6)).toEqual(steady.apply([put('k1', 'after')], 1e6))
@@ -167,7 +167,7 @@ describe('the machine against a model', () => {
   })
 
   it('ranges alike for every limit, direction and bound', () => {
-    const box = new Box()
+    const box = new MachineHarness()
     const model = new Model()
     for (let from = 0; from < 1500; from += 500) {
       const keys = Array.from({ length: 500 }, (_, i) => `k${from + i}`)

@@ -5,7 +5,7 @@ import { decodeResult } from '../../execution/index.ts'
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import { activateAll } from '../support/activation.ts'
 import { engine } from '../support/wasm.ts'
-import { Box, call } from './harness.ts'
+import { MachineHarness, call } from './harness.ts'
 import type { Options } from './harness.ts'
 
 export const command = (program: string, method: string, args: Value = null): Uint8Array =>
@@ -22,7 +22,7 @@ export function outcomeOf(result: Uint8Array | undefined): Value {
   return `!${code === 'ProgramError' ? String(details['code']) : code}`
 }
 
-export class ModulesBox extends Box {
+export class ModulesHarness extends MachineHarness {
   nowMs = 0
 
   constructor(options: Options = {}) {

@@ -4,19 +4,19 @@ import type { Value } from '../../base/index.ts'
 import { guestModule } from '../support/wasm.ts'
 import { put } from './harness.ts'
 import type { Options } from './harness.ts'
-import { ModulesBox } from './modules-box.ts'
+import { ModulesHarness } from './modules-box.ts'
 
 /** A machine with the program `p`, which has these methods. Each may use the locals `$n` and `$l`. */
-function boxWith(methods: Record<string, string>, options?: Options): ModulesBox {
-  const box = new ModulesBox(options)
+function harnessWith(methods: Record<string, string>, options?: Options): ModulesHarness {
+  const harness = new ModulesHarness(options)
   const functions = Object.entries(methods).map(
     ([name, code]) => `(func (export "${name}") (local $n i32) (local $l i64) ${code})`,
   )
-  box.install('p', guestModule(functions.join('\n')))
-  return box
+  harness.install('p', guestModule(functions.join('\n')))
+  return harness
 }
 
-const outcome = (code: string, args: Value = null): Value => boxWith({ run: code }).call('p', 'run', args)
+const outcome = (code: string, args: Value = null): Value => harnessWith({ run: code }).call('p', 'run', args)
 const int = (code: string): string => `(call $return_int (i64.extend_i32_s ${code}))`
 const argument = (name: string, at = 0, room = 100): string =>
   `(i32.const ${at}) (call $arg '${name}' (i32.const ${at}) (i32.const ${room}))`
@@ -56,12 +56,12 @@ describe('arguments and results', () => {
   ])('%s', (_, code, args, expected) => expect(outcome(code, args)).toEqual(expected))
 
   test('what the host has written into memory is gone at the next call', () => {
-    const box = boxWith({
+    const harness = harnessWith({
       take: `(drop (call $arg 'a' (i32.const 500) (i32.const 2000)))`,
       look: int('(i32.or (i32.load8_u (i32.const 500)) (i32.load8_u (i32.const 2499)))'),
     })
-    box.call('p', 'take', { a: 'x'.repeat(2000) })
-    expect(box.call('p', 'look')).toBe(0)
+    harness.call('p', 'take', { a: 'x'.repeat(2000) })
+    expect(harness.call('p', 'look')).toBe(0)
   })
 })
 
@@ -79,9 +79,9 @@ describe('keys', () => {
     (call $return_text (i32.const 1000) (local.get $n))`
 
   test('lie in the folder of the program, whatever they look like', () => {
-    const box = boxWith({ write })
-    for (const key of ['', '../q', '/', '\0n']) expect(box.call('p', 'write', { key })).toBeNull()
-    const { records } = box.range({ start: Uint8Array.of(1), fromKey: true })
+    const harness = harnessWith({ write })
+    for (const key of ['', '../q', '/', '\0n']) expect(harness.call('p', 'write', { key })).toBeNull()
+    const { records } = harness.range({ start: Uint8Array.of(1), fromKey: true })
     expect(records.map(({ key }) => text(key))).toEqual(['p/', 'p/\0n', 'p/../q', 'p//'])
   })
 
@@ -94,29 +94,32 @@ describe('keys', () => {
     ['ab', 'c', 0, 0, 'ab,b,'],
     ['c', 'a', 0, 0, ''],
   ])('a scan from %j to %j with limit %i and flags %i stays in the folder', (start, end, limit, flags, expected) => {
-    const box = boxWith({ scan: `(call $put 'c' 'v' ${noLease}) (drop (call $delete 'd')) ${scan}` })
-    box.apply(['p', 'p.', 'p/a', 'p/ab', 'p/b', 'p/d', 'p0', 'q/a'].map((key) => put(key, 'v')))
-    expect(box.call('p', 'scan', { start, end, limit, flags })).toBe(expected)
+    const harness = harnessWith({ scan: `(call $put 'c' 'v' ${noLease}) (drop (call $delete 'd')) ${scan}` })
+    harness.apply(['p', 'p.', 'p/a', 'p/ab', 'p/b', 'p/d', 'p0', 'q/a'].map((key) => put(key, 'v')))
+    expect(harness.call('p', 'scan', { start, end, limit, flags })).toBe(expected)
   })
 
   test('`get` tells the whole length and copies what fits; numbers are decimal text', () => {
-    const box = boxWith({
+    const harness = harnessWith({
       get: `(call $field 'length') ${int(`(call $get 'k' (i32.const 0) (i32.const 2))`)}
         (call $field 'copy') (call $return_text (i32.const 0) (i32.const 3))`,
       next: `(call $put_int 'k' (i64.add (call $get_int 'k') (i64.const 1)))`,
     })
-    expect(box.call('p', 'get')).toEqual({ length: -1, copy: '\0\0\0' })
-    box.run(put('p/k', '9223372036854775806'))
-    box.call('p', 'next')
-    expect([box.get('p/k'), box.call('p', 'get')]).toEqual(['9223372036854775807', { length: 19, copy: '92\0' }])
-    const after = (value: string): Value => (box.run(put('p/k', value)), box.call('p', 'next'))
+    expect(harness.call('p', 'get')).toEqual({ length: -1, copy: '\0\0\0' })
+    harness.run(put('p/k', '9223372036854775806'))
+    harness.call('p', 'next')
+    expect([harness.get('p/k'), harness.call('p', 'get')]).toEqual([
+      '9223372036854775807',
+      { length: 19, copy: '92\0' },
+    ])
+    const after = (value: string): Value => (harness.run(put('p/k', value)), harness.call('p', 'next'))
     expect(['9223372036854775808', '', '1\n', '0x1', '1'.repeat(30)].map(after)).toEqual([
       '!IntegerTooLarge',
       ...Array(4).fill('!NoNumber'),
     ])
     expect(['1/', ':', '-', '1-1'].map(after)).toEqual(Array(4).fill('!NoNumber'))
     for (const value of ['0', '007', '-1', '-20', '9'.repeat(15), '9007199254740992', '-9007199254740994']) {
-      expect([after(value), box.get('p/k')]).toEqual([null, String(BigInt(value) + 1n)])
+      expect([after(value), harness.get('p/k')]).toEqual([null, String(BigInt(value) + 1n)])
     }
   })
 
@@ -125,15 +128,15 @@ describe('keys', () => {
       (i32.store (i32.const 0) (local.get $n))
       (call $put (i32.const 0) (i32.const 4) 'v' ${noLease})
       (br_if $more (i32.lt_u (local.tee $n (i32.add (local.get $n) (i32.const 1))) (i32.wrap_i64 (call $arg_int 'count')))))`
-    const box = boxWith({ many, trap: `${many} unreachable`, spin: `${many} (loop $l (br $l))` })
-    const { keyCount, revision } = box.machine
+    const harness = harnessWith({ many, trap: `${many} unreachable`, spin: `${many} (loop $l (br $l))` })
+    const { keyCount, revision } = harness.machine
     const failures = [
-      box.call('p', 'many', { count: 129 }),
-      ...['trap', 'spin'].map((one) => box.call('p', one, { count: 1 })),
+      harness.call('p', 'many', { count: 129 }),
+      ...['trap', 'spin'].map((one) => harness.call('p', one, { count: 1 })),
     ]
-    expect([...failures, box.machine.revision]).toEqual(['!LimitExceeded', '!Trap', '!OutOfFuel', revision])
-    box.call('p', 'many', { count: 128 })
-    expect([box.machine.keyCount, box.machine.revision]).toEqual([keyCount + 128, revision + 1])
+    expect([...failures, harness.machine.revision]).toEqual(['!LimitExceeded', '!Trap', '!OutOfFuel', revision])
+    harness.call('p', 'many', { count: 128 })
+    expect([harness.machine.keyCount, harness.machine.revision]).toEqual([keyCount + 128, revision + 1])
   })
 
   test.each([
@@ -146,9 +149,9 @@ describe('keys', () => {
     '(call $lease_revoke (i64.const 1))',
     '(drop (call $random))',
   ])('a query ends with ReadOnly at %s', (code) => {
-    const box = boxWith({ run: code })
-    const hash = box.hash()
-    expect([box.ask('p', 'run'), box.hash()]).toEqual(['!ReadOnly', hash])
+    const harness = harnessWith({ run: code })
+    const hash = harness.hash()
+    expect([harness.ask('p', 'run'), harness.hash()]).toEqual(['!ReadOnly', hash])
   })
 })
 
@@ -163,37 +166,41 @@ describe('leases', () => {
   }
 
   test('of the program end, are kept and are revoked with their keys', () => {
-    const box = boxWith(methods)
-    const [kept, ending] = ['kept', 'ending'].map((key) => ({ id: box.call('p', 'grant', { key }) }))
-    box.nowMs += 1500
-    box.call('p', 'keep', kept)
-    box.nowMs += 500
-    expect([box.call('p', 'left', kept), box.call('p', 'left', ending), box.get('p/ending')]).toEqual([
+    const harness = harnessWith(methods)
+    const [kept, ending] = ['kept', 'ending'].map((key) => ({ id: harness.call('p', 'grant', { key }) }))
+    harness.nowMs += 1500
+    harness.call('p', 'keep', kept)
+    harness.nowMs += 500
+    expect([harness.call('p', 'left', kept), harness.call('p', 'left', ending), harness.get('p/ending')]).toEqual([
       1500,
       -1,
       undefined,
     ])
-    box.call('p', 'attach', kept)
-    expect([box.get('p/more'), box.call('p', 'revoke', kept), box.get('p/more')]).toEqual(['v', null, undefined])
-    expect([kept, { id: -1 }, { id: 2n ** 60n }].map((args) => box.call('p', 'keep', args))).toEqual(
+    harness.call('p', 'attach', kept)
+    expect([harness.get('p/more'), harness.call('p', 'revoke', kept), harness.get('p/more')]).toEqual([
+      'v',
+      null,
+      undefined,
+    ])
+    expect([kept, { id: -1 }, { id: 2n ** 60n }].map((args) => harness.call('p', 'keep', args))).toEqual(
       Array(3).fill('!LeaseNotFound'),
     )
   })
 
   test("with a key of another are not the program's to keep, end or fill", () => {
-    const box = boxWith(methods)
-    box.install('pq', guestModule(`(func (export "grant") (local $l i64) ${methods.grant})`))
-    const others = { id: box.call('pq', 'grant', { key: 'k' }) }
-    expect(['keep', 'revoke', 'attach'].map((one) => box.call('p', one, others))).toEqual(
+    const harness = harnessWith(methods)
+    harness.install('pq', guestModule(`(func (export "grant") (local $l i64) ${methods.grant})`))
+    const others = { id: harness.call('pq', 'grant', { key: 'k' }) }
+    expect(['keep', 'revoke', 'attach'].map((one) => harness.call('p', one, others))).toEqual(
       Array(3).fill('!PermissionDenied'),
     )
-    expect(box.get('pq/k')).toBe('v')
+    expect(harness.get('pq/k')).toBe('v')
   })
 
   test('are granted to modules only while half of all are free', () => {
-    const box = boxWith(methods, { limits: { leases: 4 } })
+    const harness = harnessWith(methods, { limits: { leases: 4 } })
     expect(
-      ['a', 'b', 'c'].map((key) => box.call('p', 'grant', { key })).map((one) => typeof one === 'number' || one),
+      ['a', 'b', 'c'].map((key) => harness.call('p', 'grant', { key })).map((one) => typeof one === 'number' || one),
     ).toEqual([true, true, '!LimitExceeded'])
   })
 })
@@ -211,11 +218,11 @@ test('times, revision and random numbers come from the log, and what is printed 
     printed.push(`${program}: ${line}`)
     throw new Error('no place to print')
   }
-  const [box, other] = [boxWith({ run }), boxWith({ run }, { print })]
-  const result = box.call('p', 'run')
+  const [harness, other] = [harnessWith({ run }), harnessWith({ run }, { print })]
+  const result = harness.call('p', 'run')
   expect(result).toEqual({ time: 1, wall_time: 1_000_001, revision: 2, random: expect.any(Number) })
   expect([other.call('p', 'run'), printed]).toEqual([result, ['p: hello']])
-  expect(box.call('p', 'run')).not.toEqual(result)
+  expect(harness.call('p', 'run')).not.toEqual(result)
 })
 
 test.each<Value>([
@@ -244,13 +251,13 @@ test('who hears a module print may ask it, and the call is none the worse', () =
     peek: int('(i32.load (i32.const 0))'),
   }
   const seen: Value[] = []
-  const box: ModulesBox = boxWith(methods, { print: () => void seen.push(box.ask('p', 'peek')) })
-  expect([box.call('p', 'run'), seen]).toEqual([7, [0]])
+  const harness: ModulesHarness = harnessWith(methods, { print: () => void seen.push(harness.ask('p', 'peek')) })
+  expect([harness.call('p', 'run'), seen]).toEqual([7, [0]])
 })
 
 test('arguments are long only by their texts and bytes: a megabyte of small values takes too long to decode', () => {
-  const box = boxWith({ run: int(`(call $arg_length 'z')`) })
+  const harness = harnessWith({ run: int(`(call $arg_length 'z')`) })
   const long = { a: 'x'.repeat(500_000), z: new Uint8Array(500_000) }
   const lists = [10_000, 500_000].map((length) => Array.from({ length }, () => null))
-  expect(lists.map((list) => box.call('p', 'run', { ...long, list }))).toEqual([500_000, '!RequestTooLarge'])
+  expect(lists.map((list) => harness.call('p', 'run', { ...long, list }))).toEqual([500_000, '!RequestTooLarge'])
 })

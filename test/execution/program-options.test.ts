@@ -3,7 +3,7 @@ import { encodeValue } from '../../base/index.ts'
 import { flagsUpTo, programErrorDetails } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { activateCommand } from '../support/activation.ts'
-import { Box, call, codeOf, errorOf, put } from './harness.ts'
+import { MachineHarness, call, codeOf, errorOf, put } from './harness.ts'
 
 const program: Program = {
   name: 'user',
@@ -17,10 +17,10 @@ const program: Program = {
 }
 
 function machineWith(lastFlag: number) {
-  const box = new Box({ programs: [program], flags: flagsUpTo(lastFlag), activate: false })
-  box.run(activateCommand(box.machine.activation.offer))
-  box.run(put('k', 'old'))
-  return box
+  const harness = new MachineHarness({ programs: [program], flags: flagsUpTo(lastFlag), activate: false })
+  harness.run(activateCommand(harness.machine.activation.offer))
+  harness.run(put('k', 'old'))
+  return harness
 }
 
 test.each([
@@ -39,10 +39,10 @@ test.each([
   '%s with %j is refused once flag 9 is on, and answered as in 0.2.0 before',
   (method, options, option, didYouMean) => {
     const command = call('user', method, encodeValue(options))
-    const box = machineWith(9)
-    const refusal = programErrorDetails(errorOf(box.run(command)))
+    const harness = machineWith(9)
+    const refusal = programErrorDetails(errorOf(harness.run(command)))
     expect(refusal).toMatchObject({ code: 'InvalidArgument', details: { option, didYouMean } })
-    expect(box.get('k')).toBe('old')
+    expect(harness.get('k')).toBe('old')
     expect(codeOf(machineWith(8).run(command))).toBe('ok')
   },
 )
@@ -54,7 +54,7 @@ test.each([
   ['clear', { start: 'a', end: 'z', prefix: 'a' }],
   ['clear', { start: 'a', env: 'test', reverse: null }],
 ])('%s allows the extra fields of %j', (method, options) => {
-  const box = machineWith(9)
-  expect(codeOf(box.run(call('user', method, encodeValue(options))))).toBe('ok')
-  expect(box.get('k')).not.toBe('old')
+  const harness = machineWith(9)
+  expect(codeOf(harness.run(call('user', method, encodeValue(options))))).toBe('ok')
+  expect(harness.get('k')).not.toBe('old')
 })

@@ -12,24 +12,28 @@ import {
 } from '../../execution/index.ts'
 import type { LeaseInfo, Method, MethodGuard, Program, Transaction } from '../../execution/index.ts'
 import { SeededRandom } from '../../execution/user-programs/seeded-random.ts'
-import { Box, call, codeOf, errorOf, payloadOf, put } from './harness.ts'
+import { MachineHarness, call, codeOf, errorOf, payloadOf, put } from './harness.ts'
 import type { Options } from './harness.ts'
 
-const boxWith = (methods: Record<string, Method>, options: Options = {}): Box =>
-  new Box({ ...options, programs: [{ name: 'user', version: 1, methods }] })
-const run = (box: Box, method: string, args: Value = null, logTime = box.machine.logTime): Uint8Array =>
-  box.apply([call('user', method, encodeValue(args))], logTime)[0] as Uint8Array
+const harnessWith = (methods: Record<string, Method>, options: Options = {}): MachineHarness =>
+  new MachineHarness({ ...options, programs: [{ name: 'user', version: 1, methods }] })
+const run = (
+  harness: MachineHarness,
+  method: string,
+  args: Value = null,
+  logTime = harness.machine.logTime,
+): Uint8Array => harness.apply([call('user', method, encodeValue(args))], logTime)[0] as Uint8Array
 const valueOf = (result: Uint8Array): Value => decodeValue(payloadOf(result))
 const failureOf = (result: Uint8Array): string => programErrorDetails(errorOf(result)).code
 const grant = (id: number, ttlMs: number) => call('lease', 'grant', encodeLeaseGrantArgs(id, ttlMs))
-const leasesOf = (box: Box): readonly number[] =>
-  decodeLeaseListResult(payloadOf(box.machine.query('lease', 'list', new Uint8Array())))
+const leasesOf = (harness: MachineHarness): readonly number[] =>
+  decodeLeaseListResult(payloadOf(harness.machine.query('lease', 'list', new Uint8Array())))
 const show = (info: LeaseInfo | undefined): Value =>
   info === undefined ? null : [info.id, info.ttlMs, info.remainingMs]
 
 describe('leases in a transaction', () => {
   it('are granted with the keys attached to them, and end as others do', () => {
-    const box = boxWith({
+    const harness = harnessWith({
       start: (tx) => {
         const chosen = tx.leases.grant(5000)
         const given = tx.leases.grant(6000, 9)
@@ -38,16 +42,16 @@ describe('leases in a transaction', () => {
         return [chosen, given, show(tx.leases.get(chosen)), tx.getRecord('a')?.lease ?? 0]
       },
     })
-    expect(valueOf(run(box, 'start', null, 100))).toEqual([1, 9, [1, 5000, 5000], 1])
-    expect(box.machine.revision).toBe(1)
-    box.apply([], 5100)
-    expect([box.get('a'), box.get('b')]).toEqual([undefined, 'v'])
-    box.apply([], 6100)
-    expect(box.get('b')).toBeUndefined()
+    expect(valueOf(run(harness, 'start', null, 100))).toEqual([1, 9, [1, 5000, 5000], 1])
+    expect(harness.machine.revision).toBe(1)
+    harness.apply([], 5100)
+    expect([harness.get('a'), harness.get('b')]).toEqual([undefined, 'v'])
+    harness.apply([], 6100)
+    expect(harness.get('b')).toBeUndefined()
   })
 
   it('are revoked with their keys in the revision of the transaction', () => {
-    const both = boxWith({
+    const both = harnessWith({
       attach: (tx) => ['a', 'b', 'c'].forEach((key) => tx.put(key, 'v', { lease: 1 })),
       end: (tx) => {
         tx.put('mine', 'v', { lease: 1 })
@@ -66,15 +70,15 @@ describe('leases in a transaction', () => {
   })
 
   it('are kept alive', () => {
-    const box = boxWith({ renew: (tx) => (tx.leases.keepAlive(1), show(tx.leases.get(1))) })
-    box.apply([grant(1, 5000)], 0)
-    expect(valueOf(run(box, 'renew', null, 4000))).toEqual([1, 5000, 5000])
-    expect(box.machine.nextDeadline).toBe(9000)
-    expect(box.machine.revision).toBe(0)
+    const harness = harnessWith({ renew: (tx) => (tx.leases.keepAlive(1), show(tx.leases.get(1))) })
+    harness.apply([grant(1, 5000)], 0)
+    expect(valueOf(run(harness, 'renew', null, 4000))).toEqual([1, 5000, 5000])
+    expect(harness.machine.nextDeadline).toBe(9000)
+    expect(harness.machine.revision).toBe(0)
   })
 
   it('that are over are not there, swept or not, and their ids can be granted anew', () => {
-    const box = boxWith(
+    const harness = harnessWith(
       {
         look: (tx) => [show(tx.leases.get(1)), show(tx.leases.get(2))],
         attach: (tx) => tx.put('k', 'v', { lease: 2 }),
@@ -82,16 +86,16 @@ describe('leases in a transaction', () => {
       },
       { limits: { leaseExpiriesPerEntry: 1 } },
     )
-    box.apply([grant(1, 5000), grant(2, 5000)], 0)
-    const old = boxWith({ attach: (tx) => tx.put('k', 'v', { lease: 2 }) })
+    harness.apply([grant(1, 5000), grant(2, 5000)], 0)
+    const old = harnessWith({ attach: (tx) => tx.put('k', 'v', { lease: 2 }) })
     expect(failureOf(run(old, 'attach'))).toBe('LeaseNotFound')
-    expect(codeOf(run(box, 'attach', null, 0))).toBe('ok')
-    expect(valueOf(run(box, 'look', null, 5000))).toEqual([null, null])
-    expect(box.machine.leaseCount).toBe(1)
-    expect(box.get('k')).toBe('v')
-    expect(valueOf(run(box, 'again', null, 0))).toBe(true)
-    expect([box.get('k'), box.get('fresh')]).toEqual([undefined, 'v'])
-    expect(leasesOf(box)).toEqual([2])
+    expect(codeOf(run(harness, 'attach', null, 0))).toBe('ok')
+    expect(valueOf(run(harness, 'look', null, 5000))).toEqual([null, null])
+    expect(harness.machine.leaseCount).toBe(1)
+    expect(harness.get('k')).toBe('v')
+    expect(valueOf(run(harness, 'again', null, 0))).toBe(true)
+    expect([harness.get('k'), harness.get('fresh')]).toEqual([undefined, 'v'])
+    expect(leasesOf(harness)).toEqual([2])
   })
 
   it.each<[string, string, (tx: Transaction) => unknown]>([
@@ -110,13 +114,13 @@ describe('leases in a transaction', () => {
       (tx) => ['a', 'b', 'c'].forEach((key) => tx.put(key, 'v', { lease: 1 })),
     ],
   ])('leave nothing behind after %s: %s', (code, _, method) => {
-    const box = boxWith(
+    const harness = harnessWith(
       { method: (tx) => (tx.put('x', 'v'), tx.leases.keepAlive(1), void method(tx)) },
       { limits: { leases: 2, leaseKeys: 2 } },
     )
-    box.apply([grant(1, 5000)], 0)
-    expect(failureOf(run(box, 'method', null, 10))).toBe(code)
-    expect([box.machine.revision, leasesOf(box), box.machine.nextDeadline]).toEqual([0, [1], 5000])
+    harness.apply([grant(1, 5000)], 0)
+    expect(failureOf(run(harness, 'method', null, 10))).toBe(code)
+    expect([harness.machine.revision, leasesOf(harness), harness.machine.nextDeadline]).toEqual([0, [1], 5000])
   })
 
   it('do what single commands do, one after the other', () => {
@@ -141,14 +145,14 @@ describe('leases in a transaction', () => {
           all: (tx) => actions.forEach((one) => apply(tx, one)),
           one: (tx, args) => apply(tx, actions[args as number] as (typeof actions)[0]),
         }
-        const together = boxWith(methods)
-        const apart = boxWith(methods)
+        const together = harnessWith(methods)
+        const apart = harnessWith(methods)
         expect(codeOf(run(together, 'all', null, 10))).toBe('ok')
         actions.forEach((_, i) => expect(codeOf(run(apart, 'one', i, 10))).toBe('ok'))
-        const look = (box: Box) => ({
-          leases: leasesOf(box),
-          next: box.machine.nextDeadline,
-          keys: ['a', 'b', 'c'].map((key) => [box.get(key), box.getRecord(key)?.lease]),
+        const look = (harness: MachineHarness) => ({
+          leases: leasesOf(harness),
+          next: harness.machine.nextDeadline,
+          keys: ['a', 'b', 'c'].map((key) => [harness.get(key), harness.getRecord(key)?.lease]),
         })
         expect(look(together)).toEqual(look(apart))
       }),
@@ -158,9 +162,9 @@ describe('leases in a transaction', () => {
 })
 
 describe('events of a transaction', () => {
-  const seen = (box: Box): unknown[] => {
+  const seen = (harness: MachineHarness): unknown[] => {
     const events: unknown[] = []
-    box.machine.visitEvents(1, (event) => {
+    harness.machine.visitEvents(1, (event) => {
       events.push([event.revision, event.position, event.kind, event.key, latin1(event.value())])
       return true
     })
@@ -168,7 +172,7 @@ describe('events of a transaction', () => {
   }
 
   it('follow its changes, in order, in the same revision, and are no keys', () => {
-    const box = boxWith({
+    const harness = harnessWith({
       tell: (tx) => {
         tx.emit('told', 'one')
         tx.put('k', 'v')
@@ -176,34 +180,34 @@ describe('events of a transaction', () => {
         return tx.get('told') === undefined
       },
     })
-    expect(valueOf(run(box, 'tell'))).toBe(true)
+    expect(valueOf(run(harness, 'tell'))).toBe(true)
     const expected = [
       [1, 0, 'put', 'k', 'v'],
       [1, 1, 'emit', 'told', 'one'],
       [1, 2, 'emit', 'told', 'two'],
     ]
-    expect(seen(box)).toEqual(expected)
-    box.flush()
-    box.restart()
-    expect(seen(box)).toEqual(expected)
-    expect(box.machine.keyCount).toBe(1)
+    expect(seen(harness)).toEqual(expected)
+    harness.flush()
+    harness.restart()
+    expect(seen(harness)).toEqual(expected)
+    expect(harness.machine.keyCount).toBe(1)
   })
 
   it('take a revision when nothing else happened, and vanish with a failure', () => {
-    const box = boxWith({ tell: (tx) => tx.emit('told', 'one'), fail: (tx) => (tx.emit('told', 'x'), fail()) })
-    run(box, 'fail')
-    expect(box.machine.revision).toBe(0)
-    run(box, 'tell')
-    expect(box.machine.revision).toBe(1)
+    const harness = harnessWith({ tell: (tx) => tx.emit('told', 'one'), fail: (tx) => (tx.emit('told', 'x'), fail()) })
+    run(harness, 'fail')
+    expect(harness.machine.revision).toBe(0)
+    run(harness, 'tell')
+    expect(harness.machine.revision).toBe(1)
   })
 
   it('count among the changes of a transaction', () => {
-    const box = boxWith(
+    const harness = harnessWith(
       { many: (tx) => [1, 2, 3].forEach(() => tx.emit('k', 'v')), long: (tx) => tx.emit('k', 'x'.repeat(90)) },
       { limits: { transactionKeys: 2, transactionBytes: 60 } },
     )
-    expect(failureOf(run(box, 'many'))).toBe('LimitExceeded')
-    expect(failureOf(run(box, 'long'))).toBe('RequestTooLarge')
+    expect(failureOf(run(harness, 'many'))).toBe('LimitExceeded')
+    expect(failureOf(run(harness, 'long'))).toBe('RequestTooLarge')
   })
 })
 
@@ -213,13 +217,13 @@ describe('randomness in a transaction', () => {
   }
 
   it('is the same on every node, and another for each command', () => {
-    const boxes = [boxWith(methods), boxWith(methods)]
-    const draws = boxes.map((box) => {
+    const boxes = [harnessWith(methods), harnessWith(methods)]
+    const draws = boxes.map((harness) => {
       const command = call('user', 'draw', encodeValue(null))
-      const first = box.apply([command, command, put('a', 'v'), command])
-      box.flush()
-      box.restart()
-      return [...first, ...box.apply([command])].filter((_, i) => i !== 2).map(valueOf)
+      const first = harness.apply([command, command, put('a', 'v'), command])
+      harness.flush()
+      harness.restart()
+      return [...first, ...harness.apply([command])].filter((_, i) => i !== 2).map(valueOf)
     })
     expect(draws[0]).toEqual(draws[1])
     expect(new Set(draws[0]?.map((draw) => JSON.stringify(draw))).size).toBe(4)
@@ -227,9 +231,9 @@ describe('randomness in a transaction', () => {
 
   it('depends on all that has happened before', () => {
     const [one, two] = ['x', 'y'].map((value) => {
-      const box = boxWith(methods)
-      box.run(put('k', value))
-      return valueOf(run(box, 'draw'))
+      const harness = harnessWith(methods)
+      harness.run(put('k', value))
+      return valueOf(run(harness, 'draw'))
     })
     expect(one).not.toEqual(two)
   })
@@ -245,9 +249,9 @@ describe('randomness in a transaction', () => {
 
   it('is bounded in length, and gone with the transaction', () => {
     let kept: Transaction | undefined
-    const box = boxWith({ long: (tx) => tx.randomBytes(65_537), keep: (tx) => void (kept = tx) })
-    expect(failureOf(run(box, 'long'))).toBe('InvalidArgument')
-    run(box, 'keep')
+    const harness = harnessWith({ long: (tx) => tx.randomBytes(65_537), keep: (tx) => void (kept = tx) })
+    expect(failureOf(run(harness, 'long'))).toBe('InvalidArgument')
+    run(harness, 'keep')
     expect(() => kept?.random()).toThrow(/ended/)
     expect(() => kept?.leases.get(1)).toThrow(/ended/)
     expect(() => kept?.emit('k', 'v')).toThrow(/ended/)
@@ -267,15 +271,15 @@ describe('with every command run twice', () => {
     ['the order of fields', 'result', (_, args) => Object.keys(args as object)],
     ['the order of nested fields', 'result', (_, args) => Object.keys((args as { list: Value[] }).list[0] as object)],
   ])('%s that differs is found', (_, what, method) => {
-    const box = boxWith({ method }, { checkPrograms: true })
-    const result = run(box, 'method', { a: 1, b: 2, list: [{ c: 1, d: 2 }] })
+    const harness = harnessWith({ method }, { checkPrograms: true })
+    const result = run(harness, 'method', { a: 1, b: 2, list: [{ c: 1, d: 2 }] })
     expect(errorOf(result)).toMatchObject({
       code: 'NonDeterministic',
       executed: 'yes',
       message: `user.method is not deterministic: the ${what} of a second run`,
       details: { program: 'user', method: 'method', what: `the ${what} of a second run` },
     })
-    expect([box.machine.revision, box.machine.leaseCount]).toEqual([0, 0])
+    expect([harness.machine.revision, harness.machine.leaseCount]).toEqual([0, 0])
   })
 
   it('a method that keeps the rules does the same as without', () => {
@@ -289,8 +293,8 @@ describe('with every command run twice', () => {
         return [tx.random(), text(tx.get('a') ?? new Uint8Array())]
       },
     }
-    const checked = boxWith(methods, { checkPrograms: true })
-    const plain = boxWith(methods)
+    const checked = harnessWith(methods, { checkPrograms: true })
+    const plain = harnessWith(methods)
     const single = { a: '3' }
     expect(codeOf(run(checked, 'work', single))).toBe('ok')
     expect(payloadOf(run(plain, 'work', single)).length).toBeGreaterThan(0)
@@ -317,7 +321,7 @@ describe('the guard around methods', () => {
   it('is there for methods, whatever they do, and for nothing else', () => {
     const guard = new Recorder()
     const seen: number[] = []
-    const box = new Box({
+    const harness = new MachineHarness({
       guard,
       programs: [
         defineProgram({
@@ -328,10 +332,10 @@ describe('the guard around methods', () => {
         }),
       ],
     })
-    run(box, 'good')
-    run(box, 'bad')
-    run(box, 'missing')
-    box.machine.query('user', 'ask', encodeValue(null))
+    run(harness, 'good')
+    run(harness, 'bad')
+    run(harness, 'missing')
+    harness.machine.query('user', 'ask', encodeValue(null))
     expect(seen).toEqual([1, 1, 0])
     expect([guard.inside, guard.rounds]).toEqual([0, 2])
   })
@@ -339,9 +343,9 @@ describe('the guard around methods', () => {
   it('has the last word: a method that caught its error is undone, too', () => {
     const guard = new Recorder()
     guard.used = 'Date.now'
-    const box = boxWith({ method: (tx) => (tx.put('k', 'v'), 'fine') }, { guard })
-    expect(errorOf(run(box, 'method'))).toMatchObject({ code: 'NonDeterministic', details: { what: 'Date.now' } })
-    expect(box.machine.keyCount).toBe(0)
+    const harness = harnessWith({ method: (tx) => (tx.put('k', 'v'), 'fine') }, { guard })
+    expect(errorOf(run(harness, 'method'))).toMatchObject({ code: 'NonDeterministic', details: { what: 'Date.now' } })
+    expect(harness.machine.keyCount).toBe(0)
   })
 })
 

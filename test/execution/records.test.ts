@@ -6,7 +6,7 @@ import { Records, recordKinds } from '../../execution/keys/records.ts'
 import type { RecordId } from '../../execution/keys/records.ts'
 import { anyCapacity } from './capacities.ts'
 
-interface Known {
+interface ModelRecord {
   readonly mod: number
   readonly entry: KeyEntry
   isSealed: boolean
@@ -25,7 +25,7 @@ class Model {
   readonly records: Records
   /** The retained records of each key, newest first. Dropped records that a flush still holds are only in `sealed`. */
   readonly chains = new Map<number, RecordId[]>()
-  readonly known = new Map<RecordId, Known>()
+  readonly known = new Map<RecordId, ModelRecord>()
   readonly sealed: RecordId[] = []
   revision = 0
 
@@ -59,7 +59,7 @@ class Model {
     const chain = this.chains.get(pick)
     if (chain?.length !== 1) return
     const before = chain[0] as RecordId
-    const what = this.known.get(before) as Known
+    const what = this.known.get(before) as ModelRecord
     this.records.settle(before)
     const now = what.entry.record
     assert(!what.isSealed || now === before, 'a record that a flush has stays where it is')
@@ -80,7 +80,7 @@ class Model {
   unseal(pick: number): void {
     const [record] = this.sealed.splice(pick % Math.max(1, this.sealed.length), 1)
     if (record === undefined) return
-    const what = this.known.get(record) as Known
+    const what = this.known.get(record) as ModelRecord
     what.isSealed = false
     assert(this.records.mod(record) === what.mod, 'a record that a flush has is what it was')
     const isKept = [...this.chains.values()].some((chain) => chain.includes(record))
@@ -98,7 +98,7 @@ class Model {
     let total = 0
     for (const chain of this.chains.values()) {
       for (const [at, record] of chain.entries()) {
-        const { mod, entry } = this.known.get(record) as Known
+        const { mod, entry } = this.known.get(record) as ModelRecord
         const hasHash = records.hasHash(record, Uint32Array.of(mod, 0, 0, -mod))
         const found = records.at(chain[0] as RecordId, mod)
         said.push([

@@ -4,7 +4,7 @@ import { hex } from '../../base/index.ts'
 import { datedOpen, encodeSessionArgs } from '../../execution/index.ts'
 import { anyCapacity } from './capacities.ts'
 import {
-  Box,
+  MachineHarness,
   call,
   cancel,
   close,
@@ -20,94 +20,112 @@ import {
 
 describe('sessions', () => {
   it('answer a repeated command with the same bytes and execute it once', () => {
-    const box = new Box()
-    const [, first] = box.apply([open(1), put('k', 'v', numbered(1, 1))])
-    const again = box.run(put('k', 'v', numbered(1, 1)))
+    const harness = new MachineHarness()
+    const [, first] = harness.apply([open(1), put('k', 'v', numbered(1, 1))])
+    const again = harness.run(put('k', 'v', numbered(1, 1)))
     expect(hex(again)).toBe(hex(first as Uint8Array))
-    expect(box.machine.revision).toBe(1)
-    expect(box.getRecord('k')).toMatchObject({ version: 1 })
+    expect(harness.machine.revision).toBe(1)
+    expect(harness.getRecord('k')).toMatchObject({ version: 1 })
   })
 
   it('answer a repetition within the same entry', () => {
-    const box = new Box()
-    const results = box.apply([open(1), put('k', 'v', numbered(1, 1)), put('k', 'v', numbered(1, 1))])
+    const harness = new MachineHarness()
+    const results = harness.apply([open(1), put('k', 'v', numbered(1, 1)), put('k', 'v', numbered(1, 1))])
     expect(results.slice(1).map(revisionOf)).toEqual([1, 1])
   })
 
   it('execute commands in whatever order they arrive, each once', () => {
-    const box = new Box()
-    box.run(open(1))
+    const harness = new MachineHarness()
+    harness.run(open(1))
     const seqs = [5, 4, 1, 3, 5, 2, 4, 1]
-    const revisions = seqs.map((seq) => revisionOf(box.run(put(`k${seq}`, 'v', numbered(1, seq)))))
+    const revisions = seqs.map((seq) => revisionOf(harness.run(put(`k${seq}`, 'v', numbered(1, seq)))))
     expect(revisions).toEqual([1, 2, 3, 4, 1, 5, 2, 3])
   })
 
   it('repeat an error as they repeat a success', () => {
-    const box = new Box()
-    box.run(open(1))
-    const first = box.run(put('', 'v', numbered(1, 1)))
+    const harness = new MachineHarness()
+    harness.run(open(1))
+    const first = harness.run(put('', 'v', numbered(1, 1)))
     expect(codeOf(first)).toBe('KeyTooLarge')
-    expect(hex(box.run(put('valid now', 'v', numbered(1, 1))))).toBe(hex(first))
-    expect(box.machine.keyCount).toBe(0)
+    expect(hex(harness.run(put('valid now', 'v', numbered(1, 1))))).toBe(hex(first))
+    expect(harness.machine.keyCount).toBe(0)
   })
 
   it('refuse a command of an unknown session without saying that it did not run', () => {
-    const box = new Box()
-    expect(errorOf(box.run(put('k', 'v', numbered(1, 1))))).toMatchObject({ code: 'SessionEvicted', executed: 'maybe' })
-    expect(box.machine.keyCount).toBe(0)
+    const harness = new MachineHarness()
+    expect(errorOf(harness.run(put('k', 'v', numbered(1, 1))))).toMatchObject({
+      code: 'SessionEvicted',
+      executed: 'maybe',
+    })
+    expect(harness.machine.keyCount).toBe(0)
   })
 
   it('forget what was acknowledged, and say so', () => {
-    const box = new Box()
-    box.apply([open(1), put('a', '1', numbered(1, 1)), put('b', '2', numbered(1, 2)), put('c', '3', numbered(1, 3, 2))])
-    expect(codeOf(box.run(put('a', '1', numbered(1, 1))))).toBe('Superseded')
-    expect(codeOf(box.run(put('b', '2', numbered(1, 2))))).toBe('Superseded')
-    expect(revisionOf(box.run(put('c', '3', numbered(1, 3, 1))))).toBe(3)
+    const harness = new MachineHarness()
+    harness.apply([
+      open(1),
+      put('a', '1', numbered(1, 1)),
+      put('b', '2', numbered(1, 2)),
+      put('c', '3', numbered(1, 3, 2)),
+    ])
+    expect(codeOf(harness.run(put('a', '1', numbered(1, 1))))).toBe('Superseded')
+    expect(codeOf(harness.run(put('b', '2', numbered(1, 2))))).toBe('Superseded')
+    expect(revisionOf(harness.run(put('c', '3', numbered(1, 3, 1))))).toBe(3)
   })
 
   it('never execute a number that was acknowledged without having arrived', () => {
-    const box = new Box()
-    box.apply([open(1), put('b', '2', numbered(1, 9, 8))])
-    expect(codeOf(box.run(put('late', '1', numbered(1, 4))))).toBe('Superseded')
-    expect(box.get('late')).toBeUndefined()
+    const harness = new MachineHarness()
+    harness.apply([open(1), put('b', '2', numbered(1, 9, 8))])
+    expect(codeOf(harness.run(put('late', '1', numbered(1, 4))))).toBe('Superseded')
+    expect(harness.get('late')).toBeUndefined()
   })
 
   it('refuse a number beyond the window and leave it usable for later', () => {
-    const box = new Box({ limits: { sessionWindow: 4 } })
-    box.run(open(1))
-    expect(codeOf(box.run(put('a', '1', numbered(1, 4))))).toBe('ok')
-    expect(errorOf(box.run(put('b', '1', numbered(1, 5))))).toMatchObject({ code: 'LimitExceeded', executed: 'no' })
-    expect(codeOf(box.run(put('b', '1', numbered(1, 5, 1))))).toBe('ok')
+    const harness = new MachineHarness({ limits: { sessionWindow: 4 } })
+    harness.run(open(1))
+    expect(codeOf(harness.run(put('a', '1', numbered(1, 4))))).toBe('ok')
+    expect(errorOf(harness.run(put('b', '1', numbered(1, 5))))).toMatchObject({ code: 'LimitExceeded', executed: 'no' })
+    expect(codeOf(harness.run(put('b', '1', numbered(1, 5, 1))))).toBe('ok')
   })
 
   it('refuse more when the kept answers are too long', () => {
-    const box = new Box({ limits: { sessionAnswerBytes: 4 } })
-    box.run(open(1))
-    const codes = [1, 2, 3].map((seq) => codeOf(box.run(put('a', '1', numbered(1, seq)))))
+    const harness = new MachineHarness({ limits: { sessionAnswerBytes: 4 } })
+    harness.run(open(1))
+    const codes = [1, 2, 3].map((seq) => codeOf(harness.run(put('a', '1', numbered(1, seq)))))
     expect(codes).toEqual(['ok', 'ok', 'LimitExceeded'])
-    expect(codeOf(box.run(put('a', '1', numbered(1, 3, 2))))).toBe('ok')
+    expect(codeOf(harness.run(put('a', '1', numbered(1, 3, 2))))).toBe('ok')
   })
 
   it('evict the least recently used one, by order in the log', () => {
-    const box = new Box({ limits: { sessions: 3 } })
-    box.apply([open(1), open(2), open(3), put('a', '1', numbered(1, 1)), open(4)])
-    expect(box.machine.sessionCount).toBe(3)
-    expect(codeOf(box.run(put('a', '1', numbered(1, 2))))).toBe('ok')
-    expect(codeOf(box.run(put('a', '1', numbered(2, 1))))).toBe('SessionEvicted')
+    const harness = new MachineHarness({ limits: { sessions: 3 } })
+    harness.apply([open(1), open(2), open(3), put('a', '1', numbered(1, 1)), open(4)])
+    expect(harness.machine.sessionCount).toBe(3)
+    expect(codeOf(harness.run(put('a', '1', numbered(1, 2))))).toBe('ok')
+    expect(codeOf(harness.run(put('a', '1', numbered(2, 1))))).toBe('SessionEvicted')
   })
 
   it('are told apart by their whole ids', () => {
-    const box = new Box()
+    const harness = new MachineHarness()
     const ids = [0, 1, 2].map((last) => sessionId(1).with(15, last))
-    box.apply(ids.slice(0, 2).map((id) => call('session', 'open', encodeSessionArgs(id))))
-    const results = box.apply([0, 1, 2, 0, 1].map((i) => put('k', 'v', { session: ids[i]!, seq: 1, answeredUpTo: 0 })))
+    harness.apply(ids.slice(0, 2).map((id) => call('session', 'open', encodeSessionArgs(id))))
+    const results = harness.apply(
+      [0, 1, 2, 0, 1].map((i) => put('k', 'v', { session: ids[i]!, seq: 1, answeredUpTo: 0 })),
+    )
     expect(results.map(codeOf)).toEqual(['ok', 'ok', 'SessionEvicted', 'ok', 'ok'])
     expect([0, 1, 3, 4].map((i) => revisionOf(results[i] as Uint8Array))).toEqual([1, 2, 1, 2])
   })
 
   it('open and close idempotently', () => {
-    const box = new Box()
-    const results = box.apply([open(1), open(1), put('k', 'v', numbered(1, 1)), open(1), close(1), close(1), close(2)])
+    const harness = new MachineHarness()
+    const results = harness.apply([
+      open(1),
+      open(1),
+      put('k', 'v', numbered(1, 1)),
+      open(1),
+      close(1),
+      close(1),
+      close(2),
+    ])
     expect([0, 1, 3, 4, 5, 6].map((i) => saidYes(results[i] as Uint8Array))).toEqual([
       true,
       false,
@@ -116,35 +134,35 @@ describe('sessions', () => {
       false,
       false,
     ])
-    expect(codeOf(box.run(put('k', 'v', numbered(1, 2))))).toBe('SessionEvicted')
+    expect(codeOf(harness.run(put('k', 'v', numbered(1, 2))))).toBe('SessionEvicted')
   })
 
   it('consume a cancelled number, so that its command finds itself answered', () => {
-    const box = new Box()
-    box.run(open(1))
-    expect(saidYes(box.run(cancel(1, 3)))).toBe(true)
-    expect(saidYes(box.run(cancel(1, 3)))).toBe(true)
-    expect(errorOf(box.run(put('k', 'v', numbered(1, 3))))).toMatchObject({ code: 'Cancelled', executed: 'no' })
-    expect(box.machine.keyCount).toBe(0)
+    const harness = new MachineHarness()
+    harness.run(open(1))
+    expect(saidYes(harness.run(cancel(1, 3)))).toBe(true)
+    expect(saidYes(harness.run(cancel(1, 3)))).toBe(true)
+    expect(errorOf(harness.run(put('k', 'v', numbered(1, 3))))).toMatchObject({ code: 'Cancelled', executed: 'no' })
+    expect(harness.machine.keyCount).toBe(0)
   })
 
   it('say that a cancel came too late', () => {
-    const box = new Box({ limits: { sessionWindow: 8 } })
-    box.apply([open(1), put('k', 'v', numbered(1, 2)), put('k', 'w', numbered(1, 4, 3))])
-    expect(saidYes(box.run(cancel(1, 4)))).toBe(false)
-    expect(saidYes(box.run(cancel(1, 2)))).toBe(false)
-    expect(codeOf(box.run(cancel(1, 0)))).toBe('InvalidArgument')
-    expect(codeOf(box.run(cancel(1, 100)))).toBe('LimitExceeded')
-    expect(codeOf(box.run(cancel(2, 1)))).toBe('SessionEvicted')
+    const harness = new MachineHarness({ limits: { sessionWindow: 8 } })
+    harness.apply([open(1), put('k', 'v', numbered(1, 2)), put('k', 'w', numbered(1, 4, 3))])
+    expect(saidYes(harness.run(cancel(1, 4)))).toBe(false)
+    expect(saidYes(harness.run(cancel(1, 2)))).toBe(false)
+    expect(codeOf(harness.run(cancel(1, 0)))).toBe('InvalidArgument')
+    expect(codeOf(harness.run(cancel(1, 100)))).toBe('LimitExceeded')
+    expect(codeOf(harness.run(cancel(2, 1)))).toBe('SessionEvicted')
   })
 
   it('can be closed by a numbered command of their own', () => {
-    const box = new Box()
-    box.run(open(1))
+    const harness = new MachineHarness()
+    harness.run(open(1))
     const command = call('session', 'close', encodeSessionArgs(sessionId(1)), numbered(1, 1))
-    expect(saidYes(box.run(command))).toBe(true)
-    expect(codeOf(box.run(command))).toBe('SessionEvicted')
-    expect(box.machine.sessionCount).toBe(0)
+    expect(saidYes(harness.run(command))).toBe(true)
+    expect(codeOf(harness.run(command))).toBe('SessionEvicted')
+    expect(harness.machine.sessionCount).toBe(0)
   })
 })
 
@@ -176,9 +194,9 @@ describe('sessions over restarts', () => {
     fc.assert(
       fc.property(anyCapacity, fc.array(step, { maxLength: 60, size: 'max' }), (capacity, steps) => {
         const options = { limits: { sessions: 3, sessionWindow: 16 } }
-        const steady = new Box(options)
-        const restarting = new Box({ ...options, capacity })
-        const hashedOnce = new Box(options)
+        const steady = new MachineHarness(options)
+        const restarting = new MachineHarness({ ...options, capacity })
+        const hashedOnce = new MachineHarness(options)
         for (const step of steps) {
           const command = commandOf(step)
           if (command === undefined) {
@@ -199,13 +217,13 @@ describe('sessions over restarts', () => {
   it('execute no number twice, whatever the order, repetition and acknowledgement', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(seq, fc.nat(20), fc.boolean()), { maxLength: 80, size: 'max' }), (commands) => {
-        const box = new Box()
-        box.run(open(1))
+        const harness = new MachineHarness()
+        harness.run(open(1))
         const revisions = new Map<number, number>()
         for (const [number, lag, restart] of commands) {
-          const before = box.machine.revision
-          const result = box.run(put(`k${number}`, 'v', numbered(1, number, Math.max(0, number - 1 - lag))))
-          if (box.machine.revision > before) {
+          const before = harness.machine.revision
+          const result = harness.run(put(`k${number}`, 'v', numbered(1, number, Math.max(0, number - 1 - lag))))
+          if (harness.machine.revision > before) {
             expect(revisions.has(number)).toBe(false)
             revisions.set(number, revisionOf(result))
           } else if (codeOf(result) === 'ok') {
@@ -214,8 +232,8 @@ describe('sessions over restarts', () => {
             expect(codeOf(result)).toBe('Superseded')
           }
           if (!restart) continue
-          box.flush()
-          box.restart()
+          harness.flush()
+          harness.restart()
         }
       }),
       { numRuns: 200 },
@@ -223,25 +241,25 @@ describe('sessions over restarts', () => {
   })
 
   it('are not opened again by the same command once they are gone, also after a restart', () => {
-    const box = new Box({ opensOnce: true })
-    const ask = (n: number) => datedOpen(open(n), box.machine.sessionUses ?? 0)
+    const harness = new MachineHarness({ opensOnce: true })
+    const ask = (n: number) => datedOpen(open(n), harness.machine.sessionUses ?? 0)
     const first = ask(1)
-    expect(saidYes(box.run(first))).toBe(true)
-    expect(revisionOf(box.run(put('k', 'v', numbered(1, 1))))).toBe(1)
-    box.run(close(1))
-    expect(codeOf(box.run(first))).toBe('Unavailable')
-    box.flush()
-    box.restart()
-    expect(codeOf(box.run(first))).toBe('Unavailable')
-    expect(codeOf(box.run(put('k', 'v', numbered(1, 1))))).toBe('SessionEvicted')
+    expect(saidYes(harness.run(first))).toBe(true)
+    expect(revisionOf(harness.run(put('k', 'v', numbered(1, 1))))).toBe(1)
+    harness.run(close(1))
+    expect(codeOf(harness.run(first))).toBe('Unavailable')
+    harness.flush()
+    harness.restart()
+    expect(codeOf(harness.run(first))).toBe('Unavailable')
+    expect(codeOf(harness.run(put('k', 'v', numbered(1, 1))))).toBe('SessionEvicted')
     // A request dated in the future is rejected, because it would allow the command to be replayed.
-    expect(codeOf(box.run(datedOpen(open(2), 1_000)))).toBe('Unavailable')
-    expect(saidYes(box.run(ask(2)))).toBe(true)
+    expect(codeOf(harness.run(datedOpen(open(2), 1_000)))).toBe('Unavailable')
+    expect(saidYes(harness.run(ask(2)))).toBe(true)
   })
 
   it('are opened at the next attempt if a member asks that does not know how often they were used', () => {
-    const box = new Box({ opensOnce: true })
-    expect(codeOf(box.run(open(1)))).toBe('Unavailable')
-    expect(saidYes(box.run(datedOpen(open(1), box.machine.sessionUses ?? 0)))).toBe(true)
+    const harness = new MachineHarness({ opensOnce: true })
+    expect(codeOf(harness.run(open(1)))).toBe('Unavailable')
+    expect(saidYes(harness.run(datedOpen(open(1), harness.machine.sessionUses ?? 0)))).toBe(true)
   })
 })

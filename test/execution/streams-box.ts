@@ -6,10 +6,10 @@ import { createStore } from '../../src/store/index.ts'
 import { createStreams } from '../../src/store/streams.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { activateCommand } from '../support/activation.ts'
-import { Box, call, payloadOf } from './harness.ts'
+import { MachineHarness, call, payloadOf } from './harness.ts'
 import type { Options } from './harness.ts'
 
-export class StreamBox extends Box {
+export class StreamHarness extends MachineHarness {
   readonly streams: EventStreams
   readonly store: Store
   /** The log time and the wall time of the next entry. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { EventStreams } from '../../src/api/index.ts'
-import { StreamBox } from './streams-box.ts'
+import { StreamHarness } from './streams-box.ts'
 
 const name = 'shop/orders'
 
@@ -19,19 +19,19 @@ test.each<[string, (streams: EventStreams) => Promise<unknown>]>([
   ['the moves must be a list', (streams) => streams.move(name, 'billing', { partition: 0, next: 2 } as never)],
   ['the settings', (streams) => streams.set(name, undefined as never)],
 ])('a wrong argument is named and changes nothing: %s', async (cause, request) => {
-  const box = new StreamBox()
-  await box.streams.append(name, [{ value: 'a' }])
-  await box.streams.begin(name, 'billing', 1)
-  const before = await box.streams.status(name)
-  await expect(request(box.streams)).rejects.toMatchObject({
+  const harness = new StreamHarness()
+  await harness.streams.append(name, [{ value: 'a' }])
+  await harness.streams.begin(name, 'billing', 1)
+  const before = await harness.streams.status(name)
+  await expect(request(harness.streams)).rejects.toMatchObject({
     code: 'InvalidArgument',
     message: expect.stringContaining(cause),
   })
-  expect(await box.streams.status(name)).toEqual(before)
+  expect(await harness.streams.status(name)).toEqual(before)
 })
 
 test('a time before 1970 is before all events', async () => {
-  const box = new StreamBox()
-  await box.streams.append(name, [{ value: 'a' }])
-  expect(await box.all(name, { from: new Date(-1) })).toHaveLength(1)
+  const harness = new StreamHarness()
+  await harness.streams.append(name, [{ value: 'a' }])
+  expect(await harness.all(name, { from: new Date(-1) })).toHaveLength(1)
 })

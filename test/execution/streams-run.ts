@@ -7,7 +7,7 @@ import { deepStrictEqual as same, ok, rejects } from 'node:assert'
 import { text } from '../../base/index.ts'
 import { partitionOf } from '../../execution/index.ts'
 import type { StreamSizes } from '../../execution/index.ts'
-import { StreamBox } from './streams-box.ts'
+import { StreamHarness } from './streams-box.ts'
 
 const stream = fc.constantFrom('n/a', 'n/b', 'n/c')
 const few = (most: number) => fc.integer({ min: 0, max: most })
@@ -47,7 +47,7 @@ export const sizes = fc.record({
 })
 
 type Step = typeof step extends fc.Arbitrary<infer One> ? One : never
-type Kept = {
+type ModelEvent = {
   value: string
   key: string | undefined
   id: string | undefined
@@ -57,17 +57,17 @@ type Kept = {
 }
 
 export class Run {
-  readonly box: StreamBox
-  readonly twin: StreamBox
+  readonly box: StreamHarness
+  readonly twin: StreamHarness
   private readonly sizes: Partial<StreamSizes> & { ids: number }
-  private readonly events = new Map<string, Kept[]>()
+  private readonly events = new Map<string, ModelEvent[]>()
   private readonly places = new Map<string, number[]>()
   private phase: 'idle' | 'sealed' | 'written' = 'idle'
 
   constructor(streamSizes: Run['sizes']) {
     this.sizes = streamSizes
-    this.box = new StreamBox({ streamSizes, cacheBytes: 1024 })
-    this.twin = new StreamBox({ streamSizes })
+    this.box = new StreamHarness({ streamSizes, cacheBytes: 1024 })
+    this.twin = new StreamHarness({ streamSizes })
     this.box.ran = (command, result) => {
       same(this.twin.apply([command], this.box.logTime, this.box.wallTime), [result])
       same(this.twin.hash(), this.box.hash())
@@ -130,12 +130,12 @@ export class Run {
     same(box.hash(), this.twin.hash())
   }
 
-  async kept(name: string): Promise<Kept[]> {
+  async kept(name: string): Promise<ModelEvent[]> {
     const { first = 1 } = (await this.box.streams.status(name)) ?? {}
     return (this.events.get(name) ?? []).slice(first - 1)
   }
 
-  async expectRead(name: string, options: Parameters<StreamBox['all']>[1], wanted: Kept[]): Promise<void> {
+  async expectRead(name: string, options: Parameters<StreamHarness['all']>[1], wanted: ModelEvent[]): Promise<void> {
     const read = await this.box.all(name, options)
     const shown = (bytes: Uint8Array | undefined) => bytes && text(bytes)
     same(
@@ -144,7 +144,7 @@ export class Run {
     )
   }
 
-  private append(name: string, events: readonly Pick<Kept, 'value' | 'key' | 'id'>[]): Promise<void> {
+  private append(name: string, events: readonly Pick<ModelEvent, 'value' | 'key' | 'id'>[]): Promise<void> {
     const { box } = this
     return this.retaining(name, async (all) => {
       // Retention comes first, and decides which ids are still known.
@@ -161,7 +161,7 @@ export class Run {
   }
 
   /** Runs `work`, and checks that retention dropped only events beyond the age or size limit. */
-  private async retaining(name: string, work: (all: Kept[]) => Promise<unknown>): Promise<void> {
+  private async retaining(name: string, work: (all: ModelEvent[]) => Promise<unknown>): Promise<void> {
     const all = this.events.get(name) ?? []
     this.events.set(name, all)
     const { first: before = 1 } = (await this.box.streams.status(name)) ?? {}

@@ -5,7 +5,7 @@ import { StateDigest } from '../../execution/machine/digest.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { key, put } from '../../src/store/index.ts'
 import { call, codeOf } from './harness.ts'
-import { StreamBox } from './streams-box.ts'
+import { StreamHarness } from './streams-box.ts'
 
 const name = 'shop/orders'
 const events = (...values: string[]) => values.map((value) => ({ value }))
@@ -15,7 +15,7 @@ const refused = (code: string, message: string) => ({ code, message: expect.stri
 
 describe('before flag 5', () => {
   test('commands, queries and transactions answer UnknownProgram', async () => {
-    const { streams, store } = new StreamBox({}, [1, 2, 3, 4])
+    const { streams, store } = new StreamHarness({}, [1, 2, 3, 4])
     const unknown = { code: 'UnknownProgram' }
     await expect(streams.append(name, events('a'))).rejects.toMatchObject(unknown)
     await expect(streams.read(name, { from: 1 })).rejects.toMatchObject(unknown)
@@ -28,38 +28,38 @@ describe('before flag 5', () => {
   })
 
   test('nothing about streams is stored until there is one', async () => {
-    const box = new StreamBox()
-    const lengthOfMetadata = (): number => (box.flush(), box.disk.get('m')?.length ?? 0)
+    const harness = new StreamHarness()
+    const lengthOfMetadata = (): number => (harness.flush(), harness.disk.get('m')?.length ?? 0)
     const before = lengthOfMetadata()
-    await box.streams.remove(name)
+    await harness.streams.remove(name)
     expect(lengthOfMetadata()).toBe(before)
-    await box.streams.append(name, events('a'))
+    await harness.streams.append(name, events('a'))
     expect(lengthOfMetadata()).toBeGreaterThan(before)
-    expect(box.disk.has('a\0later')).toBe(true)
+    expect(harness.disk.has('a\0later')).toBe(true)
   })
 })
 
 describe('limits', () => {
   test('an event has 1 MiB at most, and a refused command appends nothing', async () => {
-    const box = new StreamBox()
+    const harness = new StreamHarness()
     const append = (bytes: number) =>
       call(
         'nitro streams',
         'append',
         encodeAppendArgs(utf8(name), [{ value: utf8('a') }, { value: new Uint8Array(bytes) }]),
       )
-    expect(codeOf(box.run(append(2 ** 20 + 1)))).toBe('ValueTooLarge')
-    expect(await box.streams.status(name)).toBeUndefined()
-    expect(codeOf(box.run(append(2 ** 20)))).toBe('ok')
-    expect((await box.all(name)).map(({ value }) => value.length)).toEqual([1, 2 ** 20])
+    expect(codeOf(harness.run(append(2 ** 20 + 1)))).toBe('ValueTooLarge')
+    expect(await harness.streams.status(name)).toBeUndefined()
+    expect(codeOf(harness.run(append(2 ** 20)))).toBe('ok')
+    expect((await harness.all(name)).map(({ value }) => value.length)).toEqual([1, 2 ** 20])
   })
 
   test('the stream beyond 10,000 is refused, and all are listed', async () => {
-    const box = new StreamBox()
+    const harness = new StreamHarness()
     const append = (i: number) =>
       call('nitro streams', 'append', encodeAppendArgs(utf8(`n/${i}`), [{ value: utf8('a') }]))
-    for (let i = 0; i < 9999; i += 909) box.apply(Array.from({ length: 909 }, (_, k) => append(i + k)))
-    const { store, streams } = box
+    for (let i = 0; i < 9999; i += 909) harness.apply(Array.from({ length: 909 }, (_, k) => append(i + k)))
+    const { store, streams } = harness
     const two = store.txn().then(streams.appended('n/x', events('a')), streams.appended('n/y', events('a')))
     await expect(two.commit()).rejects.toMatchObject({ code: 'LimitExceeded', details: { name: 'streams' } })
     await streams.append('n/x', events('a'))
@@ -70,7 +70,7 @@ describe('limits', () => {
   })
 
   test('partitions stay as they are', async () => {
-    const { streams } = new StreamBox()
+    const { streams } = new StreamHarness()
     await streams.set(name, { partitions: 4 })
     await expect(streams.set(name, { partitions: 5 })).rejects.toMatchObject(
       refused('InvalidArgument', 'has 4 partitions, not 5'),
@@ -81,7 +81,7 @@ describe('limits', () => {
   })
 
   test('groups are counted, and told in pages', async () => {
-    const { streams } = new StreamBox({ streamSizes: { groups: 150 } })
+    const { streams } = new StreamHarness({ streamSizes: { groups: 150 } })
     await streams.set(name, {})
     for (let i = 0; i < 150; i++) await streams.begin(name, `g${i}`, 'end')
     await expect(streams.begin(name, 'more', 1)).rejects.toMatchObject(refused('LimitExceeded', '150 groups'))
@@ -89,22 +89,22 @@ describe('limits', () => {
   })
 
   test('arguments that are cut anywhere change nothing', async () => {
-    const box = new StreamBox()
+    const harness = new StreamHarness()
     const args = encodeAppendArgs(utf8(name), [
       { value: utf8('a'), key: utf8('k'), id: utf8('i') },
       { value: utf8('b') },
     ])
     for (let end = 0; end < args.length; end++) {
-      expect(codeOf(box.run(call('nitro streams', 'append', args.subarray(0, end))))).toBe('MalformedFrame')
+      expect(codeOf(harness.run(call('nitro streams', 'append', args.subarray(0, end))))).toBe('MalformedFrame')
     }
-    expect(await box.streams.status(name)).toBeUndefined()
+    expect(await harness.streams.status(name)).toBeUndefined()
   })
 })
 
 describe('transactions', () => {
   test('append and move together with keys, and events alone take no revision', async () => {
-    const box = new StreamBox()
-    const { store, streams } = box
+    const harness = new StreamHarness()
+    const { store, streams } = harness
     const alone = await store
       .txn()
       .then(streams.appended(name, events('a', 'b')))
@@ -122,11 +122,11 @@ describe('transactions', () => {
         .commit()
     expect((await handle()).revision).toBe(1)
     await expect(handle()).rejects.toMatchObject({ code: 'NotHeld', details: { partition: 1 } })
-    expect([box.machine.revision, await box.values('shop/next')]).toEqual([1, ['c']])
+    expect([harness.machine.revision, await harness.values('shop/next')]).toEqual([1, ['c']])
   })
 
   test('a branch that is not taken, or an operation that fails, leaves the stream alone', async () => {
-    const { store, streams } = new StreamBox()
+    const { store, streams } = new StreamHarness()
     await store
       .txn()
       .if(key('k').exists())
@@ -139,14 +139,14 @@ describe('transactions', () => {
 })
 
 test('an event is buried once, and the group is behind it in the same step', async () => {
-  const box = new StreamBox()
-  const { streams } = box
+  const harness = new StreamHarness()
+  const { streams } = harness
   await streams.append(name, [{ value: 'bad', key: 'k', id: '7' }])
   await streams.begin(name, 'g', 1)
-  const [event] = await box.all(name)
+  const [event] = await harness.all(name)
   const bury = () => streams.bury(name, 'g', event!, { attempts: 5, reason: 'it throws' })
   expect([await bury(), await bury()]).toEqual([true, false])
-  const dead = await box.all('shop/orders.dead.g')
+  const dead = await harness.all('shop/orders.dead.g')
   expect(dead.map(({ value, burial }) => [text(value), burial])).toEqual([
     ['bad', { sequence: 1, attempts: 5, reason: 'it throws' }],
   ])
@@ -155,71 +155,75 @@ test('an event is buried once, and the group is behind it in the same step', asy
 
 describe('on disk', () => {
   test('a flush writes what is new of the open end, not all of it', async () => {
-    const box = new StreamBox()
-    await box.streams.append(name, many(500))
-    box.flush()
-    await box.streams.append(name, many(1))
-    const written = box.machine.seal()?.changes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
+    const harness = new StreamHarness()
+    await harness.streams.append(name, many(500))
+    harness.flush()
+    await harness.streams.append(name, many(1))
+    const written = harness.machine.seal()?.changes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0)
     expect(written).toBeLessThan(3500)
   })
 
   test('retention takes blocks off the disk at the next flush, and a removed stream leaves nothing', async () => {
-    const box = new StreamBox()
-    const storedBytes = (): number => (box.flush(), box.stored().reduce((sum, [, value]) => sum + value.length, 0))
-    await box.streams.append(name, many(5000))
+    const harness = new StreamHarness()
+    const storedBytes = (): number => (
+      harness.flush(),
+      harness.stored().reduce((sum, [, value]) => sum + value.length, 0)
+    )
+    await harness.streams.append(name, many(5000))
     expect(storedBytes()).toBeGreaterThan(500_000)
-    await box.streams.set(name, { retainBytes: 100_000 })
+    await harness.streams.set(name, { retainBytes: 100_000 })
     expect(storedBytes()).toBeLessThan(100_000 + 2 ** 16)
-    await box.streams.remove(name)
+    await harness.streams.remove(name)
     expect(storedBytes()).toBe(0)
   })
 
   test('the events of a slow stream go when they are old, though they fill no block', async () => {
-    const box = new StreamBox()
-    await box.streams.set(name, { retainMs: 1000 })
-    for (; box.logTime <= 3000; box.logTime += 100) await box.streams.append(name, events(String(box.logTime)))
-    const oldest = Number((await box.values(name))[0])
+    const harness = new StreamHarness()
+    await harness.streams.set(name, { retainMs: 1000 })
+    for (; harness.logTime <= 3000; harness.logTime += 100)
+      await harness.streams.append(name, events(String(harness.logTime)))
+    const oldest = Number((await harness.values(name))[0])
     expect(oldest).toBeGreaterThanOrEqual(1700)
     expect(oldest).toBeLessThanOrEqual(2000)
   })
 
-  const filled = async (): Promise<StreamBox> => {
-    const box = new StreamBox({ streamSizes: { blockBytes: 40, pieceBytes: 8 } })
+  const filled = async (): Promise<StreamHarness> => {
+    const harness = new StreamHarness({ streamSizes: { blockBytes: 40, pieceBytes: 8 } })
     for (const stream of [name, 'shop/other']) {
-      await box.streams.append(stream, many(9, 10))
-      await box.streams.begin(stream, 'g', 2)
+      await harness.streams.append(stream, many(9, 10))
+      await harness.streams.begin(stream, 'g', 2)
     }
-    box.flush()
-    return box
+    harness.flush()
+    return harness
   }
 
   test('a start notices each record that is missing, and each byte that is wrong', async () => {
-    const box = await filled()
-    expect([box.tryLoad(), box.stored().length]).toEqual(['ok', 12])
-    for (const [at, value] of box.stored()) {
-      box.disk.delete(at)
-      expect(box.tryLoad()).toBe('StateDamaged')
+    const harness = await filled()
+    expect([harness.tryLoad(), harness.stored().length]).toEqual(['ok', 12])
+    for (const [at, value] of harness.stored()) {
+      harness.disk.delete(at)
+      expect(harness.tryLoad()).toBe('StateDamaged')
       for (let i = 0; i < value.length; i++) {
-        box.disk.set(at, value.with(i, value[i]! ^ 1))
-        expect(box.tryLoad()).toBe('StateDamaged')
+        harness.disk.set(at, value.with(i, value[i]! ^ 1))
+        expect(harness.tryLoad()).toBe('StateDamaged')
       }
-      box.disk.set(at, value)
+      harness.disk.set(at, value)
     }
   })
 
   test('a block that rots later is not served', async () => {
-    const box = await filled()
-    const [at, value] = box.stored()[0]!
-    box.disk.set(at, value.with(value.length - 1, 0))
-    await expect(box.all(name)).rejects.toMatchObject({ code: 'StateDamaged' })
-    expect(box.machine.damage).toBeDefined()
+    const harness = await filled()
+    const [at, value] = harness.stored()[0]!
+    harness.disk.set(at, value.with(value.length - 1, 0))
+    await expect(harness.all(name)).rejects.toMatchObject({ code: 'StateDamaged' })
+    expect(harness.machine.damage).toBeDefined()
   })
 
   test('the digest of a state covers each record of streams', async () => {
-    const box = await filled()
+    const harness = await filled()
     const digest = (): string => {
-      const made = new StateDigest(nodeCrypto, new Uint8Array(16), box.disk.get('m')!)
-      for (const [at, value] of box.disk)
+      const made = new StateDigest(nodeCrypto, new Uint8Array(16), harness.disk.get('m')!)
+      for (const [at, value] of harness.disk)
         Array.from(
           made.add(
             Uint8Array.from(at, (one) => one.charCodeAt(0)),
@@ -230,8 +234,8 @@ describe('on disk', () => {
       for (let step = finishing.next(); ; step = finishing.next()) if (step.done === true) return hex(step.value!)
     }
     const digests = new Set([digest()])
-    for (const [at, value] of box.stored()) {
-      box.disk.set(at, value.with(value.length - 1, value.at(-1)! ^ 1))
+    for (const [at, value] of harness.stored()) {
+      harness.disk.set(at, value.with(value.length - 1, value.at(-1)! ^ 1))
       digests.add(digest())
     }
     expect(digests.size).toBe(13)

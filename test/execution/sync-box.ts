@@ -19,7 +19,7 @@ import {
   syncKinds,
 } from '../../execution/index.ts'
 import type { AcquireAnswer, AcquireRequest, SessionHeader, SetRequest, SyncResource } from '../../execution/index.ts'
-import { Box, call, codeOf, payloadOf } from './harness.ts'
+import { MachineHarness, call, codeOf, payloadOf } from './harness.ts'
 
 export type Mode = AcquireRequest['mode']
 
@@ -100,19 +100,19 @@ export const setOf = (result: Uint8Array | undefined) => {
   return { done, value: cell === undefined ? undefined : text(cell.value), revision: cell?.revision }
 }
 
-export const inspect = (box: Box, at: SyncResource, limit = 0, nowMs = 0) =>
-  decodeInspectResult(payloadOf(box.machine.query('sync', 'inspect', encodeInspectArgs(at, limit), nowMs)))
+export const inspect = (harness: MachineHarness, at: SyncResource, limit = 0, nowMs = 0) =>
+  decodeInspectResult(payloadOf(harness.machine.query('sync', 'inspect', encodeInspectArgs(at, limit), nowMs)))
 
 /** Returns the holders and waiters, as the numbers of their acquire ids. */
-export const standing = (box: Box, at: SyncResource): { holders: number[]; waiters: number[] } => {
-  const { holders, waiters } = inspect(box, at)
+export const queueOf = (harness: MachineHarness, at: SyncResource): { holders: number[]; waiters: number[] } => {
+  const { holders, waiters } = inspect(harness, at)
   const numbers = (entries: typeof holders) => entries.map((entry) => numberOf(entry.acquireId))
   return { holders: numbers(holders), waiters: numbers(waiters) }
 }
 
 /** Returns the fencing token of holder `n`, or 0. */
-export const heldBy = (box: Box, at: SyncResource, n: number): number =>
-  inspect(box, at).holders.find((entry) => numberOf(entry.acquireId) === n)?.token ?? 0
+export const heldBy = (harness: MachineHarness, at: SyncResource, n: number): number =>
+  inspect(harness, at).holders.find((entry) => numberOf(entry.acquireId) === n)?.token ?? 0
 
 export const door = resource('door')
 export const shared = { mode: 'shared', capacity: 0 } as const
@@ -120,8 +120,8 @@ export const writer = { mode: 'exclusive', capacity: 0 } as const
 export const book = resource('book', syncKinds.rwlock)
 
 /** A machine with sessions 1 to 5, whose leases live for 10 seconds. */
-export function sessions(options: ConstructorParameters<typeof Box>[0] = {}): Box {
-  const box = new Box(options)
-  box.apply([1, 2, 3, 4, 5].map((id) => grantLease(id)))
-  return box
+export function sessions(options: ConstructorParameters<typeof MachineHarness>[0] = {}): MachineHarness {
+  const harness = new MachineHarness(options)
+  harness.apply([1, 2, 3, 4, 5].map((id) => grantLease(id)))
+  return harness
 }

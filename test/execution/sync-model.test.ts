@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { decodeSyncEntry, decodeSyncKey, syncKinds } from '../../execution/index.ts'
 import type { SyncResource } from '../../execution/index.ts'
 import { fromLatin1 } from '../../base/index.ts'
-import { Box, codeOf } from './harness.ts'
+import { MachineHarness, codeOf } from './harness.ts'
 import type { Mode } from './sync-box.ts'
 import {
   acquire,
@@ -24,7 +24,7 @@ import {
   release,
   resource,
   revoke,
-  standing,
+  queueOf,
 } from './sync-box.ts'
 
 const ttlMs = 4000
@@ -144,11 +144,11 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 /** The machine beside its model, and every token that was ever seen. */
 class Trial {
   readonly model = new Model()
-  readonly box: Box
+  readonly box: MachineHarness
   /** Maps each token to the acquisition that received it. */
   readonly tokens = new Map<number, { readonly place: number; readonly n: number; readonly granted: number }>()
 
-  constructor(box: Box) {
+  constructor(box: MachineHarness) {
     this.box = box
     box.apply([1, 2, 3, 4].map((id) => grantLease(id, ttlMs)))
     for (const id of [1, 2, 3, 4]) this.model.leases.set(id, { ttlMs, deadline: ttlMs })
@@ -240,7 +240,7 @@ function show(trial: Trial): void {
   const { box, model, tokens } = trial
   for (const [place, { at }] of places.entries()) {
     const numbers = (list: Acquisition[]) => list.map(({ n }) => n)
-    expect(standing(box, at)).toEqual({
+    expect(queueOf(box, at)).toEqual({
       holders: numbers(model.holders(place)),
       waiters: numbers(model.waiters(place)),
     })
@@ -269,7 +269,7 @@ function ask(trial: Trial): void {
 }
 
 /** Every grant in the history: the first event of its token. No revision has two events. */
-function grantsOf(box: Box): number[] {
+function grantsOf(box: MachineHarness): number[] {
   const tokens: number[] = []
   const seen = new Set<number>()
   box.machine.visitEvents(1, (event) => {
@@ -291,8 +291,8 @@ describe('the sync program against a model', () => {
     let seen = 0
     fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: 'max' }), (steps) => {
-        const trial = new Trial(new Box())
-        const steady = new Trial(new Box())
+        const trial = new Trial(new MachineHarness())
+        const steady = new Trial(new MachineHarness())
         for (const one of steps) {
           play(trial, one)
           show(trial)
@@ -318,7 +318,7 @@ describe('the sync program against a model', () => {
   it('loses no waiter and grants nothing twice when more is due than an entry may sweep', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 60, size: 'max' }), (steps) => {
-        const box = new Box({ limits: { leaseExpiriesPerEntry: 1 } })
+        const box = new MachineHarness({ limits: { leaseExpiriesPerEntry: 1 } })
         let now = 0
         box.apply([grantLease(1, 2000), grantLease(2, 2000)], now)
         for (const one of steps) {
@@ -361,7 +361,7 @@ describe('the sync program against a model', () => {
 })
 
 /** Returns the commands of a step, whether or not they will succeed. */
-function commandsOf(step: Step, box: Box): Uint8Array[] {
+function commandsOf(step: Step, box: MachineHarness): Uint8Array[] {
   switch (step.kind) {
     case 'open':
       return [grantLease(step.lease, ttlMs)]

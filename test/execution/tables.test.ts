@@ -6,7 +6,7 @@ import type { Builtin } from '../../execution/index.ts'
 import { tables } from '../../execution/tables/all.ts'
 import { checkedBeforeProposal } from '../../execution/tables/permissions.ts'
 import { activateCommand } from '../support/activation.ts'
-import { AuthBox, command } from './auth/box.ts'
+import { AuthHarness, command } from './auth/box.ts'
 
 const programs = Object.keys(tables) as Builtin[]
 const commands = programs.flatMap((program) =>
@@ -17,10 +17,10 @@ const queries = programs.flatMap((program) =>
 )
 
 function machineWithUsers() {
-  const box = new AuthBox()
-  box.run(activateCommand(box.machine.activation.offer))
-  box.enable()
-  return box
+  const harness = new AuthHarness()
+  harness.run(activateCommand(harness.machine.activation.offer))
+  harness.enable()
+  return harness
 }
 
 test('the numbers of a program run from 1 without a gap, as the decoder of commands assumes', () => {
@@ -38,20 +38,24 @@ test('no command is allowed before the flag of its program', () => {
 })
 
 test('the machine refuses every method whose flag is off', () => {
-  const box = new AuthBox()
+  const harness = new AuthHarness()
   const isOff = ({ row }: { row: { flag: number } }) => row.flag > 1
   const codes = [
-    ...commands.filter(isOff).map(({ program, method }) => box.for('owner', calledName(program), method, emptyBytes)),
-    ...queries.filter(isOff).map(({ program, method }) => box.ask('owner', calledName(program), method, emptyBytes)),
+    ...commands
+      .filter(isOff)
+      .map(({ program, method }) => harness.for('owner', calledName(program), method, emptyBytes)),
+    ...queries
+      .filter(isOff)
+      .map(({ program, method }) => harness.ask('owner', calledName(program), method, emptyBytes)),
   ]
   expect(new Set(codes)).toEqual(new Set(['UnknownProgram']))
 })
 
 test.each(['missing', 'toString', '__proto__', ''])('no program answers the query "%s", which has no row', (method) => {
-  const box = machineWithUsers()
+  const harness = machineWithUsers()
   for (const program of programs) {
     for (const caller of ['', 'root', 'owner']) {
-      expect(box.ask(caller, calledName(program), method, emptyBytes)).toBe('UnknownMethod')
+      expect(harness.ask(caller, calledName(program), method, emptyBytes)).toBe('UnknownMethod')
     }
   }
 })
@@ -73,15 +77,15 @@ test('a command that the machine does not check is checked before it is proposed
 })
 
 test('with authentication, an anonymous caller can neither read nor change anything', () => {
-  const box = machineWithUsers()
+  const harness = machineWithUsers()
   const checked = commands.filter(({ row }) => row.permission !== checkedBeforeProposal)
   fc.assert(
     fc.property(fc.uint8Array({ max: 2, maxLength: 20, size: 'max' }), (args) => {
       // These bytes are the empty transaction. It names no key, so it needs no permission.
       fc.pre(args.join() !== '0,0,0')
       expect([
-        ...checked.filter(({ program, method }) => box.for('', calledName(program), method, args) === 'ok'),
-        ...queries.filter(({ program, method }) => box.ask('', calledName(program), method, args) === 'ok'),
+        ...checked.filter(({ program, method }) => harness.for('', calledName(program), method, args) === 'ok'),
+        ...queries.filter(({ program, method }) => harness.ask('', calledName(program), method, args) === 'ok'),
       ]).toEqual([])
     }),
     { seed: 1, numRuns: 200 },

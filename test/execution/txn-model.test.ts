@@ -12,7 +12,7 @@ import {
   encodeWriteArgs,
 } from '../../execution/index.ts'
 import type { Condition, KvEntry, Operation, OperationAnswer, PutOperation, Txn } from '../../execution/index.ts'
-import { Box, call, codeOf, payloadOf, put as plainPut } from './harness.ts'
+import { MachineHarness, call, codeOf, payloadOf, put as plainPut } from './harness.ts'
 
 interface ModelRecord {
   value: string
@@ -214,16 +214,16 @@ const { txn } = fc.letrec<{ txn: ModelTxn; op: ModelOp }>((tie) => ({
   ),
 }))
 
-const newBox = (): Box => {
-  const box = new Box({ garbageBytes: 0, cacheBytes: 300 })
-  for (const id of [1, 2]) box.run(call('lease', 'grant', encodeLeaseGrantArgs(id, 60_000)))
-  return box
+const newBox = (): MachineHarness => {
+  const harness = new MachineHarness({ garbageBytes: 0, cacheBytes: 300 })
+  for (const id of [1, 2]) harness.run(call('lease', 'grant', encodeLeaseGrantArgs(id, 60_000)))
+  return harness
 }
 
-function checkState(box: Box, model: Model): void {
-  const { records } = box.range({ start: utf8(''), fromKey: true })
+function checkState(harness: MachineHarness, model: Model): void {
+  const { records } = harness.range({ start: utf8(''), fromKey: true })
   expect(records.map(seen)).toEqual(inRange(model.records, { start: '', end: '~' }).map(shown))
-  expect(box.machine.revision).toBe(model.revision)
+  expect(harness.machine.revision).toBe(model.revision)
 }
 
 describe('transactions', () => {
@@ -235,11 +235,11 @@ describe('transactions', () => {
       fc.property(fc.array(step, { maxLength: 12, size: 'max' }), (steps) => {
         const model = new Model()
         model.leases.add(1).add(2)
-        const box = newBox()
+        const harness = newBox()
         const steady = newBox()
         for (const [one, then] of steps) {
           const command = call('kv', 'txn', encodeTxnArgs(coded(one)))
-          const result = box.run(command)
+          const result = harness.run(command)
           expect(steady.run(command)).toEqual(result)
           if (codeOf(result) === 'InvalidArgument') continue
           const expected = model.run(one)
@@ -252,10 +252,10 @@ describe('transactions', () => {
             expect(seenAnswer({ kind: 'txn', ...answer })).toEqual(expected)
             expect(revision).toBe(model.revision)
           }
-          if (then !== 'none') box.flush()
-          if (then === 'restart') box.restart()
-          checkState(box, model)
-          expect(box.hash()).toBe(steady.hash())
+          if (then !== 'none') harness.flush()
+          if (then === 'restart') harness.restart()
+          checkState(harness, model)
+          expect(harness.hash()).toBe(steady.hash())
         }
       }),
       { numRuns: 200 },
@@ -270,13 +270,13 @@ describe('transactions', () => {
       fc.property(fc.array(single, { maxLength: 12 }), (ops) => {
         const model = new Model()
         model.leases.add(1).add(2)
-        const box = newBox()
+        const harness = newBox()
         for (const op of ops) {
           const expected = model.run({ conditions: [], success: [op], failure: [] })
           const result =
             op.kind === 'delete'
-              ? box.run(call('kv', 'remove', encodeRemoveArgs({ range: rangeOf(op.keys), prevKv: op.prevKv })))
-              : box.run(call('kv', 'write', encodeWriteArgs(codedOp(op) as PutOperation)))
+              ? harness.run(call('kv', 'remove', encodeRemoveArgs({ range: rangeOf(op.keys), prevKv: op.prevKv })))
+              : harness.run(call('kv', 'write', encodeWriteArgs(codedOp(op) as PutOperation)))
           if (expected?.kind !== 'txn') {
             expect(codeOf(result)).not.toBe('ok')
           } else {
@@ -286,7 +286,7 @@ describe('transactions', () => {
             expect([seenAnswer({ kind: op.kind, ...answer } as OperationAnswer)]).toEqual(expected.answers)
             expect(revision).toBe(model.revision)
           }
-          checkState(box, model)
+          checkState(harness, model)
         }
       }),
       { numRuns: 200 },
@@ -309,28 +309,28 @@ describe('a transaction', () => {
     })
 
   it('leaves nothing behind when its last operation is refused', () => {
-    const box = newBox()
-    box.run(plainPut('a', 'before'))
-    const hash = () => box.range({ start: utf8(''), fromKey: true })
+    const harness = newBox()
+    harness.run(plainPut('a', 'before'))
+    const hash = () => harness.range({ start: utf8(''), fromKey: true })
     const before = hash()
     for (const bad of [
       write('z', 'x', 77),
       { ...write('z', ''), ignoreValue: true } as Operation,
       { kind: 'range', request: { start: utf8('a'), revision: 99 } } as Operation,
     ]) {
-      const result = box.run(txnOf([write('a', 'after'), write('b', 'new', 1), bad]))
+      const result = harness.run(txnOf([write('a', 'after'), write('b', 'new', 1), bad]))
       expect(codeOf(result)).not.toBe('ok')
       expect(hash()).toEqual(before)
-      expect(box.machine.revision).toBe(1)
+      expect(harness.machine.revision).toBe(1)
     }
   })
 
   it('reads an older revision as it was, beside its own changes', () => {
-    const box = newBox()
-    box.run(plainPut('a', 'one'))
-    box.run(plainPut('a', 'two'))
+    const harness = newBox()
+    harness.run(plainPut('a', 'one'))
+    harness.run(plainPut('a', 'two'))
     const read = (revision: number): Operation => ({ kind: 'range', request: { start: utf8('a'), revision } })
-    const result = box.run(txnOf([write('a', 'three'), read(0), read(1), read(2)]))
+    const result = harness.run(txnOf([write('a', 'three'), read(0), read(1), read(2)]))
     const values = decodeTxnResult(payloadOf(result)).answers.map((answer) =>
       answer.kind === 'range' ? latin1(answer.records[0]?.value ?? utf8('')) : '',
     )
@@ -338,10 +338,10 @@ describe('a transaction', () => {
   })
 
   it('cuts its reads to one answer altogether, and says so', () => {
-    const box = new Box({ limits: { rangeBytes: 500 } })
-    for (const key of ['a', 'b', 'c']) box.run(plainPut(key, 'x'.repeat(200)))
+    const harness = new MachineHarness({ limits: { rangeBytes: 500 } })
+    for (const key of ['a', 'b', 'c']) harness.run(plainPut(key, 'x'.repeat(200)))
     const all: Operation = { kind: 'range', request: { start: utf8(''), fromKey: true } }
-    const { answers } = decodeTxnResult(payloadOf(box.run(txnOf([all, all]))))
+    const { answers } = decodeTxnResult(payloadOf(harness.run(txnOf([all, all]))))
     expect(answers.map((one) => (one.kind === 'range' ? [one.records.length, one.more, one.count] : []))).toEqual([
       [1, true, 3],
       [1, true, 3],
@@ -349,25 +349,25 @@ describe('a transaction', () => {
   })
 
   it('is refused when it asks for more of what was there than one answer holds', () => {
-    const box = new Box({ limits: { rangeBytes: 500 } })
-    for (const key of ['a', 'b', 'c']) box.run(plainPut(key, 'x'.repeat(200)))
+    const harness = new MachineHarness({ limits: { rangeBytes: 500 } })
+    for (const key of ['a', 'b', 'c']) harness.run(plainPut(key, 'x'.repeat(200)))
     const remove = (prevKv: boolean) =>
       call('kv', 'remove', encodeRemoveArgs({ range: { start: utf8(''), fromKey: true }, prevKv }))
-    expect(codeOf(box.run(remove(true)))).toBe('RequestTooLarge')
-    expect(box.machine.keyCount).toBe(3)
-    expect(codeOf(box.run(remove(false)))).toBe('ok')
+    expect(codeOf(harness.run(remove(true)))).toBe('RequestTooLarge')
+    expect(harness.machine.keyCount).toBe(3)
+    expect(codeOf(harness.run(remove(false)))).toBe('ok')
   })
 
   it('changes no more keys and bytes than the limits say, and looks at no more for its conditions', () => {
-    const box = new Box({ limits: { transactionKeys: 2, transactionBytes: 60, rangeRecords: 2 } })
-    for (const key of ['a', 'b', 'c']) box.run(plainPut(key, 'x'))
+    const harness = new MachineHarness({ limits: { transactionKeys: 2, transactionBytes: 60, rangeRecords: 2 } })
+    for (const key of ['a', 'b', 'c']) harness.run(plainPut(key, 'x'))
     const all = { start: utf8(''), fromKey: true }
-    expect(codeOf(box.run(txnOf([{ kind: 'delete', range: all, prevKv: false }])))).toBe('LimitExceeded')
-    expect(codeOf(box.run(txnOf([write('d', 'x'.repeat(60))])))).toBe('RequestTooLarge')
+    expect(codeOf(harness.run(txnOf([{ kind: 'delete', range: all, prevKv: false }])))).toBe('LimitExceeded')
+    expect(codeOf(harness.run(txnOf([write('d', 'x'.repeat(60))])))).toBe('RequestTooLarge')
     const conditions: Condition[] = [{ target: 'version', range: all, relation: '>', number: 0 }]
-    expect(codeOf(box.run(call('kv', 'txn', encodeTxnArgs({ conditions, success: [], failure: [] }))))).toBe(
+    expect(codeOf(harness.run(call('kv', 'txn', encodeTxnArgs({ conditions, success: [], failure: [] }))))).toBe(
       'LimitExceeded',
     )
-    expect(box.machine.revision).toBe(3)
+    expect(harness.machine.revision).toBe(3)
   })
 })

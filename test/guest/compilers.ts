@@ -60,7 +60,7 @@ export const languages: readonly Language[] = [
 ]
 
 /** A new folder with the libraries and all programs, which the caller removes. */
-export function workshop(): string {
+export function createBuildFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'nitrostate-guest-'))
   for (const from of ['guest', 'test/guest/programs']) cpSync(join(root, from), folder, { recursive: true })
   return folder

@@ -13,7 +13,7 @@ import type { WatchBatch } from '../../src/api/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { readSource } from '../sources.ts'
-import { build, compile, languages, workshop } from './compilers.ts'
+import { build, compile, languages, createBuildFolder } from './compilers.ts'
 
 const manual = readSource('docs/coding/webassembly.md').text
 const publicFunctions = {
@@ -34,7 +34,7 @@ for (const language of languages) {
     let tour: Uint8Array
 
     beforeAll(async () => {
-      folder = workshop()
+      folder = createBuildFolder()
       const [counter, built] = await Promise.all([build(language, folder, 'counter'), build(language, folder, 'tour')])
       tour = built
       world = new World()

@@ -13,7 +13,7 @@ export interface IssuedPair {
   readonly certificate: string
 }
 
-export interface IssueWish {
+export interface IssueOptions {
   readonly name?: string
   readonly hosts?: readonly string[]
   readonly startMs?: number
@@ -38,7 +38,7 @@ export class TestAuthority {
   }
 
   /** `name` becomes the common name. */
-  async issue({ name = 'somebody', hosts = [], rsaBits, ...dates }: IssueWish = {}): Promise<IssuedPair> {
+  async issue({ name = 'somebody', hosts = [], rsaBits, ...dates }: IssueOptions = {}): Promise<IssuedPair> {
     const { privateKey: key, publicKey } =
       rsaBits === undefined
         ? generateKeyPairSync('ec', { namedCurve: 'P-256' })

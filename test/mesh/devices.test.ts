@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { NitroError, below } from '../../base/index.ts'
 import type { DocumentOptions } from '../../src/api/index.ts'
-import { Shed } from './shed.ts'
+import { MeshFixture } from './shed.ts'
 import type { Device } from './shed.ts'
 
 async function pair(options?: DocumentOptions) {
-  const shed = new Shed()
+  const shed = new MeshFixture()
   const [a, b] = [await shed.device('a', options), await shed.device('b', options)]
   await shed.time.pass(2_000)
   const take = async (device: Device, text: string) => {
@@ -215,7 +215,7 @@ const storms = Number(process.env['MESH_STORMS'] ?? 4)
 test.each(Array.from({ length: storms }, (_, seed) => seed))(
   'nothing is lost or doubled by partitions, crashes and forgotten history: seed %i',
   async (seed) => {
-    const shed = new Shed(seed)
+    const shed = new MeshFixture(seed)
     const { time, network, random } = shed
     const hosts = ['a', 'b', 'c', 'd']
     const devices = new Map<string, Device>()

@@ -6,26 +6,26 @@ import { decode, encode, roomMessage } from '../../net/gossip/codec.ts'
 import { PresenceQueue, Relay } from '../../net/gossip/rooms.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { documentMessage } from '../../src/documents/rooms/messages.ts'
-import { Shed } from './shed.ts'
+import { MeshFixture } from './shed.ts'
 
 test('a change whose writer has gone is taken although it comes before what it builds on', async () => {
-  const shed = new Shed()
-  const ports = shed.portsOf('a')
+  const fixture = new MeshFixture()
+  const ports = fixture.portsOf('a')
   const relay = new Relay({ ...ports, metrics: silentMetrics, spread: () => undefined })
-  const documents = new Documents({ engine: shed.log, ports, lines: [relay.localConnection('member')] })
+  const documents = new Documents({ engine: fixture.log, ports, lines: [relay.localConnection('member')] })
   await documents.presence('n')
-  const note = await shed.time.until(documents.doc('n'))
+  const note = await fixture.time.until(documents.doc('n'))
   const writer = new Doc({ replica: 1 })
   const [first, ...later] = ['1', '2', '3'].map((key, at) => {
     writer.text('body').insert(at, key)
     return writer.commit()
   })
   for (const update of [...later, first] as Uint8Array[]) {
-    await shed.time.pass(300)
+    await fixture.time.pass(300)
     const bytes = encode(documentMessage, { type: 'update', created: 0, revision: 0, floorAt: 0, bytes: update })
     relay.receive('b', encode(roomMessage, { type: 'tell', room: 'n', seat: 'w', to: '', isChange: true, bytes }))
   }
-  await shed.time.pass(500)
+  await fixture.time.pass(500)
   expect(note.text('body').toString()).toBe('123')
 })
 

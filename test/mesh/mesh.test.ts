@@ -7,10 +7,10 @@ import { connect } from '../../src/client/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
-import { Shed } from './shed.ts'
+import { MeshFixture } from './shed.ts'
 
 async function formed(size: number, options: (at: number) => Partial<MeshOptions> = () => ({})) {
-  const shed = new Shed()
+  const shed = new MeshFixture()
   const hosts = Array.from({ length: size }, (_, at) => 'abc'[at] ?? `h${at}`)
   const all = await Promise.all(hosts.map((host, at) => shed.mesh(host, options(at))))
   await shed.time.pass(10_000)

@@ -19,7 +19,7 @@ import { FakeLog } from '../documents/fake-log.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 
 /** A device's connection to the log. Watches resume after a reconnect, as a client's do. */
-class Way implements Engine {
+class LogConnection implements Engine {
   isUp = false
   private readonly log: FakeLog
   private readonly watches = new Set<() => void>()
@@ -75,7 +75,7 @@ export interface Device {
   kill(): Promise<void>
 }
 
-export class Shed {
+export class MeshFixture {
   readonly time = new VirtualTime()
   readonly log = new FakeLog(this.time)
   readonly network: MemoryNetwork
@@ -111,7 +111,7 @@ export class Shed {
     const disk = this.disks.get(host) ?? new MemoryDisk()
     this.disks.set(host, disk)
     const storage = new MemoryStorage(disk)
-    const way = new Way(this.log)
+    const way = new LogConnection(this.log)
     const documents = new Documents({
       engine: way,
       ports: { ...this.portsOf(host), network: { isUp: () => way.isUp, known: () => Promise.resolve() } },

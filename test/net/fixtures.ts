@@ -15,7 +15,7 @@ import {
 import { bufferLimit, frameLimit, type TransportFixture } from '../compliance/transport.ts'
 import { seededRandom, VirtualTime } from './schedulers.ts'
 import { socketOf } from './page-socket.ts'
-import { dialing, listening, secured, shown } from './secured.ts'
+import { dialing, listening, secured, testCredentials } from './secured.ts'
 
 const limits = { maxFrameBytes: frameLimit, maxBufferedBytes: bufferLimit }
 
@@ -41,7 +41,7 @@ export function wsFixture(): Promise<TransportFixture> {
 
 /** WebSockets over TLS, with certificates on both ends. */
 export async function tlsFixture(): Promise<TransportFixture> {
-  const { user } = await shown()
+  const { user } = await testCredentials()
   return socketFixture(secured(await listening('never'), limits), secured(dialing('never', user), limits))
 }
 
@@ -52,7 +52,7 @@ export function tcpFixture(): Promise<TransportFixture> {
 }
 
 export async function tcpTlsFixture(): Promise<TransportFixture> {
-  const { user } = await shown()
+  const { user } = await testCredentials()
   const of = (encryption: Encryption): Transport =>
     socketTransport({ scheduler: systemScheduler, ...limits, encryption })
   return socketFixture(of(await listening('never')), of(dialing('never', user)), () => 'tcp:127.0.0.1:0')

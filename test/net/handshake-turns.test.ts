@@ -4,7 +4,7 @@ import { HandshakeLimiter } from '../../net/sockets/handshake-turns.ts'
 import { VirtualTime } from './schedulers.ts'
 
 /** Time in which a handshake takes `costMs`: it passes after `begin` has returned, as in Node. */
-class Busy extends VirtualTime {
+class HandshakeClock extends VirtualTime {
   costMs = 2
   private owedMs = 0
 
@@ -19,8 +19,8 @@ class Busy extends VirtualTime {
   }
 }
 
-function start(): { time: Busy; begun: [name: string, atMs: number][]; turns: HandshakeLimiter; come: Come } {
-  const time = new Busy()
+function start(): { time: HandshakeClock; begun: [name: string, atMs: number][]; turns: HandshakeLimiter; come: Come } {
+  const time = new HandshakeClock()
   const begun: [string, number][] = []
   const turns = new HandshakeLimiter({ clock: time, scheduler: time, windowMs: 50, shareMs: 25 })
   const come: Come = (name, isMember = false, isThere = true) =>

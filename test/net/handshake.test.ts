@@ -17,7 +17,7 @@ import { peer } from './peers.ts'
 import { ManualTimers } from './schedulers.ts'
 
 /** Records the messages and close events of a session. */
-class Inside {
+class SessionRecorder {
   readonly messages: (readonly [number, Uint8Array])[] = []
   readonly ends: (NitroError | undefined)[] = []
   private waiting: (() => void)[] = []
@@ -90,8 +90,8 @@ describe.each([
 
   test('messages arrive in order with their kinds, also those sent before the other side started', async () => {
     const [a, b] = await sessions()
-    const atA = new Inside()
-    const atB = new Inside()
+    const atA = new SessionRecorder()
+    const atB = new SessionRecorder()
     expect(b.send(16, Uint8Array.of(1))).toBe(true)
     b.start(atB.handlers)
     a.send(255, emptyBytes)
@@ -112,8 +112,8 @@ describe.each([
 
   test('a session paused at its start delivers nothing until it is resumed', async () => {
     const [a, b] = await sessions()
-    const atA = new Inside()
-    const atB = new Inside()
+    const atA = new SessionRecorder()
+    const atB = new SessionRecorder()
     a.start(atA.handlers)
     b.start(atB.handlers)
     b.pause()
@@ -136,8 +136,8 @@ describe.each([
 
   test('a goodbye brings the whole error to the other side', async () => {
     const [a, b] = await sessions()
-    const atA = new Inside()
-    const atB = new Inside()
+    const atA = new SessionRecorder()
+    const atB = new SessionRecorder()
     a.start(atA.handlers)
     b.start(atB.handlers)
     const ends: (NitroError | undefined)[] = []
@@ -156,10 +156,10 @@ describe.each([
     const [a, b] = await sessions()
     a.send(16, Uint8Array.of(1))
     a.close(new NitroError('Removed', 'bye', { details: { name: 'n1' } }))
-    const atA = new Inside()
+    const atA = new SessionRecorder()
     a.start(atA.handlers)
     await fixture.until(atA.count(0, 1))
-    const atB = new Inside()
+    const atB = new SessionRecorder()
     b.start(atB.handlers)
     await fixture.until(atB.count(1, 1))
     expect(atB.ends[0]).toMatchObject({ code: 'Removed', details: { name: 'n1' } })
@@ -167,7 +167,7 @@ describe.each([
 
   test('a message that its owner cannot decode closes the session with MalformedFrame', async () => {
     const [a, b] = await sessions()
-    const atA = new Inside()
+    const atA = new SessionRecorder()
     a.start(atA.handlers)
     b.start({
       message: () => {
@@ -194,7 +194,7 @@ describe.each([
     near.start(recorder.handlers)
     near.send(encodeHello(mine))
     const session = await fixture.until(accepted)
-    const inside = new Inside()
+    const inside = new SessionRecorder()
     session.start(inside.handlers)
     near.send(Uint8Array.from(bytes))
     await fixture.until(inside.count(0, 1))
@@ -208,7 +208,7 @@ describe.each([
     near.send(encodeHello(peer('n1')))
     for (let i = 0; i < 100; i++) near.send(Uint8Array.of(2, 16, i))
     const session = await fixture.until(accepted)
-    const inside = new Inside()
+    const inside = new SessionRecorder()
     session.start(inside.handlers)
     await fixture.until(inside.count(100, 0))
     expect(inside.messages.map(([, payload]) => payload[0])).toEqual(Array.from({ length: 100 }, (_, i) => i))
@@ -225,7 +225,7 @@ describe.each([
   test('another cluster is refused by the dialer, and the acceptor is told', async () => {
     const mine = peer('n1', { clusterId: new Uint8Array(16).fill(9) })
     const accepted = accept(() => peer('n22'))
-    const inside = new Inside()
+    const inside = new SessionRecorder()
     const dialed = codeOf(connect(mine))
     const session = await fixture.until(accepted)
     session.start(inside.handlers)

@@ -12,7 +12,7 @@ import { parseAddress, wsTransport } from '../../net/node.ts'
 import { ParseBudget, PacedSocket, needsPace } from '../../net/sockets/paced-socket.ts'
 
 describe('a paced connection', () => {
-  let door: ReturnType<typeof createSocketServer>
+  let listener: ReturnType<typeof createSocketServer>
   let server: Server
   let pace: ParseBudget
   const open: Socket[] = []
@@ -21,20 +21,20 @@ describe('a paced connection', () => {
   beforeEach(async () => {
     turns.asked = 0
     server = createServer()
-    door = createSocketServer({ allowHalfOpen: true }, (socket) => {
+    listener = createSocketServer({ allowHalfOpen: true }, (socket) => {
       server.emit('connection', new PacedSocket(socket, pace))
     })
-    door.listen(0, '127.0.0.1')
-    await once(door, 'listening')
+    listener.listen(0, '127.0.0.1')
+    await once(listener, 'listening')
   })
   afterEach(async () => {
     for (const socket of open.splice(0)) socket.destroy()
-    door.close()
-    await once(door, 'close')
+    listener.close()
+    await once(listener, 'close')
   })
 
   async function dial(): Promise<{ socket: Socket; until: (text: string) => Promise<string> }> {
-    const socket = connect((door.address() as AddressInfo).port, '127.0.0.1')
+    const socket = connect((listener.address() as AddressInfo).port, '127.0.0.1')
     open.push(socket)
     await once(socket, 'connect')
     let heard = ''

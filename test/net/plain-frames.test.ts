@@ -13,7 +13,7 @@ const { Receiver } = ws as unknown as {
 const maxBytes = 70_000
 
 /** A frame's bytes, and the events that it must cause. */
-interface Sent {
+interface SentFrame {
   readonly told: readonly string[]
   readonly bytes: Buffer
 }
@@ -42,7 +42,7 @@ const lengths = fc.oneof(
 )
 
 /** Frames to an end that expects masks, or does not. */
-function frames(masked: boolean): fc.Arbitrary<Sent> {
+function frames(masked: boolean): fc.Arbitrary<SentFrame> {
   const zero = masked ? Uint8Array.of(0, 0, 0, 0) : undefined
   const payloads = fc.tuple(lengths, fc.nat(255)).map(([length, byte]) => payloadOf(length, byte))
   const keys = masked ? fc.uint8Array({ minLength: 4, maxLength: 4 }) : fc.constant(undefined)
@@ -67,13 +67,13 @@ function frames(masked: boolean): fc.Arbitrary<Sent> {
   )
 }
 
-const one = (first: number, payload: Uint8Array, key: Uint8Array | undefined): Sent => ({
+const one = (first: number, payload: Uint8Array, key: Uint8Array | undefined): SentFrame => ({
   told: [digest(payload)],
   bytes: frame(first, payload, key),
 })
 
 /** A fake socket that records its events, with a `ws` receiver behind our fast path. */
-class End {
+class FakeSocket {
   readonly told: string[] = []
   /** The number of messages that took the fast path. */
   short = 0
@@ -137,7 +137,7 @@ describe.each([
     })
     fc.assert(
       fc.property(fc.array(frames(masked), { maxLength: 12 }), cuts, (sent, lengthsOfChunks) => {
-        const end = new End(masked)
+        const end = new FakeSocket(masked)
         const bytes = Buffer.concat(sent.map((each) => each.bytes))
         for (const chunk of cut(bytes, lengthsOfChunks)) end.read(chunk)
         expect(end.told).toEqual(sent.flatMap(({ told }) => told))
@@ -148,7 +148,7 @@ describe.each([
   })
 
   test('whole frames take the short way, before and after a ping and one that came in pieces', () => {
-    const end = new End(masked)
+    const end = new FakeSocket(masked)
     const plain = frame(0x82, payloadOf(300, 1), zero)
     end.read(Buffer.concat([plain, plain]))
     end.read(Buffer.concat([plain, frame(0x89, payloadOf(3, 1), zero), plain.subarray(0, 100)]))
@@ -159,7 +159,7 @@ describe.each([
   })
 
   test('nothing is delivered after a close', () => {
-    const end = new End(masked)
+    const end = new FakeSocket(masked)
     const plain = frame(0x82, payloadOf(30, 1), zero)
     end.read(Buffer.concat([plain, frame(0x88, Uint8Array.of(3, 0xe8), zero), plain]))
     end.read(plain)
@@ -170,7 +170,7 @@ describe.each([
     const plain = frame(0x82, payloadOf(300, 1), zero)
     const header = plain.length - 300
     for (let at = 0; at <= header; at++) {
-      const end = new End(masked)
+      const end = new FakeSocket(masked)
       end.read(Buffer.concat([plain, plain.subarray(0, at)]))
       const over = once(end.receiver, 'finish')
       end.break(Buffer.concat([plain.subarray(at), plain, plain.subarray(0, at)]))
@@ -192,7 +192,7 @@ describe.each([
       [frame(0x89, payloadOf(126, 1), zero), 'WS_ERR_INVALID_CONTROL_PAYLOAD_LENGTH'],
       [Buffer.concat([frame(0x02, payloadOf(3, 1), zero), plain]), 'WS_ERR_INVALID_OPCODE'],
     ] as const) {
-      const end = new End(masked)
+      const end = new FakeSocket(masked)
       const failed = once(end.receiver, 'error')
       end.read(Buffer.concat([plain, bad, plain]))
       await failed

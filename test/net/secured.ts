@@ -11,7 +11,7 @@ const span = { startMs: Date.UTC(2020), endMs: Date.UTC(2049) }
 const certificates = nodeCertificates
 
 /** The credentials of a member and a user of one cluster. */
-export interface Shown {
+export interface TestCredentials {
   readonly authority: string
   readonly member: Credentials
   readonly user: Credentials
@@ -30,23 +30,23 @@ async function issue(authority: CertificateWithKey, holder: string, serial: numb
   return { key: certificates.pem('key', key), certificates: chain }
 }
 
-async function make(): Promise<Shown> {
+async function make(): Promise<TestCredentials> {
   const authority = await certificates.found(span.startMs, span.endMs)
   const [member, user] = [await issue(authority, 'member/n1', 1), await issue(authority, 'user/ada', 2)]
   return { authority: certificates.pem('certificate', authority.certificate), member, user }
 }
 
-let made: Promise<Shown> | undefined
+let made: Promise<TestCredentials> | undefined
 
 /** Made once for all tests of a file. */
-export function shown(): Promise<Shown> {
+export function testCredentials(): Promise<TestCredentials> {
   made ??= make()
   return made
 }
 
 /** The encryption of a listener. Those with equal `ticketKeys` resume each other's sessions. */
 export async function listening(plain: PlainText, ticketKeys?: Uint8Array): Promise<Encryption> {
-  const { authority, member } = await shown()
+  const { authority, member } = await testCredentials()
   const listener: ListenerCredentials = { ...member, authorities: [authority], ticketKeys }
   return { accepts: () => plain, dials: () => 'never', listener: () => listener }
 }

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
 import { type Encryption, type Link, type Listener, socketTransport, type Transport } from '../../net/node.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
-import { dialing, listening, shown } from './secured.ts'
+import { dialing, listening, testCredentials } from './secured.ts'
 
 const listeners: Listener[] = []
 const transportOf = (encryption?: Encryption): Transport => socketTransport({ scheduler: systemScheduler, encryption })
@@ -21,7 +21,7 @@ describe('addresses tcp:host:port', () => {
   })
 
   test('a link in TLS tells both ends what the other one showed', async () => {
-    const { user } = await shown()
+    const { user } = await testCredentials()
     let far: Link | undefined
     const address = await listen(await listening('never'), (link) => (far = link))
     const near = await transportOf(dialing('never', user)).dial(address, soon)

@@ -16,7 +16,7 @@ import { TlsDialer, isBrowserHello } from '../../net/sockets/tls.ts'
 import type { SecureConnection } from '../../net/sockets/tls.ts'
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
-import { dialing, listening, secured, shown } from './secured.ts'
+import { dialing, listening, secured, testCredentials } from './secured.ts'
 
 const timeoutMs = 10_000
 const ends: (() => unknown)[] = []
@@ -170,7 +170,7 @@ describe('whoever may also send plain text', () => {
         socket.destroy()
       })
     }).listen(0, '127.0.0.1')
-    const { member } = await shown()
+    const { member } = await testCredentials()
     const old = createTlsServer({ key: member.key, cert: member.certificates, maxVersion: 'TLSv1.2' })
     old.listen(0, '127.0.0.1')
     ends.push(
@@ -214,7 +214,7 @@ describe('a session', () => {
   const ticketKeys = new Uint8Array(48).fill(7)
 
   test('goes on at every listener with the same ticket keys, and keeps the certificates of both ends', async () => {
-    const { user } = await shown()
+    const { user } = await testCredentials()
     const known: (Uint8Array | undefined)[] = []
     const http: WsTransportOptions['http'] = ({ socket }, response) => {
       known.push(securityOf(socket)?.certificates[0])
@@ -243,7 +243,7 @@ describe('a session', () => {
 
 test('a session that began where no certificate is asked for shows none where one is', async () => {
   const encryption = await listening('never', new Uint8Array(48).fill(7))
-  const dialer = TlsDialer.of(dialing('never', (await shown()).user))
+  const dialer = TlsDialer.of(dialing('never', (await testCredentials()).user))
   const seen: unknown[] = []
   for (const isPublic of [true, false]) {
     const { listener } = await open('never', {
@@ -270,7 +270,7 @@ describe('the binding', () => {
 
   test('differs on both sides of a relay that has a valid certificate', async () => {
     const { listener, links } = await open('never')
-    const { member } = await shown()
+    const { member } = await testCredentials()
     const relay = createTlsServer({ key: member.key, cert: member.certificates }, (near) => {
       const far = connect({ ...parseAddress(listener.address), rejectUnauthorized: false })
       near.pipe(far).pipe(near)

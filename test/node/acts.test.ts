@@ -15,7 +15,7 @@ const world = new TrustWorld()
 afterEach(() => world.close())
 
 /** A logger that collects the audit events. */
-function keeper(acts: LogFields[]): Logger {
+function auditLogger(acts: LogFields[]): Logger {
   const say = (fields: LogFields, message: string): void => {
     if (message.startsWith('administrative act')) acts.push(fields)
   }
@@ -29,7 +29,7 @@ test('a member that passes an act on to the leader tells of it, and the leader d
   const acts: LogFields[] = []
   const peers = { a: 'a:1', b: 'b:1', c: 'c:1' }
   const nodes = await Promise.all(
-    Object.keys(peers).map((name) => simulated.open(name, { peers, logger: keeper(acts) })),
+    Object.keys(peers).map((name) => simulated.open(name, { peers, logger: auditLogger(acts) })),
   )
   await Promise.all(nodes.map((node) => node.ready()))
   const [first] = nodes as [Node]

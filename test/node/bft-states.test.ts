@@ -9,7 +9,7 @@ import type { Node } from '../../src/node/index.ts'
 import { FinalLog } from '../../src/replica/simplex/final-log.ts'
 import { Checkpoints } from '../../src/replica/simplex/kept-state.ts'
 import { SnapshotSender, nodeCrypto } from '../../src/storage/index.ts'
-import { Box, put } from '../execution/harness.ts'
+import { MachineHarness, put } from '../execution/harness.ts'
 import type { Disk } from '../execution/harness.ts'
 import { change, operator } from './signed-members.ts'
 import { World } from './world.ts'
@@ -49,8 +49,8 @@ async function back(): Promise<Node> {
 async function* forged(view: KvSnapshot): AsyncGenerator<readonly KvRecord[]> {
   const disk: Disk = new Map()
   for await (const page of view.pages()) for (const [key, value] of page) disk.set(latin1(key), value)
-  const { appliedIndex, appliedTerm, configuration } = new Box({ capacity: undefined }, disk).machine
-  const box = new Box({ capacity: undefined, activate: false })
+  const { appliedIndex, appliedTerm, configuration } = new MachineHarness({ capacity: undefined }, disk).machine
+  const box = new MachineHarness({ capacity: undefined, activate: false })
   const { machine } = box
   machine.applyConfiguration(1, appliedTerm, configuration)
   const entry = new EntryBuilder()

@@ -21,13 +21,13 @@ import {
   forEachCommand,
   frameKinds,
 } from '../../src/wire/index.ts'
-import { HandTime, settled } from '../replica/support.ts'
+import { ManualClock, settled } from '../replica/support.ts'
 
 const kindNames = new Map<number, string>(Object.entries(frameKinds).map(([name, kind]) => [kind, name]))
 
 /** A client port over a session and a replica that only record their input, with scripted calls. */
 function setUp(snapshot: () => AsyncIterable<Uint8Array> = async function* none() {}) {
-  const time = new HandTime()
+  const time = new ManualClock()
   const sent: { kind: string; payload: Uint8Array }[] = []
   const told: string[] = []
   const logged: LogFields[] = []

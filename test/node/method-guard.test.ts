@@ -9,12 +9,12 @@ import { defineProgram } from '../../execution/index.ts'
 import type { Method } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import { methodGuard, strictMethodGuard } from '../../src/node/method-guard.ts'
-import { Box, call, codeOf, errorOf } from '../execution/harness.ts'
+import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { runtimeNames } from './runtime-names.ts'
 import { World } from './world.ts'
 
 const run = (method: Method, guard = methodGuard): Uint8Array => {
-  const box = new Box({ guard, programs: [{ name: 'user', version: 1, methods: { method } }] })
+  const box = new MachineHarness({ guard, programs: [{ name: 'user', version: 1, methods: { method } }] })
   return box.run(call('user', 'method', encodeValue(null)))
 }
 

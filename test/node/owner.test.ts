@@ -9,7 +9,7 @@ import type { Node } from '../../src/index.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import { ConnectionLogin } from '../../src/node/auth/login.ts'
 import type { OtherEnd, Session } from '../../net/index.ts'
-import { runBoxed } from '../cli/box.ts'
+import { runInHarness } from '../cli/box.ts'
 
 let directory: string
 let nodes: Node[]
@@ -39,7 +39,10 @@ describe('whoever can read the data directory of a member', () => {
   test('needs no password for the user whom the environment names', async () => {
     await start('n1')
     const args = ['put', 'k', 'v', '--data-dir', join(directory, 'n1')]
-    expect(await runBoxed(args, { environment: { NITROSTATE_USER: 'ada' } })).toMatchObject({ code: 0, logins: [''] })
+    expect(await runInHarness(args, { environment: { NITROSTATE_USER: 'ada' } })).toMatchObject({
+      code: 0,
+      logins: [''],
+    })
   })
 
   test('has the rights of the owner, and can give root its first password', async () => {

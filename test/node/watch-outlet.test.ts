@@ -9,7 +9,7 @@ import { FakeSource } from '../support/event-source.ts'
 const range = { start: Uint8Array.of(0), fromKey: true }
 const kinds = { puts: true, deletes: true, emits: true, previous: false }
 
-class Scene {
+class Fixture {
   readonly time = new VirtualTime()
   readonly source = new FakeSource()
   readonly frames: unknown[][] = []
@@ -61,11 +61,11 @@ class Scene {
 
 describe('the watches of a client on the serving end', () => {
   test('a turn is one frame, and events that several watches see are in it once', async () => {
-    const scene = new Scene()
-    scene.open(1, 2, 3)
-    scene.put('v')
-    await scene.time.pass(0)
-    expect(scene.frames).toEqual([
+    const fixture = new Fixture()
+    fixture.open(1, 2, 3)
+    fixture.put('v')
+    await fixture.time.pass(0)
+    expect(fixture.frames).toEqual([
       [
         ['opened', 1, 0],
         ['opened', 2, 0],
@@ -76,57 +76,57 @@ describe('the watches of a client on the serving end', () => {
   })
 
   test('a connection whose bytes do not leave is given no more until they do', async () => {
-    const scene = new Scene()
-    scene.open(1)
-    await scene.time.pass(0)
-    scene.unsentBytes = 5 << 20
+    const fixture = new Fixture()
+    fixture.open(1)
+    await fixture.time.pass(0)
+    fixture.unsentBytes = 5 << 20
     for (let i = 0; i < 50; i++) {
-      scene.put('v'.repeat(100_000))
-      await scene.time.pass(5)
+      fixture.put('v'.repeat(100_000))
+      await fixture.time.pass(5)
     }
-    expect(scene.frames.length).toBe(1)
-    scene.unsentBytes = 3 << 20
-    await scene.time.pass(100)
-    expect(scene.frames.length).toBe(1)
-    scene.unsentBytes = 0
-    await scene.time.pass(100)
+    expect(fixture.frames.length).toBe(1)
+    fixture.unsentBytes = 3 << 20
+    await fixture.time.pass(100)
+    expect(fixture.frames.length).toBe(1)
+    fixture.unsentBytes = 0
+    await fixture.time.pass(100)
     // The credit is 1 MiB, so the node sends that much plus the piece that exceeds it.
-    const bytes = scene.frames.flat().reduce<number>((sum, told) => sum + Number((told as unknown[])[4] ?? 0), 0)
+    const bytes = fixture.frames.flat().reduce<number>((sum, told) => sum + Number((told as unknown[])[4] ?? 0), 0)
     expect(bytes).toBeGreaterThan(1 << 20)
     expect(bytes).toBeLessThan(3 << 19)
   })
 
   test('an id that is in use, and keys that are too long', async () => {
-    const scene = new Scene()
-    scene.open(1)
-    expect(() => scene.open(1)).toThrow(NitroError)
+    const fixture = new Fixture()
+    fixture.open(1)
+    expect(() => fixture.open(1)).toThrow(NitroError)
     const long = { start: new Uint8Array(4_097) }
-    scene.ask((client) => client.open(2, { range: long, ...kinds, fromRevision: 1, creditBytes: 1 }))
-    expect(scene.frames.flat()).toContainEqual(['ended', 2, 'KeyTooLarge'])
+    fixture.ask((client) => client.open(2, { range: long, ...kinds, fromRevision: 1, creditBytes: 1 }))
+    expect(fixture.frames.flat()).toContainEqual(['ended', 2, 'KeyTooLarge'])
   })
 
   test('a node that has no cluster yet refuses, so that the client tries elsewhere', () => {
-    const scene = new Scene()
-    scene.forming = true
-    scene.open(1)
-    scene.ask((client) => {
+    const fixture = new Fixture()
+    fixture.forming = true
+    fixture.open(1)
+    fixture.ask((client) => {
       client.credit(1, 5)
       client.progress(1)
       client.close(1)
     })
-    expect(scene.frames).toEqual([[['ended', 1, 'NotBootstrapped']]])
+    expect(fixture.frames).toEqual([[['ended', 1, 'NotBootstrapped']]])
   })
 
   test('a connection that is gone leaves no watch behind', async () => {
-    const scene = new Scene()
-    scene.open(1, 2)
-    scene.ask((client) => client.close(1))
-    expect(scene.hub.watchers).toBe(1)
-    scene.outlet.drop()
-    expect(scene.hub.watchers).toBe(0)
-    scene.put('v')
-    await scene.time.pass(100)
-    expect(scene.frames).toEqual([])
+    const fixture = new Fixture()
+    fixture.open(1, 2)
+    fixture.ask((client) => client.close(1))
+    expect(fixture.hub.watchers).toBe(1)
+    fixture.outlet.drop()
+    expect(fixture.hub.watchers).toBe(0)
+    fixture.put('v')
+    await fixture.time.pass(100)
+    expect(fixture.frames).toEqual([])
   })
 
   test('one key, a range and an open range become what the hub looks for', () => {

@@ -2,14 +2,14 @@
 import { expect, test } from 'vitest'
 import { del, get, keys, openNode, put } from '../../src/index.ts'
 import { service } from '../../src/platform/service/index.ts'
-import { Scene } from '../service/streams/scene.ts'
+import { StreamFixture } from '../service/streams/scene.ts'
 
 /** Runs a test with a client of a virtual cluster that holds the keys a/1, a/2 and b. */
 async function withClient(run): Promise<void> {
-  const scene = await Scene.begin()
-  const guest = await scene.guest()
-  await scene.answer(Promise.all(['a/1', 'a/2', 'b'].map((key) => guest.client.store.put(key, 'v'))))
-  await scene.answer(run(guest.client, { ...guest, node: scene.world.node('n1') }))
+  const fixture = await StreamFixture.begin()
+  const instance = await fixture.startApp()
+  await fixture.answer(Promise.all(['a/1', 'a/2', 'b'].map((key) => instance.client.store.put(key, 'v'))))
+  await fixture.answer(run(instance.client, { ...instance, node: fixture.world.node('n1') }))
 }
 
 const invalid = { code: 'InvalidArgument' }

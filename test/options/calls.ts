@@ -6,7 +6,7 @@ import * as nitro from '../../src/index.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import * as service from '../../src/platform/service/index.ts'
 import * as testing from '../../src/testing/index.ts'
-import type { Scene } from '../service/streams/scene.ts'
+import type { StreamFixture } from '../service/streams/scene.ts'
 
 export type Calls = Record<string, (options: unknown) => unknown>
 
@@ -169,7 +169,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
   }
 }
 
-export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: Scene): Calls {
+export function hostCalls(node: nitro.Node, client: nitro.Client, { world }: StreamFixture): Calls {
   const ports = { transport: world.network.transport('caller') }
   return {
     ...methods('', nitro, {

@@ -1,6 +1,6 @@
 /** Calls every public function that takes options as a caller without types might. The compiler supplies the functions and options. */
 import { expect, test } from 'vitest'
-import { Scene } from '../service/streams/scene.ts'
+import { StreamFixture } from '../service/streams/scene.ts'
 import { engineCalls, hostCalls, libraryCalls, serviceCalls } from './calls.ts'
 import type { Calls } from './calls.ts'
 import { functionsWithOptions } from './surface.ts'
@@ -24,13 +24,13 @@ const strict =
 await import('../../src/store/updates.ts')
 
 const surface = functionsWithOptions()
-const scene = await Scene.begin()
-const { app, client } = await scene.guest()
-const node = scene.world.node('n1')
+const fixture = await StreamFixture.begin()
+const { app, client } = await fixture.startApp()
+const node = fixture.world.node('n1')
 const tables: Record<string, Calls> = {
-  node: await scene.answer(engineCalls(node, 'node')),
-  client: await scene.answer(engineCalls(client, 'client')),
-  host: hostCalls(node, client, scene),
+  node: await fixture.answer(engineCalls(node, 'node')),
+  client: await fixture.answer(engineCalls(client, 'client')),
+  host: hostCalls(node, client, fixture),
   service: serviceCalls(app),
   library: await libraryCalls(),
 }
@@ -43,7 +43,7 @@ function outcomeOf(call: Calls[string], options: unknown): Promise<string> {
     await result?.[Symbol.asyncIterator]?.().next()
     return 'accepted'
   }
-  return scene.answer(run().catch((error) => `${error.code} ${error.message}`))
+  return fixture.answer(run().catch((error) => `${error.code} ${error.message}`))
 }
 
 function sampleOf(type: string): unknown {

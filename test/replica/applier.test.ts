@@ -7,10 +7,10 @@ import type { ApplierEvents } from '../../src/replica/commands/applier.ts'
 import { Applier } from '../../src/replica/commands/applier.ts'
 import { Proposals } from '../../src/replica/commands/proposals.ts'
 import type { CommandOwner } from '../../src/wire/index.ts'
-import { HandTime, RecordingOwner, putCommand } from './support.ts'
+import { ManualClock, RecordingOwner, putCommand } from './support.ts'
 
 function setUp(part: Partial<ApplierEvents> = {}) {
-  const time = new HandTime()
+  const time = new ManualClock()
   const told: string[] = []
   const proposals = new Proposals(100_000)
   const applier = new Applier(time, time, proposals, {

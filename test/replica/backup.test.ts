@@ -5,29 +5,29 @@ import type { Flusher } from '../../src/replica/data/flusher.ts'
 import { decodeChunk } from '../../src/replica/snapshots/snapshot-frames.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
-import { End, two } from './snapshot-ends.ts'
-import { HandTime, settled } from './support.ts'
+import { SnapshotPeer, senderAndReceiver } from './snapshot-ends.ts'
+import { ManualClock, settled } from './support.ts'
 
-async function backupOf(end: End): Promise<Uint8Array[]> {
+async function backupOf(end: SnapshotPeer): Promise<Uint8Array[]> {
   const chunks: Uint8Array[] = []
   for await (const chunk of backup(nodeCrypto, end.flusher as unknown as Flusher)) chunks.push(chunk)
   return chunks
 }
 
 test('a node that waits for its first state gives no empty one', async () => {
-  const end = await End.make(1, new HandTime(), 0)
+  const end = await SnapshotPeer.make(1, new ManualClock(), 0)
   end.flusher.durable.index = 0
   await expect(backupOf(end)).rejects.toMatchObject({ code: 'Unavailable' })
 })
 
 test('a node that can write no state gives none', async () => {
-  const end = await End.make(1, new HandTime(), 5)
+  const end = await SnapshotPeer.make(1, new ManualClock(), 5)
   end.flusher.whole = false
   await expect(backupOf(end)).rejects.toMatchObject({ code: 'Unavailable' })
 })
 
 test('a backup is the same chunks that a peer would get', async () => {
-  const [from, to] = await two(5)
+  const [from, to] = await senderAndReceiver(5)
   const saved = await backupOf(from)
   from.snapshots.start(2)
   for (let i = 0; i < 30; i++) await settled()

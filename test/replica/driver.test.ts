@@ -5,7 +5,7 @@ import type { Message, RawNode, Ready } from '../../consensus/index.ts'
 import { Driver } from '../../src/replica/raft/driver.ts'
 import type { LogWriter } from '../../src/replica/raft/log-writer.ts'
 import type { Outbox } from '../../src/replica/raft/outbox.ts'
-import { HandTime } from './support.ts'
+import { ManualClock } from './support.ts'
 
 const tickMs = 50
 
@@ -13,7 +13,7 @@ const tickMs = 50
 function setUp() {
   const told: string[] = []
   const readies: Partial<Ready>[] = []
-  const time = new HandTime()
+  const time = new ManualClock()
   const core = {
     id: 1,
     step(message: Message) {

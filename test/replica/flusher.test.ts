@@ -6,12 +6,12 @@ import { encodeConfiguration } from '../../src/replica/members/configuration.ts'
 import { Flusher } from '../../src/replica/data/flusher.ts'
 import { defaultSizes } from '../../src/replica/ports/ports.ts'
 import type { StateDirectory } from '../../src/storage/index.ts'
-import { HandTime, founded, putCommand, settled } from './support.ts'
+import { ManualClock, founded, putCommand, settled } from './support.ts'
 
 const sizes = { ...defaultSizes, flushBytes: 10_000, flushIntervalMs: 50 }
 
 function setUp(flushed: () => void = () => undefined) {
-  const time = new HandTime()
+  const time = new ManualClock()
   const told: string[] = []
   const writes: { readonly changes: readonly KvChange[]; resolve(): void; reject(error: Error): void }[] = []
   const machine = new Machine({ readBlock: () => undefined })

@@ -17,11 +17,11 @@ import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
 import { Proposals } from '../../src/replica/commands/proposals.ts'
 import type { ReadBarrier } from '../../src/replica/commands/reads.ts'
 import { CommandBatchWriter, forEachCommand, frameKinds } from '../../src/wire/index.ts'
-import { HandTime, RecordingOwner, putCommand } from './support.ts'
+import { ManualClock, RecordingOwner, putCommand } from './support.ts'
 
 /** An intake of a node that leads or does not; frames it sends are noted as `to kind tag,tag`. */
 function setUp(leaderId: number) {
-  const time = new HandTime()
+  const time = new ManualClock()
   const sent: string[] = []
   const link = { open: true, up: true }
   const writer = { writing: false }
@@ -252,7 +252,7 @@ test('results for the process before a restart never reach the one after it, who
 })
 
 test('results that a full link does not take are kept, in order, until it does', () => {
-  const time = new HandTime()
+  const time = new ManualClock()
   const sent: number[][] = []
   let room = false
   const owner = new ForwardedOwner(
@@ -278,7 +278,7 @@ test('results that a full link does not take are kept, in order, until it does',
 })
 
 test('a follower gets the messages of errors only once its hello says that it reads them', () => {
-  const time = new HandTime()
+  const time = new ManualClock()
   const results: Uint8Array[] = []
   const send = (payload: Uint8Array): boolean => {
     forEachCommand(payload, (_tag, bytes, start, end) => results.push(bytes.slice(start, end)))

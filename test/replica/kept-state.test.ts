@@ -5,7 +5,7 @@ import type { KvRecord, KvSnapshot } from '../../base/index.ts'
 import type { StateView } from '../../src/replica/data/state-checks.ts'
 import { Checkpoints } from '../../src/replica/simplex/kept-state.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
-import { Box, put } from '../execution/harness.ts'
+import { MachineHarness, put } from '../execution/harness.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 import { founded } from './support.ts'
 
@@ -23,7 +23,7 @@ let failure: NitroError | undefined
 let index: number
 let kept: Checkpoints
 
-const box = new Box({ capacity: undefined })
+const box = new MachineHarness({ capacity: undefined })
 box.run(put('k', 'v'))
 box.flush()
 const records = [...box.disk].map(([key, value]): KvRecord => [fromLatin1(key), value])

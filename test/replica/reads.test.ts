@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import { NitroError, hex } from '../../base/index.ts'
 import { ReadBarrier, isOwnContext } from '../../src/replica/commands/reads.ts'
-import { HandTime, incarnation } from './support.ts'
+import { ManualClock, incarnation } from './support.ts'
 
 const retryMs = 200
 
 function setUp() {
-  const time = new HandTime()
+  const time = new ManualClock()
   const asked: Uint8Array[] = []
   const heard: string[] = []
   const state = { applied: 0 }

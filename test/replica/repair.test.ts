@@ -18,7 +18,7 @@ import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
 import type { BarrierWaiter } from '../../src/replica/commands/reads.ts'
 import type { Snapshots } from '../../src/replica/snapshots/snapshots.ts'
 import { StateExchange } from '../../src/replica/snapshots/state-exchange.ts'
-import { HandTime, founded, member, settled } from './support.ts'
+import { ManualClock, founded, member, settled } from './support.ts'
 
 const machineAt = (appliedIndex: number): Machine => ({ appliedIndex }) as Machine
 
@@ -44,7 +44,7 @@ function setUp() {
     replace: ({ appliedIndex }: Machine) => void told.push(`flush ${appliedIndex}`),
   }
   const snapshots = { fetch: (minIndex: number) => void told.push(`fetch ${minIndex}`), take: () => received(200) }
-  const time = new HandTime()
+  const time = new ManualClock()
   const ports = { logger: silentLogger, metrics: silentMetrics, scheduler: time }
   const received = (index: number, message?: Message) => ({
     machine: machineAt(index),

@@ -21,11 +21,11 @@ import { LogClock } from '../../src/replica/raft/log-clock.ts'
 import { Outbox, readMessages } from '../../src/replica/raft/outbox.ts'
 import { decodeChunk, decodeControl, encodeChunk, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
 import type { DurableLog } from '../../src/storage/index.ts'
-import { HandTime, founded, settled } from './support.ts'
+import { ManualClock, founded, settled } from './support.ts'
 
 describe('the log clock', () => {
   test('a step counts at most the cap, so a pause makes log time late and never early', () => {
-    const time = new HandTime()
+    const time = new ManualClock()
     const clock = new LogClock(time, 100)
     time.nowMs = 60
     expect(clock.now()).toBe(60)
@@ -36,7 +36,7 @@ describe('the log clock', () => {
   })
 
   test('a follower sets its estimate to what it hears, forward and back, and goes on from there', () => {
-    const time = new HandTime()
+    const time = new ManualClock()
     const clock = new LogClock(time, 100)
     clock.heard(5_000, true)
     time.nowMs = 30
@@ -47,7 +47,7 @@ describe('the log clock', () => {
   })
 
   test('a stamp that was applied is a floor, whatever late heartbeats say', () => {
-    const time = new HandTime()
+    const time = new ManualClock()
     const clock = new LogClock(time, 100)
     clock.applied(7_000)
     clock.heard(6_000, true)
@@ -57,7 +57,7 @@ describe('the log clock', () => {
   })
 
   test('with another state a follower goes on from its stamp, and a leader from its own time', () => {
-    const time = new HandTime()
+    const time = new ManualClock()
     const [follower, leader, late] = [1, 2, 3].map(() => new LogClock(time, 100)) as [LogClock, LogClock, LogClock]
     for (const clock of [follower, leader]) clock.heard(7_000, true)
     follower.stateReplaced(6_000, false)
@@ -69,7 +69,7 @@ describe('the log clock', () => {
   test('without hearing anything it never goes back and never runs faster than its clock', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(fc.nat(50), fc.nat(100_000)), { maxLength: 40 }), (steps) => {
-        const time = new HandTime()
+        const time = new ManualClock()
         const clock = new LogClock(time, 100)
         let before = 0
         for (const step of steps) {
@@ -377,7 +377,7 @@ test('everybody who waits for a change hears of the next one', async () => {
 })
 
 test('the worst lateness is that of the last minute or two', () => {
-  const time = new HandTime()
+  const time = new ManualClock()
   const lateness = new EventLoopLag(time)
   lateness.add(900)
   lateness.add(3)

@@ -13,7 +13,7 @@ import { MemoryFiles, MemoryKvFactory, nodeCrypto, openState } from '../../src/s
 import { frameKinds } from '../../src/wire/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { activateAll } from '../support/activation.ts'
-import { HandTime, founded, putCommand, settled } from './support.ts'
+import { ManualClock, founded, putCommand, settled } from './support.ts'
 
 /** A frame on its way. */
 export interface Frame {
@@ -23,7 +23,7 @@ export interface Frame {
 }
 
 /** One end: a state on a memory disk, and the snapshot traffic of the node with this id. */
-export class End {
+export class SnapshotPeer {
   readonly state: StateDirectory
   readonly machine: Machine
   readonly out: Frame[] = []
@@ -43,16 +43,16 @@ export class End {
   term = 3
   snapshots: Snapshots
   private readonly id: number
-  private readonly time: HandTime
+  private readonly time: ManualClock
   private readonly nextTurn: (() => void)[] = []
 
   static async make(
     id: number,
-    time: HandTime,
+    time: ManualClock,
     values: number,
     seed = id,
     flags: readonly number[] = [],
-  ): Promise<End> {
+  ): Promise<SnapshotPeer> {
     const files = new MemoryFiles()
     const kv = new MemoryKvFactory(files)
     const state = await openState({
@@ -80,10 +80,10 @@ export class End {
       await state.write(flush.changes)
       machine.flushed(flush)
     }
-    return new End(id, time, state, machine, seed)
+    return new SnapshotPeer(id, time, state, machine, seed)
   }
 
-  private constructor(id: number, time: HandTime, state: StateDirectory, machine: Machine, seed: number) {
+  private constructor(id: number, time: ManualClock, state: StateDirectory, machine: Machine, seed: number) {
     this.id = id
     this.time = time
     this.state = state
@@ -141,7 +141,7 @@ export class End {
 }
 
 /** Delivers frames both ways until nothing moves, at most `most` of them. Returns how many chunks were delivered. */
-export async function exchange(ends: readonly End[], most = Infinity): Promise<number> {
+export async function exchange(ends: readonly SnapshotPeer[], most = Infinity): Promise<number> {
   let chunks = 0
   for (let idle = 0, left = most; idle < 3 && left > 0;) {
     await settled()
@@ -163,13 +163,13 @@ export async function exchange(ends: readonly End[], most = Infinity): Promise<n
 }
 
 /** Creates a sender with `values` large values, an empty receiver, and their clock. */
-export const two = async (values = 20): Promise<[End, End, HandTime]> => {
-  const time = new HandTime()
-  return [await End.make(1, time, values), await End.make(2, time, 0), time]
+export const senderAndReceiver = async (values = 20): Promise<[SnapshotPeer, SnapshotPeer, ManualClock]> => {
+  const time = new ManualClock()
+  return [await SnapshotPeer.make(1, time, values), await SnapshotPeer.make(2, time, 0), time]
 }
 
 /** The state that was received is the sender's, and can be used. */
-export const isSame = async (from: End, to: End): Promise<void> => {
+export const isSame = async (from: SnapshotPeer, to: SnapshotPeer): Promise<void> => {
   const [taken] = to.received
   expect(hashText((taken as ReceivedState).machine.stateHash())).toBe(hashText(from.machine.stateHash()))
   await taken?.replacement.commit()

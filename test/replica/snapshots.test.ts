@@ -3,15 +3,15 @@ import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { decodeChunk, decodeControl, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
 import { frameKinds } from '../../src/wire/index.ts'
-import { HandTime, settled } from './support.ts'
+import { ManualClock, settled } from './support.ts'
 
-import { End, exchange, isSame, two } from './snapshot-ends.ts'
+import { SnapshotPeer, exchange, isSame, senderAndReceiver } from './snapshot-ends.ts'
 import type { Frame } from './snapshot-ends.ts'
 
 describe('a snapshot for a follower', () => {
   test('that needs what the follower lacks is not taken, and is the end of it', async () => {
-    const time = new HandTime()
-    const [from, to] = [await End.make(1, time, 0, 1, [99]), await End.make(2, time, 0)]
+    const time = new ManualClock()
+    const [from, to] = [await SnapshotPeer.make(1, time, 0, 1, [99]), await SnapshotPeer.make(2, time, 0)]
     from.snapshots.start(2)
     await exchange([from, to])
     expect(from.finished).toEqual(['2 not taken'])
@@ -20,7 +20,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('arrives whole, is offered to the core with its message, and both ends hear of it once', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)
     from.snapshots.start(2)
     await exchange([from, to])
@@ -40,7 +40,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('holds the log while it is under way and a while after, so that what follows is still there', async () => {
-    const [from, to, time] = await two()
+    const [from, to, time] = await senderAndReceiver()
     expect(from.snapshots.neededFrom).toBe(Number.MAX_SAFE_INTEGER)
     from.snapshots.start(2)
     await exchange([from, to], 3)
@@ -53,14 +53,14 @@ describe('a snapshot for a follower', () => {
   })
 
   test('sends no more than a window ahead of what was acknowledged', async () => {
-    const [from] = await two()
+    const [from] = await senderAndReceiver()
     from.snapshots.start(2)
     for (let i = 0; i < 50; i++) await settled()
     expect(from.out.filter(({ kind }) => kind === frameKinds.snapshotChunk).length).toBe(16)
   })
 
   test.each([1, 2, 5, 17, 24, 30, 36])('goes on where it was when a link broke after %i frames', async (frames) => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)
     const before = await exchange([from, to], frames)
     for (const end of [from, to]) end.open = false
@@ -76,7 +76,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('chunks that come twice or out of order change nothing', async () => {
-    const [from, to] = await two(10)
+    const [from, to] = await senderAndReceiver(10)
     from.snapshots.start(2)
     for (let i = 0; i < 40; i++) await settled()
     from.out.splice(1, from.out.length, ...from.out.slice(1).flatMap((frame) => [frame, frame]))
@@ -88,7 +88,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('a receiver that restarted in the middle refuses the rest at once, and takes the next one', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)
     await exchange([from, to], 26)
     to.snapshots.stop()
@@ -104,7 +104,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('a sender that restarted in the middle begins a new one, which the receiver does not mix with the old', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)
     await exchange([from, to], 20)
     from.out.length = to.out.length = 0
@@ -115,7 +115,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('a damaged chunk ends it with a word, and the receiver is ready for another', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)
     await exchange([from, to], 4)
     for (const { kind, payload } of from.out)
@@ -128,7 +128,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('a receiver that says nothing for long is given up', async () => {
-    const [from, , time] = await two()
+    const [from, , time] = await senderAndReceiver()
     from.snapshots.start(2)
     await settled()
     time.nowMs += 29_000
@@ -140,7 +140,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('ends when the sender leads no longer, and does not begin when its term is over', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.start(2)
     await exchange([from, to], 4)
     from.snapshots.stepDown()
@@ -152,7 +152,7 @@ describe('a snapshot for a follower', () => {
   })
 
   test('only two go out at a time', async () => {
-    const [from] = await two()
+    const [from] = await senderAndReceiver()
     for (const to of [2, 3, 4]) from.snapshots.start(to)
     await settled()
     expect(from.finished).toEqual(['4 not taken'])
@@ -161,7 +161,7 @@ describe('a snapshot for a follower', () => {
 
 describe('a repair', () => {
   test('is asked of one peer after the other until one with enough answers, and has no message for the core', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.flusher.durable = { ...from.flusher.durable, index: 21 }
     to.snapshots.fetch(22)
     await exchange([from, to])
@@ -178,7 +178,7 @@ describe('a repair', () => {
   })
 
   test('a node that lost its own state gives none away', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.flusher.isIntact = false
     from.snapshots.control(2, encodeControl({ type: 'request', minIndex: 1 }))
     await exchange([from, to])
@@ -190,7 +190,7 @@ describe('a repair', () => {
   })
 
   test('is asked for as soon as there is a link to anyone, not only at the next round of questions', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     to.linked = []
     to.snapshots.fetch(1)
     to.linked = [1]
@@ -202,7 +202,7 @@ describe('a repair', () => {
   })
 
   test('of a sender that came back as another process is not waited for: the next one is asked', async () => {
-    const [from, to, time] = await two()
+    const [from, to, time] = await senderAndReceiver()
     to.linked = [1]
     to.snapshots.fetch(1)
     await exchange([from, to], 20)
@@ -223,7 +223,7 @@ describe('a repair', () => {
   })
 
   test('that an earlier process asked for is not taken where it is too old for this one', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     to.snapshots.fetch(1)
     await exchange([from, to], 1)
     await settled()
@@ -238,13 +238,13 @@ describe('a repair', () => {
   })
 
   test('that two senders offered in turn, so that neither has its beginning any more, is asked for anew', async () => {
-    const [first, to, time] = await two()
-    const ends = [first, to, await End.make(3, time, 20)]
+    const [first, to, time] = await senderAndReceiver()
+    const ends = [first, to, await SnapshotPeer.make(3, time, 20)]
     to.snapshots.fetch(21)
     to.out.length = 0
     const begins: Frame[] = []
     for (const at of [0, 2]) {
-      const end = ends[at] as End
+      const end = ends[at] as SnapshotPeer
       end.snapshots.control(2, encodeControl({ type: 'request', minIndex: 21 }))
       await settled()
       begins.push(end.out[0] as Frame)
@@ -267,14 +267,14 @@ describe('a repair', () => {
   })
 
   test('nobody who did not ask takes one', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     from.snapshots.control(2, encodeControl({ type: 'request', minIndex: 1 }))
     await exchange([from, to])
     expect(to.received).toEqual([])
   })
 
   test('that the core does not accept, since its sender leads no longer, makes room for the next one at once', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     to.accepts = false
     from.snapshots.start(2)
     await exchange([from, to])
@@ -286,7 +286,7 @@ describe('a repair', () => {
   })
 
   test('that is on its way makes the core try again later, instead of waiting for ever', async () => {
-    const [from, to] = await two()
+    const [from, to] = await senderAndReceiver()
     to.snapshots.fetch(21)
     to.out.length = 0
     from.snapshots.control(2, encodeControl({ type: 'request', minIndex: 21 }))
@@ -305,7 +305,7 @@ describe('a repair', () => {
 })
 
 test('frames of a snapshot that is not under way are ignored', async () => {
-  const [from, to] = await two()
+  const [from, to] = await senderAndReceiver()
   to.snapshots.chunk(1, Uint8Array.of(5, 0, 1, 2, 3))
   from.snapshots.control(2, encodeControl({ type: 'want', id: 5, next: 2, resume: true }))
   from.snapshots.control(2, encodeControl({ type: 'done', id: 5, ok: true }))

@@ -4,14 +4,14 @@ import { fromLatin1, hex } from '../../base/index.ts'
 import type { Crypto, KvRecord, KvView } from '../../base/index.ts'
 import { digestOf } from '../../src/replica/simplex/state-digest.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
-import { Box, put } from '../execution/harness.ts'
+import { MachineHarness, put } from '../execution/harness.ts'
 
 /** About what SHA-256 takes on a slow processor. */
 const hashMs = (data: Uint8Array): number => 0.002 + data.length / 200_000
 
 test('the digest of many keys, or of one key that was written often, never takes long without a pause', async () => {
-  const many = new Box({ capacity: undefined })
-  const often = new Box({ capacity: undefined })
+  const many = new MachineHarness({ capacity: undefined })
+  const often = new MachineHarness({ capacity: undefined })
   for (let at = 0; at < 20_000; at += 500) {
     const keys = Array.from({ length: 500 }, (_, i) => at + i)
     many.apply(keys.map((key) => put(`k${key}`, 'x'.repeat(key % 300))))

@@ -52,7 +52,7 @@ export class RecordingOwner implements CommandOwner {
 }
 
 /** A clock and timers that only {@link pass} advances. End-of-turn callbacks run at {@link turn}. */
-export class HandTime implements Clock, Scheduler {
+export class ManualClock implements Clock, Scheduler {
   nowMs = 0
   private turns: (() => void)[] = []
   private timers: { readonly atMs: number; readonly run: () => void }[] = []

@@ -16,7 +16,7 @@ import type { ReplicaPorts } from '../../src/replica/ports/ports.ts'
 import { DataDirectory } from '../../src/replica/data/vault.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto, writeIdentity } from '../../src/storage/index.ts'
 import { seededRandom } from '../net/schedulers.ts'
-import { HandTime, founded, founders, putCommand } from './support.ts'
+import { ManualClock, founded, founders, putCommand } from './support.ts'
 
 let files: MemoryFiles
 let ports: ReplicaPorts
@@ -24,7 +24,7 @@ const options = resolveOptions({ name: 'n1', dataDir: 'data', address: 'n1:1', s
 
 beforeEach(() => {
   files = new MemoryFiles()
-  const time = new HandTime()
+  const time = new ManualClock()
   ports = {
     files,
     kv: new MemoryKvFactory(files),

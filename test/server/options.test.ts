@@ -111,10 +111,10 @@ test('every setting can be given in each of its three ways', () => {
   expect(flags).toEqual(settingNames.map((name) => `--${name.replaceAll(/[A-Z]/g, (at) => `-${at.toLowerCase()}`)}`))
   for (const key of settingNames) {
     const value = samples[key]
-    const company = { oidcIssuer: 'https://a.example', oidcAudience: 'a' }
+    const oidc = { oidcIssuer: 'https://a.example', oidcAudience: 'a' }
     const isCompany = key.startsWith('oidc')
     const needed = key === 'learner' ? { join: 'h:1' } : /^(?:servicesL|dashboard)/.test(key) ? { services: true } : {}
-    const all = { dataDir, ...needed, ...(isCompany ? company : {}) }
+    const all = { dataDir, ...needed, ...(isCompany ? oidc : {}) }
     const base = Object.fromEntries(Object.entries(all).filter(([name]) => name !== key))
     const byFlag = resolveServerOptions({ flags: { ...base, [key]: value } })
     const byEnvironment = resolveServerOptions({ flags: base, environment: { [settings[key].environment]: value } })

@@ -4,11 +4,11 @@ import { once } from 'node:events'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { serve } from './served.ts'
-import type { Served } from './served.ts'
+import type { TestServer } from './served.ts'
 
 const listed = 'https://app.example'
 const stranger = 'https://other.example'
-let served: Served
+let served: TestServer
 beforeAll(async () => {
   served = await serve(listed)
 })

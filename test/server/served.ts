@@ -7,7 +7,7 @@ import { http2Routes, httpRoutes } from '../../src/server/http.ts'
 import type { HttpSources } from '../../src/server/http.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 
-export interface Served extends AsyncDisposable {
+export interface TestServer extends AsyncDisposable {
   readonly node: Node
   /** `http://host:port`. */
   readonly url: string
@@ -17,7 +17,7 @@ export interface Served extends AsyncDisposable {
  * Starts the node with authentication enabled. root has the password `secret`; ada, who may read and write `app/`, has
  * `lovelace`.
  */
-export async function serve(...origins: string[]): Promise<Served> {
+export async function serve(...origins: string[]): Promise<TestServer> {
   const allowOrigins = new Set(origins)
   let node: Node | undefined = undefined
   const opened = (): Node => node as unknown as Node

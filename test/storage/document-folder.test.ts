@@ -11,7 +11,7 @@ import { FolderStorage } from '../../src/storage/documents/folder.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeFiles } from '../../src/storage/index.ts'
 import type { MemoryDelay } from '../../src/storage/index.ts'
 import { storageCases } from '../compliance/document-storage.ts'
-import type { StorageScene, StorageUser } from '../compliance/document-storage.ts'
+import type { StorageFixture, StorageUser } from '../compliance/document-storage.ts'
 import { seededRandom } from '../net/schedulers.ts'
 
 function temporary(): string {
@@ -21,7 +21,7 @@ function temporary(): string {
 }
 
 /** Processes that share a folder. A killed one loses its locks, and closes nothing. */
-class FolderScene implements StorageScene {
+class FolderFixture implements StorageFixture {
   private readonly path: string
   private readonly files: Files
   private readonly kv: KvFactory
@@ -55,7 +55,7 @@ class FolderScene implements StorageScene {
   }
 }
 
-function memoryScene(): StorageScene {
+function memoryFixture(): StorageFixture {
   const disk = new MemoryDisk()
   return {
     begin: async () => {
@@ -66,20 +66,20 @@ function memoryScene(): StorageScene {
   }
 }
 
-function folderInMemory(delay?: MemoryDelay, random?: Random): { files: MemoryFiles; scene: FolderScene } {
+function folderInMemory(delay?: MemoryDelay, random?: Random): { files: MemoryFiles; scene: FolderFixture } {
   const files = new MemoryFiles(delay === undefined ? {} : { delay })
-  return { files, scene: new FolderScene('notes', files, new MemoryKvFactory(files), random) }
+  return { files, scene: new FolderFixture('notes', files, new MemoryKvFactory(files), random) }
 }
 
-const scenes: Readonly<Record<string, () => StorageScene>> = {
-  'in memory': memoryScene,
-  'in a folder': () => new FolderScene(join(temporary(), 'notes'), nodeFiles, levelFactory),
+const fixtures: Readonly<Record<string, () => StorageFixture>> = {
+  'in memory': memoryFixture,
+  'in a folder': () => new FolderFixture(join(temporary(), 'notes'), nodeFiles, levelFactory),
   'in a folder in memory': () => folderInMemory().scene,
 }
 
-describe.each(Object.entries(scenes))('a storage of documents %s', (_, sceneOf) => {
+describe.each(Object.entries(fixtures))('a storage of documents %s', (_, fixtureOf) => {
   test.each(storageCases)('$name', async ({ run }) => {
-    await expect(run(sceneOf())).resolves.toBeUndefined()
+    await expect(run(fixtureOf())).resolves.toBeUndefined()
   })
 })
 
@@ -204,7 +204,7 @@ describe('a folder of documents', () => {
         await files.remove(path)
       },
     })
-    const scene = new FolderScene('notes', crowded, new MemoryKvFactory(files))
+    const scene = new FolderFixture('notes', crowded, new MemoryKvFactory(files))
     const ended = await scene.begin()
     // It looks for others before the other one ends.
     const next = await scene.begin()

@@ -10,7 +10,7 @@ import { VirtualTime } from '../net/schedulers.ts'
 const ttlMs = 10_000
 
 /** A fake cluster whose responses to renewals each test scripts. */
-class Scripted {
+class ScriptedCluster {
   readonly time = new VirtualTime()
   /** When each renewal was sent. */
   readonly renewals: number[] = []
@@ -54,7 +54,7 @@ test('the bound is what is left when both clocks are wrong', () => {
 })
 
 test('it renews at each third of the bound, whether or not the last renewal was answered', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   await world.open()
   world.answer = never
   await world.time.pass(ttlMs)
@@ -63,7 +63,7 @@ test('it renews at each third of the bound, whether or not the last renewal was 
 })
 
 test('without answers it is held, then uncertain, then lost at the bound, and the signal comes in time', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   world.answer = never
   const states: [number, SessionState][] = []
@@ -89,7 +89,7 @@ test('without answers it is held, then uncertain, then lost at the bound, and th
 })
 
 test('an answer counts from when its renewal was sent, however late it comes', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   const third = holderMs(ttlMs) / 3
   world.answer = (attempt) => (attempt === 1 ? world.after(1.5 * third).then(() => ttlMs) : never())
@@ -98,7 +98,7 @@ test('an answer counts from when its renewal was sent, however late it comes', a
 })
 
 test('what is lost stays lost, even if the answer that would have saved it comes', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   const bound = holderMs(ttlMs)
   world.answer = (attempt) => (attempt === 2 ? world.after(bound).then(() => ttlMs) : never())
@@ -109,7 +109,7 @@ test('what is lost stays lost, even if the answer that would have saved it comes
 })
 
 test('the state is right while the timer that fires the signal is still to come', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   world.answer = never
   const seen: [SessionState, boolean][] = []
@@ -134,7 +134,7 @@ test('the state is right while the timer that fires the signal is still to come'
 })
 
 test('an answer that there is no such lease ends it at once; other failures prove nothing', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   const third = holderMs(ttlMs) / 3
   world.answer = () => Promise.reject(new NitroError('Unavailable', 'nobody there'))
@@ -147,20 +147,20 @@ test('an answer that there is no such lease ends it at once; other failures prov
 })
 
 test('a grant that took longer than the bound is renewed before anybody relies on it', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   world.grantTakesMs = 2 * ttlMs
   const session = await world.open()
   expect(world.renewals).toEqual([2 * ttlMs])
   expect(session.leftMs).toBeCloseTo(holderMs(ttlMs), 6)
 
-  const late = new Scripted()
+  const late = new ScriptedCluster()
   late.grantTakesMs = 2 * ttlMs
   late.answer = () => Promise.reject(new NitroError('LeaseNotFound', 'no lease 7'))
   await expect(late.open()).rejects.toMatchObject({ code: 'LeaseLost' })
 })
 
 test('when node or client are closed, every session is lost, and none opens', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   world.sessions.close()
   expect(session.state).toBe('lost')
@@ -169,7 +169,7 @@ test('when node or client are closed, every session is lost, and none opens', as
 })
 
 test('closing tells of a revoke that failed, leaving its scope does not', async () => {
-  const world = new Scripted()
+  const world = new ScriptedCluster()
   const session = await world.open()
   await expect(session.close()).rejects.toMatchObject({ code: 'Unavailable' })
   await session[Symbol.asyncDispose]()

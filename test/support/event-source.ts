@@ -7,7 +7,7 @@ import type { EventView } from '../../execution/index.ts'
 import type { EventSource } from '../../src/replica/watch/types.ts'
 import type { Change } from '../../src/testing/checkers/watch.ts'
 
-interface Recorded {
+interface RecordedEvent {
   readonly revision: number
   readonly position: number
   readonly kind: Change['type']
@@ -15,7 +15,7 @@ interface Recorded {
   readonly value: string
   readonly createRevision: number
   readonly version: number
-  readonly before: Recorded | undefined
+  readonly before: RecordedEvent | undefined
 }
 
 /** Grows by revisions, and forgets by compaction. */
@@ -27,8 +27,8 @@ export class FakeSource implements EventSource {
   visited = 0
   /** Makes the next visit fail as damaged state would. */
   broken = false
-  private events: Recorded[] = []
-  private readonly current = new Map<string, Recorded>()
+  private events: RecordedEvent[] = []
+  private readonly current = new Map<string, RecordedEvent>()
 
   /** Writes one revision; without changes it is one that changed no key. */
   write(...changes: readonly Change[]): number {
@@ -78,12 +78,12 @@ export class FakeSource implements EventSource {
     let high = this.events.length
     while (low < high) {
       const middle = (low + high) >> 1
-      if ((this.events[middle] as Recorded).revision < fromRevision) low = middle + 1
+      if ((this.events[middle] as RecordedEvent).revision < fromRevision) low = middle + 1
       else high = middle
     }
     for (let i = low; i < this.events.length; i++) {
       if (this.broken) throw new NitroError('StateDamaged', 'a record is damaged')
-      const event = this.events[i] as Recorded
+      const event = this.events[i] as RecordedEvent
       this.visited++
       const { revision, position, kind, key, createRevision, version, before } = event
       const more = visit({

@@ -5,7 +5,7 @@ import { SignJWT, exportJWK, generateKeyPair } from 'jose'
 import type { JWTPayload } from 'jose'
 
 /** Deviations from a valid token. */
-export interface TokenWish {
+export interface TokenOptions {
   readonly claims?: JWTPayload
   readonly audience?: string
   /** Seconds from now on. */
@@ -15,7 +15,7 @@ export interface TokenWish {
 
 export interface Issuer extends AsyncDisposable {
   readonly url: string
-  token(user: string, wish?: TokenWish): Promise<string>
+  token(user: string, wish?: TokenOptions): Promise<string>
   /** Replaces the signing key. */
   rotate(): Promise<void>
   /** Stops the provider. Tokens can still be created, as if they had been issued earlier. */

@@ -27,7 +27,7 @@ afterAll(async () => {
 })
 
 /** A process that can be stopped: its timers and replies wait, the clock does not. */
-class Stoppable implements Clock, Scheduler {
+class PausableProcess implements Clock, Scheduler {
   private waiting: (() => void)[] | undefined
   monotonicMs = (): number => world.time.monotonicMs()
   wallMs = (): number => world.time.wallMs()
@@ -52,11 +52,11 @@ class Stoppable implements Clock, Scheduler {
 }
 
 /** What happens to the next command of a method: it is done or not, and its reply is lost or not. */
-type Fate = 'reply lost' | 'never sent' | 'no answer'
+type CommandFault = 'reply lost' | 'never sent' | 'no answer'
 
-class Box {
-  readonly process = new Stoppable()
-  readonly fates = new Map<string, Fate[]>()
+class FaultyClient {
+  readonly process = new PausableProcess()
+  readonly fates = new Map<string, CommandFault[]>()
   readonly sessions: Sessions
   readonly sync: EngineSync
 
@@ -112,11 +112,11 @@ class Box {
   }
 }
 
-let box: Box
+let box: FaultyClient
 let name: string
 beforeEach(() => {
   name = `faulty ${names++}`
-  box = new Box()
+  box = new FaultyClient()
 })
 afterEach(() => box.close())
 

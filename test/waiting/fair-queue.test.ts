@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import { NitroError, isNitroError } from '../../base/index.ts'
 import { FairQueue } from '../../src/waiting/index.ts'
-import { HandTime, settled } from '../replica/support.ts'
+import { ManualClock, settled } from '../replica/support.ts'
 import { codeOf } from '../node/auth/users.ts'
 
 /** A queue whose tasks end when the test says so. */
 function setUp({ concurrency = 1, waitingPerUserMax = 3, waiting = 5 } = {}) {
-  const time = new HandTime()
+  const time = new ManualClock()
   const queue = new FairQueue({ scheduler: time, concurrency, waitingPerUserMax, waitingMax: waiting })
   const begun: string[] = []
   const ends: (() => void)[] = []
@@ -74,14 +74,14 @@ test('too many of one name are refused, and others are not; too many in all are 
 })
 
 test('work that fails gives its place on', async () => {
-  const queue = new FairQueue({ scheduler: new HandTime(), concurrency: 1, waitingPerUserMax: 1, waitingMax: 1 })
+  const queue = new FairQueue({ scheduler: new ManualClock(), concurrency: 1, waitingPerUserMax: 1, waitingMax: 1 })
   expect(await codeOf(queue.run('a', () => Promise.reject(new Error('broken'))))).toBe('Error: broken')
   expect(await queue.run('a', () => Promise.resolve('next'))).toBe('next')
 })
 
 const sharedConnection = () =>
   new FairQueue({
-    scheduler: new HandTime(),
+    scheduler: new ManualClock(),
     concurrency: 1,
     waitingMax: 10_000,
     failsAll: (error) => isNitroError(error, 'Timeout'),

@@ -32,7 +32,7 @@ const integers = [0n, 1n, -1n, 2n, 7n, 31n, 32n, 63n, 64n, 255n, 2n ** 31n - 1n,
 const floats = [0, -0, 1, -1, 0.5, 2.5, 1e-310, 1e-42, 2 ** 31, -(2 ** 31) - 1, 2 ** 63, 2 ** 64, Infinity, -Infinity]
 export const globalCount = 5
 
-export interface Generated {
+export interface GeneratedModule {
   /** Exports `f0` and so on, `g0` and so on, and `memory`. */
   readonly bytes: Uint8Array<ArrayBuffer>
   /** Which function to call, and with what. */
@@ -41,7 +41,7 @@ export interface Generated {
   readonly isTame: boolean
 }
 
-export function generated(seed: number): Generated {
+export function generateModule(seed: number): GeneratedModule {
   return new Generator(seededRandom(seed)).module()
 }
 
@@ -72,7 +72,7 @@ class Generator {
     this.globals = [...valueTypes, this.pick(valueTypes)]
   }
 
-  module(): Generated {
+  module(): GeneratedModule {
     const { functions, globals, isTame, pages, types } = this
     const start = functions.lastIndexOf(0)
     const bytes = binary({

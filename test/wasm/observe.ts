@@ -6,7 +6,7 @@ import { rewriteModule, runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { Sections } from '../../execution/wasm/sections.ts'
 import { times } from './binary.ts'
 import { engine } from './calling.ts'
-import { generated, globalCount } from './generator.ts'
+import { generateModule, globalCount } from './generator.ts'
 
 /** Low, so that calls reach both soon. */
 const limits = { ...wasmLimits, fuel: 30_000, stack: 4000 }
@@ -36,7 +36,7 @@ const globalsOf = (exports: Exports): string =>
 
 /** Throws if a call leaks state, or behaves differently from the uninstrumented module. */
 export function observed(seed: number): Observation[] {
-  const { bytes, calls, isTame } = generated(seed)
+  const { bytes, calls, isTame } = generateModule(seed)
   const module = new Sections(bytes, limits)
   const instance = new Instance(engine, new engine.Module(runToCompletion(rewriteModule(module))), {}, module)
   const exports: Exports = (name) => instance.exported(name)

@@ -10,7 +10,7 @@ import { counterModule, guestModule, wat } from '../support/wasm.ts'
 import { binary, flat, get, header, int, sized, times, unsigned, vector } from './binary.ts'
 import type { Body, Bytes, Parts } from './binary.ts'
 import { engine, refusalOf } from './calling.ts'
-import { generated } from './generator.ts'
+import { generateModule } from './generator.ts'
 
 const nothing = { takes: [], gives: [] }
 const withParts = (parts: Partial<Parts>): Uint8Array =>
@@ -176,7 +176,7 @@ describe('what the checks accept, the engine accepts', () => {
   })
 
   test('after any damage, before and after rewriting; all else is InvalidModule', () => {
-    const originals = [counterModule(), ...times(20, (seed) => generated(seed).bytes)]
+    const originals = [counterModule(), ...times(20, (seed) => generateModule(seed).bytes)]
     // The sections before the code are a small part, and get half of the damage.
     const place = fc.oneof(fc.nat(200), fc.nat())
     const byte = fc.oneof(fc.nat(255), fc.nat(12), fc.constantFrom(0x40, 0x7c, 0x7d, 0x7e, 0x7f, 0x80))

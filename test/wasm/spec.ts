@@ -4,7 +4,7 @@
  */
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { answerHelp } from '../../bench/harness/usage.ts'
+import { handleHelp } from '../../bench/harness/usage.ts'
 import { Instance, CallAbort } from '../../execution/wasm/instance.ts'
 import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { f32, f64, i32, i64, op } from '../../execution/wasm/opcodes.ts'
@@ -17,7 +17,7 @@ import { engine } from './calling.ts'
 import { bytesOf, constantOf, listsOf, moduleOf } from './wast.ts'
 import type { Constant, List } from './wast.ts'
 
-answerHelp('test/wasm/spec.ts')
+handleHelp('test/wasm/spec.ts')
 const data = process.env['NITROSTATE_TEST_DATA']
 if (data === undefined) {
   process.stdout.write('skipped: NITROSTATE_TEST_DATA is not set\n')

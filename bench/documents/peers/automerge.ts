@@ -15,17 +15,17 @@ const addressOf = new Map<string, AutomergeUrl>()
 class AutomergeText implements SharedText {
   private readonly handle: DocHandle<Root>
   private readonly adapter: WebSocketClientAdapter
-  private heard: () => void = () => undefined
+  private onChange: () => void = () => undefined
   /** Edits that have not appeared in the server's heads yet, oldest first. */
   private waiting: { readonly head: string; readonly done: () => void }[] = []
 
   constructor(handle: DocHandle<Root>, adapter: WebSocketClientAdapter) {
     this.handle = handle
     this.adapter = adapter
-    adapter.on('message', this.told)
+    adapter.on('message', this.onMessage)
   }
 
-  private readonly told = (message: { readonly type: string; documentId?: string; data?: Uint8Array }): void => {
+  private readonly onMessage = (message: { readonly type: string; documentId?: string; data?: Uint8Array }): void => {
     const { type, documentId, data } = message
     if (type !== 'sync' || documentId !== this.handle.documentId || data === undefined) return
     const { heads } = decodeSyncMessage(data)
@@ -43,15 +43,15 @@ class AutomergeText implements SharedText {
     return new Promise((done) => void this.waiting.push({ head, done }))
   }
 
-  listen(heard: () => void): void {
+  listen(onChange: () => void): void {
     // The event also fires for local changes, but a listening client makes none.
-    this.handle.off('change', this.heard)
-    this.handle.on('change', (this.heard = heard))
+    this.handle.off('change', this.onChange)
+    this.handle.on('change', (this.onChange = onChange))
   }
 
   close(): Promise<void> {
-    this.adapter.off('message', this.told)
-    this.handle.off('change', this.heard)
+    this.adapter.off('message', this.onMessage)
+    this.handle.off('change', this.onChange)
     return Promise.resolve()
   }
 }

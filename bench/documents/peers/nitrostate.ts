@@ -28,10 +28,10 @@ class OurText implements SharedText {
     await receipt.anchored()
   }
 
-  listen(heard: () => void): void {
+  listen(onChange: () => void): void {
     this.unlisten()
     this.unlisten = this.document.on('change', ({ origin }) => {
-      if (origin === 'remote') heard()
+      if (origin === 'remote') onChange()
     })
   }
 

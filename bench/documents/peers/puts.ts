@@ -13,7 +13,7 @@ class OneKey implements SharedText {
   readonly length = 0
   private readonly store: Store
   private readonly key: string
-  private heard: (() => void) | undefined
+  private onChange: (() => void) | undefined
   private readonly watching = new AbortController()
 
   constructor(store: Store, name: string) {
@@ -25,16 +25,16 @@ class OneKey implements SharedText {
     await this.store.put(this.key, value)
   }
 
-  listen(heard: () => void): void {
-    const isWatched = this.heard !== undefined
-    this.heard = heard
+  listen(onChange: () => void): void {
+    const isWatched = this.onChange !== undefined
+    this.onChange = onChange
     if (!isWatched) void this.follow()
   }
 
   private async follow(): Promise<void> {
     const { signal } = this.watching
     try {
-      for await (const _ of this.store.watch({ key: this.key, signal })) this.heard?.()
+      for await (const _ of this.store.watch({ key: this.key, signal })) this.onChange?.()
     } catch (error) {
       if (!signal.aborted) throw error
     }

@@ -13,7 +13,7 @@ class YjsText implements SharedText {
   private readonly provider: WebsocketProvider
   /** Edits that the server has not sent back yet, the oldest first. */
   private readonly waiting: (() => void)[] = []
-  private heard: () => void = () => undefined
+  private onChange: () => void = () => undefined
 
   constructor(address: string, name: string) {
     this.provider = new WebsocketProvider(`ws://${address}`, name, this.doc, {
@@ -29,7 +29,7 @@ class YjsText implements SharedText {
       handle?.(...given)
       this.doc.off('update', note)
       // The server also echoes an update to its sender, which serves as the acknowledgement.
-      if (isNew) this.heard()
+      if (isNew) this.onChange()
       else this.waiting.shift()?.()
     }
   }
@@ -57,8 +57,8 @@ class YjsText implements SharedText {
     })
   }
 
-  listen(heard: () => void): void {
-    this.heard = heard
+  listen(onChange: () => void): void {
+    this.onChange = onChange
   }
 
   close(): Promise<void> {

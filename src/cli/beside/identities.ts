@@ -17,7 +17,7 @@ export interface Member {
 }
 
 /** Describes a usable identity file. */
-export interface Provided {
+export interface ProvidedIdentity {
   /** The member addresses stored in the file. */
   readonly endpoints: readonly string[]
   /** Whether this call created the identity. */
@@ -35,7 +35,7 @@ export async function provideIdentity(
   member: Member,
   user: string,
   path: string,
-): Promise<Provided | undefined> {
+): Promise<ProvidedIdentity | undefined> {
   const before = await readIdentityFile(path).catch(() => undefined)
   try {
     const owner = await ownerOf(member.dataDir)

@@ -4,7 +4,7 @@
  */
 import { messageOf, type Clock, type Logger, type Scheduler } from '../../../base/index.ts'
 import { endText } from '../dev/cluster.ts'
-import type { Start, Started } from './process.ts'
+import type { SpawnSidecar, SidecarProcess } from './process.ts'
 
 /** A line of a child's log, without its time. */
 export interface LogRecord {
@@ -13,12 +13,12 @@ export interface LogRecord {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-export interface KeptOptions {
+export interface SupervisedChildOptions {
   readonly clock: Clock
   readonly scheduler: Scheduler
   /** Receives the child's log lines, and messages about its starts and exits. */
   readonly logger: Logger
-  readonly start: Start
+  readonly start: SpawnSidecar
   /** Returns the arguments for each start. If it throws, it is called again after the backoff. */
   readonly args: () => Promise<readonly string[]>
   /** The log message with which the child reports that it is ready. */
@@ -29,18 +29,18 @@ export interface KeptOptions {
 const pauseMsMin = 500
 const pauseMsMax = 30_000
 /** The backoff is reset if the child ran for at least this long. */
-const goodMs = 60_000
+const backoffResetMs = 60_000
 
-export class Kept {
-  private readonly options: KeptOptions
+export class SupervisedChild {
+  private readonly options: SupervisedChildOptions
   private readonly running: Promise<void>
-  private child: Started | undefined
+  private child: SidecarProcess | undefined
   private isReady = false
   private isStopped = false
   private wake = (): void => {}
   private readonly waiters: (() => void)[] = []
 
-  constructor(options: KeptOptions) {
+  constructor(options: SupervisedChildOptions) {
     this.options = options
     this.running = this.run()
   }
@@ -74,9 +74,9 @@ export class Kept {
     const { clock, scheduler, logger } = this.options
     for (let pauseMs = pauseMsMin; !this.isStopped; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
       const beganMs = clock.monotonicMs()
-      const reason = await this.once().catch(messageOf)
+      const reason = await this.runOnce().catch(messageOf)
       if (this.isStopped) return
-      if (clock.monotonicMs() - beganMs >= goodMs) pauseMs = pauseMsMin
+      if (clock.monotonicMs() - beganMs >= backoffResetMs) pauseMs = pauseMsMin
       logger.warn({ reason, pauseMs }, 'starts again')
       await new Promise<void>((resolve) => {
         const timer = scheduler.after(pauseMs, resolve)
@@ -89,10 +89,10 @@ export class Kept {
   }
 
   /** Runs one process, and resolves with a description of how it exited. */
-  private async once(): Promise<string> {
+  private async runOnce(): Promise<string> {
     const args = await this.options.args()
     if (this.isStopped) return ''
-    this.child = this.options.start(args, (line) => this.take(recordOf(line)))
+    this.child = this.options.start(args, (line) => this.handleRecord(recordOf(line)))
     this.options.logger.info({ pid: this.child.pid }, 'started')
     const end = await this.child.ended
     this.child = undefined
@@ -100,7 +100,7 @@ export class Kept {
     return `ended with ${endText(end)}`
   }
 
-  private take(record: LogRecord): void {
+  private handleRecord(record: LogRecord): void {
     const { logger, onRecord, readyMessage } = this.options
     logger[record.level](record.fields, record.msg)
     onRecord(record)

@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline'
 import type { CliContext } from '../context.ts'
 import { withoutSettings, type ChildEnd } from '../dev/child.ts'
 
-export interface Started {
+export interface SidecarProcess {
   readonly pid: number
   readonly ended: Promise<ChildEnd>
   stop(): void
@@ -15,14 +15,14 @@ export interface Started {
 }
 
 /** Starts `nitrostate` with these arguments, and calls `onLine` with each line of its log. */
-export type Start = (args: readonly string[], onLine: (line: string) => void) => Started
+export type SpawnSidecar = (args: readonly string[], onLine: (line: string) => void) => SidecarProcess
 
 /**
  * Limits the log rate, because the parent may be a node with a single thread. Excess lines are buffered in the child.
  */
 const linesPerSecondMax = 200
 
-export function starter({ mainPath, environment, scheduler }: CliContext): Start {
+export function sidecarSpawner({ mainPath, environment, scheduler }: CliContext): SpawnSidecar {
   return (args, onLine) => {
     const child = spawn(process.execPath, [mainPath, ...args, '--exit-with-parent'], {
       stdio: ['pipe', 'ignore', 'pipe'],

@@ -7,13 +7,13 @@ import type { Logger } from '../../../base/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import type { ServerOptions } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
-import { startBeside, within } from './services.ts'
+import { startSidecars, within } from './services.ts'
 
 /**
  * Starts both sidecars and returns a function that stops them. Stopping takes at most half of the server's grace
  * period.
  */
-export function besideServer(
+export function startServerSidecars(
   context: CliContext,
   options: ServerOptions,
   address: string,
@@ -21,11 +21,11 @@ export function besideServer(
 ): () => Promise<void> {
   const { dataDir, advertise = address, certFile, keyFile, allowOrigin } = options
   const graceMs = options.shutdownGraceMs / 2
-  const given = (flag: string, value: string | undefined): readonly string[] => (value ? [flag, value] : [])
+  const optionalFlag = (flag: string, value: string | undefined): readonly string[] => (value ? [flag, value] : [])
   // Readiness is detected from their `info` lines, so they log those regardless of the server's level.
   const level = ['--log-level', options.logLevel === 'debug' ? 'debug' : 'info']
   const { host } = parseAddress(advertise)
-  const { runner, gateway } = startBeside(context, {
+  const { runner, gateway } = startSidecars(context, {
     member: { dataDir, address: advertise, isPlain: options.tls === 'off' },
     endpoints: [advertise, ...Object.values(options.peers ?? {}), ...(options.join ?? [])],
     directory: join(resolve(dataDir), 'services'),
@@ -36,9 +36,9 @@ export function besideServer(
     runner: level,
     gateway: [
       ...['--if-in-use', 'wait', '--grace', `${Math.ceil(graceMs / 2)}ms`, ...level],
-      ...[...given('--cert-file', certFile), ...given('--key-file', certFile && keyFile)],
-      ...[...given('--allow-origin', allowOrigin.join(',')), ...(options.insecure ? ['--insecure'] : [])],
-      ...given('--server-name', /^[\w.-]*[a-z][\w.-]*$/i.test(host) ? host : undefined),
+      ...[...optionalFlag('--cert-file', certFile), ...optionalFlag('--key-file', certFile && keyFile)],
+      ...[...optionalFlag('--allow-origin', allowOrigin.join(',')), ...(options.insecure ? ['--insecure'] : [])],
+      ...optionalFlag('--server-name', /^[\w.-]*[a-z][\w.-]*$/i.test(host) ? host : undefined),
     ],
     loggerOf: (process) => logger.child({ process }),
   })

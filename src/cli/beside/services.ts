@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import type { Logger, Scheduler } from '../../../base/index.ts'
 import type { CliContext } from '../context.ts'
 import { provideIdentity, type Member } from './identities.ts'
-import { Kept, type LogRecord } from './kept.ts'
-import { starter } from './process.ts'
+import { SupervisedChild, type LogRecord } from './kept.ts'
+import { sidecarSpawner } from './process.ts'
 
-export interface BesideOptions {
+export interface SidecarOptions {
   readonly member: Member
   readonly endpoints: readonly string[]
   /** Holds the runner's data directory and both identity files. */
@@ -27,9 +27,9 @@ export interface BesideOptions {
   readonly loggerOf: (name: 'runner' | 'gateway') => Logger
 }
 
-export interface Beside {
-  readonly runner: Kept
-  readonly gateway: Kept
+export interface Sidecars {
+  readonly runner: SupervisedChild
+  readonly gateway: SupervisedChild
   /** Where the gateway listens; undefined until it does. */
   address(): string | undefined
   /** Where the dashboard listens; undefined until it does. */
@@ -41,36 +41,40 @@ export interface Beside {
  * authority changed. The identity is then checked at this interval, and once more after the last warning, since the
  * authority is created shortly after authentication is enabled.
  */
-const reviewMs = 10_000
+const identityCheckMs = 10_000
 const endpointsMax = 32
 
-export function startBeside(context: CliContext, options: BesideOptions): Beside {
+export function startSidecars(context: CliContext, options: SidecarOptions): Sidecars {
   const { clock, scheduler } = context
   const { member, directory, host, loggerOf } = options
   let address: string | undefined
   let dashboard: string | undefined
-  const keep = (name: 'runner' | 'gateway', readyMessage: string, args: () => readonly string[]): Kept => {
+  const supervise = (
+    name: 'runner' | 'gateway',
+    readyMessage: string,
+    args: () => readonly string[],
+  ): SupervisedChild => {
     const path = join(directory, `${name}-identity.json`)
     const provide = (): ReturnType<typeof provideIdentity> => provideIdentity(context, member, `nitro/${name}`, path)
     let isPlain = false
-    const complained = twice(scheduler, reviewMs, () => {
+    const recheckIdentity = throttleWithFollowUp(scheduler, identityCheckMs, () => {
       provide().then(
-        (identity) => identity?.isNew === true && kept.restart(),
+        (identity) => identity?.isNew === true && child.restart(),
         () => undefined,
       )
     })
     const onRecord = ({ level, msg, fields }: LogRecord): void => {
       if (name === 'gateway' && msg === readyMessage) address = String(fields['address'])
       if (name === 'gateway' && msg === 'the dashboard listens') dashboard = String(fields['address'])
-      if (level === 'warn' || level === 'error') complained()
+      if (level === 'warn' || level === 'error') recheckIdentity()
     }
-    const kept = new Kept({
+    const child = new SupervisedChild({
       clock,
       scheduler,
       readyMessage,
       onRecord,
       logger: loggerOf(name),
-      start: starter(context),
+      start: sidecarSpawner(context),
       async args() {
         const identity = await provide().catch((error: unknown) => {
           // A sidecar that needed no identity last time can start even while the member is unreachable.
@@ -81,14 +85,14 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
         return [...args(), '--endpoints', endpoints.join(','), ...(identity === undefined ? [] : ['--identity', path])]
       },
     })
-    return kept
+    return child
   }
   return {
-    runner: keep('runner', 'the runner is ready', () => [
+    runner: supervise('runner', 'the runner is ready', () => [
       ...['service', 'runner', '--data-dir', join(directory, 'runner'), '--name', host, ...options.runner],
     ]),
     // After a restart the gateway reuses the ports that it bound before.
-    gateway: keep('gateway', 'listening', () => [
+    gateway: supervise('gateway', 'listening', () => [
       ...['gateway', 'http', '--listen', address ?? options.listen, '--host', host, ...options.gateway],
       ...[
         '--dashboard-listen',
@@ -105,7 +109,7 @@ export function startBeside(context: CliContext, options: BesideOptions): Beside
  * Returns a trigger that calls `run` at most once every `ms` milliseconds. Each trigger causes two more runs, so the
  * last run is at least `ms` after the trigger.
  */
-function twice(scheduler: Scheduler, ms: number, run: () => void): () => void {
+function throttleWithFollowUp(scheduler: Scheduler, ms: number, run: () => void): () => void {
   let left = 0
   const round = (): void => {
     run()

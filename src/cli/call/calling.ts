@@ -7,10 +7,10 @@ import { NitroError, isNitroError, nearestName, text, utf8 } from '../../../base
 import { readRelease, readWanted, releaseKey, wantedKey } from '../../platform/runner/codec.ts'
 import type { Description, EndpointDescription, ServiceError } from '../../platform/service/index.ts'
 import { endpointName, serviceName } from '../../platform/service/tools.ts'
-import { untilInterrupted, type Guest } from '../app.ts'
+import { untilInterrupted, type AppScope } from '../app.ts'
 import { note, type CliContext } from '../context.ts'
 import { type ExitWith, exitCodeFor, exitCodes } from '../exit-codes.ts'
-import { failed, inNamespace, withHint } from '../failure.ts'
+import { reportFailure, inNamespace, withHint } from '../failure.ts'
 import { printEach, printJson } from '../json-output.ts'
 import { announce } from '../namespace.ts'
 import { printRows } from '../output.ts'
@@ -20,17 +20,17 @@ import { endpointHelp } from './help.ts'
 import { manyMessages, oneMessage } from './input.ts'
 
 /** The arguments of `nitrostate call`, as they were typed. */
-export interface Asked {
+export interface CallArguments {
   readonly service: string
   readonly endpoint: string | undefined
   readonly flags: readonly string[]
 }
 
 /** Prints a failure and returns the error to throw, which ends the command. */
-type End = (exitCode: number, message: string, hint: string) => Promise<ExitWith>
+type Fail = (exitCode: number, message: string, hint: string) => Promise<ExitWith>
 
 /** Error codes whose default hints point at the cluster, although here it is the service that failed. */
-const ofService: ReadonlySet<string> = new Set([
+const serviceErrorCodes: ReadonlySet<string> = new Set([
   'Timeout',
   'Unavailable',
   'Overloaded',
@@ -39,31 +39,41 @@ const ofService: ReadonlySet<string> = new Set([
 ])
 
 /** Calls an endpoint; without one, lists them. */
-export async function callService(context: CliContext, command: Command, guest: Guest, asked: Asked): Promise<void> {
-  const service = serviceName(asked.service)
-  const end: End = (exitCode, message, hint) =>
-    failed(context, exitCode, message, inNamespace(hint, command.opts<{ readonly namespace?: string }>().namespace))
+export async function callService(
+  context: CliContext,
+  command: Command,
+  scope: AppScope,
+  args: CallArguments,
+): Promise<void> {
+  const service = serviceName(args.service)
+  const fail: Fail = (exitCode, message, hint) =>
+    reportFailure(
+      context,
+      exitCode,
+      message,
+      inNamespace(hint, command.opts<{ readonly namespace?: string }>().namespace),
+    )
   let hasUntypedFlags = false
   try {
-    if (asked.endpoint === undefined) return await listEndpoints(context, guest, service)
-    const endpoint = endpointName(service, asked.endpoint)
-    const contract = await contractOf(guest, service, endpoint)
-    hasUntypedFlags = areUntyped(asked.flags, contract)
-    await callEndpoint(context, command, guest, { ...asked, service, endpoint }, contract)
+    if (args.endpoint === undefined) return await listEndpoints(context, scope, service)
+    const endpoint = endpointName(service, args.endpoint)
+    const contract = await contractOf(scope, service, endpoint)
+    hasUntypedFlags = areUntyped(args.flags, contract)
+    await callEndpoint(context, command, scope, { ...args, service, endpoint }, contract)
   } catch (error) {
-    if (isNitroError(error, 'ServiceNotFound')) throw await absent(end, guest, { ...asked, service }, error)
-    const endpoint = /^[\w.-]+$/.test(asked.endpoint ?? '') ? asked.endpoint : 'ENDPOINT'
+    if (isNitroError(error, 'ServiceNotFound')) throw await reportNoInstance(fail, scope, { ...args, service }, error)
+    const endpoint = /^[\w.-]+$/.test(args.endpoint ?? '') ? args.endpoint : 'ENDPOINT'
     const seeHelp = `see "nitrostate call ${service} ${endpoint} --help"`
-    if (isNitroError(error, 'InvalidArgument') && asked.endpoint !== undefined) {
+    if (isNitroError(error, 'InvalidArgument') && args.endpoint !== undefined) {
       const useJson = `without a schema each flag is a text, so give other types with --json; ${seeHelp}`
       throw withHint(error, hasUntypedFlags ? useJson : seeHelp)
     }
     if (isNitroError(error, 'HandlerFailed')) throw withHint(error, `see why with "nitrostate logs ${service}"`)
-    if (!isNitroError(error) || !ofService.has(error.code)) throw error
+    if (!isNitroError(error) || !serviceErrorCodes.has(error.code)) throw error
     const { reason = error.code } = error as Partial<ServiceError>
     const happened = error.executed === 'maybe' ? ' (the call may have run)' : ''
     const hint = error.code === 'ServiceError' ? seeHelp : `see "nitrostate services ${service}"`
-    throw await end(exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
+    throw await fail(exitCodeFor(error), `${reason}: ${error.message}${happened}`, hint)
   }
 }
 
@@ -74,21 +84,21 @@ function areUntyped(flags: readonly string[], contract: EndpointDescription | un
 }
 
 /** Fetches the description of a service's endpoints, using the command's credentials. */
-export function describe({ app, client }: Guest, service: string): Promise<Description> {
+export function describe({ app, client }: AppScope, service: string): Promise<Description> {
   const headers = client.token === undefined ? {} : { authorization: `Bearer ${client.token}` }
   return app.call(service, 'nitro.describe', undefined, { idempotent: true, headers })
 }
 
-async function listEndpoints(context: CliContext, guest: Guest, service: string): Promise<void> {
-  const { endpoints } = await describe(guest, service)
+async function listEndpoints(context: CliContext, scope: AppScope, service: string): Promise<void> {
+  const { endpoints } = await describe(scope, service)
   const rows = endpoints.map(({ name, reads, manyOutputs, doc }) => ({
     endpoint: name,
     reads,
     answers: manyOutputs ? 'many' : 'one',
     description: doc,
   }))
-  await printRows(context, guest.output ?? 'table', rows, 'endpoint')
-  if (guest.output === undefined)
+  await printRows(context, scope.output ?? 'table', rows, 'endpoint')
+  if (scope.output === undefined)
     await note(context, `"${context.invocation} call ${service} ENDPOINT --help" shows its flags.`)
 }
 
@@ -96,10 +106,14 @@ async function listEndpoints(context: CliContext, guest: Guest, service: string)
  * Fetches the description of one endpoint. Returns undefined if the user may call individual endpoints but may not
  * describe the service.
  */
-async function contractOf(guest: Guest, service: string, endpoint: string): Promise<EndpointDescription | undefined> {
+async function contractOf(
+  scope: AppScope,
+  service: string,
+  endpoint: string,
+): Promise<EndpointDescription | undefined> {
   let description: Description
   try {
-    description = await describe(guest, service)
+    description = await describe(scope, service)
   } catch (error) {
     if (isNitroError(error, 'PermissionDenied') && error.details['service'] !== undefined) return undefined
     throw error
@@ -116,13 +130,13 @@ async function contractOf(guest: Guest, service: string, endpoint: string): Prom
 async function callEndpoint(
   context: CliContext,
   command: Command,
-  guest: Guest,
-  { service, endpoint, flags }: Asked & { readonly endpoint: string },
+  scope: AppScope,
+  { service, endpoint, flags }: CallArguments & { readonly endpoint: string },
   contract: EndpointDescription | undefined,
 ): Promise<void> {
   if (wantsHelp(flags, contract?.input ?? {})) {
     if (contract === undefined) {
-      await describe(guest, service)
+      await describe(scope, service)
       return
     }
     return context.stdout.write(endpointHelp(`${context.invocation} call ${service} ${endpoint}`, contract))
@@ -132,10 +146,10 @@ async function callEndpoint(
   if (contract?.reads !== true) await announce(context, command)
   // A streaming call may last for days, so it has no default timeout.
   const isLong = contract?.manyInputs === true || contract?.manyOutputs === true
-  const timeoutMs = own.timeout ?? contract?.timeoutMs ?? (isLong ? undefined : guest.timeoutMs)
-  const format = guest.output ?? 'table'
+  const timeoutMs = own.timeout ?? contract?.timeoutMs ?? (isLong ? undefined : scope.timeoutMs)
+  const format = scope.output ?? 'table'
   const call = async (signal?: AbortSignal): Promise<void> => {
-    const { app, client } = guest
+    const { app, client } = scope
     const answer = await app.forward({
       service,
       endpoint,
@@ -146,7 +160,7 @@ async function callEndpoint(
       token: client.token,
     })
     if (answer.body instanceof Uint8Array) await printJson(context, format, JSON.parse(text(answer.body)))
-    else await printEach(context, format, parsed(answer.body))
+    else await printEach(context, format, parseMessages(answer.body))
   }
   await (contract?.manyOutputs === true ? untilInterrupted(context, call) : call())
 }
@@ -166,14 +180,19 @@ async function bodyOf(
   return json === undefined ? utf8(whole) : oneMessage(context, json)
 }
 
-async function* parsed(messages: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {
+async function* parseMessages(messages: AsyncIterable<Uint8Array>): AsyncIterable<unknown> {
   for await (const message of messages) yield JSON.parse(text(message))
 }
 
 /** Reports why a service has no instance: it does not exist, it is down, or it is not an app. */
-async function absent(end: End, guest: Guest, asked: Asked, error: NitroError): Promise<ExitWith> {
-  const name = asked.service
-  const { client, namespace, timeoutMs } = guest
+async function reportNoInstance(
+  fail: Fail,
+  scope: AppScope,
+  args: CallArguments,
+  error: NitroError,
+): Promise<ExitWith> {
+  const name = args.service
+  const { client, namespace, timeoutMs } = scope
   const read = <T>(key: string, as: (bytes: Uint8Array) => T): Promise<T | undefined> =>
     client.store
       .get(key, { consistency: 'committed', timeoutMs })
@@ -186,18 +205,18 @@ async function absent(end: End, guest: Guest, asked: Asked, error: NitroError): 
     const { nearest } = error.details
     const guess = typeof nearest === 'string' ? `; did you mean ${nearest}?` : ''
     const message = `ServiceNotFound: the namespace ${namespace} has no service ${name}${guess}`
-    const [other] = await namespacesWith(guest, name)
-    const line = `"nitrostate --namespace ${other} ${name} ${asked.endpoint ?? 'ENDPOINT'}"`
+    const [other] = await namespacesWith(scope, name)
+    const line = `"nitrostate --namespace ${other} ${name} ${args.endpoint ?? 'ENDPOINT'}"`
     const hint =
       other === undefined ? 'see "nitrostate services"' : `it is in ${other}, and options stand first: ${line}`
-    return end(exitCodes.notFound, message, hint)
+    return fail(exitCodes.notFound, message, hint)
   }
   if (release !== undefined && release.kind !== 'app') {
     const what = release.kind === 'port' ? `listens on PORT, and the gateway serves it below /${name}` : 'is a worker'
-    return end(exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`, seeInstances)
+    return fail(exitCodes.notFound, `EndpointNotFound: ${name} has no endpoints: it ${what}`, seeInstances)
   }
   const [state, hint] = wanted.running
     ? ['not ready', seeInstances]
     : ['stopped', `"nitrostate service start ${name}" starts it`]
-  return end(exitCodes.unavailable, `Unavailable: ${name} is ${state}`, hint)
+  return fail(exitCodes.unavailable, `Unavailable: ${name} is ${state}`, hint)
 }

@@ -15,7 +15,7 @@ export interface Flags {
   readonly json: string | undefined
 }
 
-interface Place {
+interface ResolvedField {
   readonly path: readonly string[]
   readonly shape: Shape
 }
@@ -34,24 +34,25 @@ export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
   for (let word = left.shift(); word !== undefined; word = left.shift()) {
     const [, name, joined] = /^--([^=]+)(?:=(.*))?$/s.exec(word) ?? []
     if (name === undefined)
-      throw refused(`"${word}" is no flag: fields are given as --name VALUE, and options before the endpoint`)
+      throw invalidArgument(`"${word}" is no flag: fields are given as --name VALUE, and options before the endpoint`)
     const value = (): string => {
       const text = joined ?? (left[0]?.startsWith('--') === true ? undefined : left.shift())
       if (text === undefined)
-        throw refused(`--${name} needs a value; one that begins with -- is written --${name}=VALUE`)
+        throw invalidArgument(`--${name} needs a value; one that begins with -- is written --${name}=VALUE`)
       return text
     }
     if (name === 'json' && !root.names.includes(name)) {
       json = value()
       continue
     }
-    const denied = name.startsWith('no-') && joined === undefined ? placeOf(root, name.slice('no-'.length)) : undefined
-    const isDenied = denied !== undefined && isSwitch(denied.shape)
-    const place = isDenied ? denied : placeOf(root, name)
-    if (place === undefined) throw unknown(root, name)
-    const isBare = isSwitch(place.shape) && joined === undefined && !/^(true|false)$/.test(left[0] ?? '')
-    const [first = '', ...below] = place.path
-    fields.push([first + below.map((one) => `[${one}]`).join(''), isDenied ? 'false' : isBare ? 'true' : value()])
+    const negated =
+      name.startsWith('no-') && joined === undefined ? resolveField(root, name.slice('no-'.length)) : undefined
+    const isNegated = negated !== undefined && isSwitch(negated.shape)
+    const field = isNegated ? negated : resolveField(root, name)
+    if (field === undefined) throw unknownField(root, name)
+    const isBare = isSwitch(field.shape) && joined === undefined && !/^(true|false)$/.test(left[0] ?? '')
+    const [first = '', ...below] = field.path
+    fields.push([first + below.map((one) => `[${one}]`).join(''), isNegated ? 'false' : isBare ? 'true' : value()])
   }
   return { input: fields.length === 0 ? undefined : valueOfFields(fields, schema), json }
 }
@@ -60,30 +61,33 @@ export function readFlags(words: readonly string[], schema: JsonSchema): Flags {
  * Resolves a dotted flag name to a field of the schema; `first-name` also matches `firstName`. Returns undefined if
  * there is no such field.
  */
-function placeOf(shape: Shape, name: string): Place | undefined {
+function resolveField(shape: Shape, name: string): ResolvedField | undefined {
   const [typed = '', ...rest] = shape.names.includes(name) ? [name] : name.split('.')
   const isItem = shape.types.has('array') && /^\d+$/.test(typed)
   const takesAll = shape.isOpen && (shape.types.size === 0 || shape.types.has('object'))
-  const known = shape.names.includes(typed) ? typed : shape.names.find((one) => plain(one) === plain(typed))
+  const known = shape.names.includes(typed)
+    ? typed
+    : shape.names.find((one) => normalizeName(one) === normalizeName(typed))
   if (typed === '' || (known === undefined && !isItem && !takesAll)) return undefined
   const word = known ?? typed
   const member = isItem ? shape.item() : shape.member(word)
-  const below = rest.length === 0 ? { path: [], shape: member } : placeOf(member, rest.join('.'))
+  const below = rest.length === 0 ? { path: [], shape: member } : resolveField(member, rest.join('.'))
   return below && { path: [word, ...below.path], shape: below.shape }
 }
 
-function plain(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
 }
 
-function unknown(root: Shape, name: string): NitroError {
-  if (root.types.size > 0 && !root.types.has('object')) return refused('the input has no fields: give it with --json')
+function unknownField(root: Shape, name: string): NitroError {
+  if (root.types.size > 0 && !root.types.has('object'))
+    return invalidArgument('the input has no fields: give it with --json')
   const names = fieldsOf(root).map((field) => field.name)
   const nearest = nearestName(name, names)
   const advice = nearest === undefined ? 'options of nitrostate go before the endpoint' : `did you mean --${nearest}?`
-  return refused(`the input has no field "${name}"; ${advice}`)
+  return invalidArgument(`the input has no field "${name}"; ${advice}`)
 }
 
-function refused(message: string): NitroError {
+function invalidArgument(message: string): NitroError {
   return new NitroError('InvalidArgument', message)
 }

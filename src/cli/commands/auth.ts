@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import { note, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 Examples:
@@ -26,7 +26,7 @@ export function authCommand(context: CliContext): Command {
 }
 
 function switchCommand(context: CliContext, word: 'enable' | 'disable', description: string): Command {
-  return usesCluster(new Command(word))
+  return addSharedOptions(new Command(word))
     .description(description)
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { timeoutMs }) => {
@@ -37,7 +37,7 @@ function switchCommand(context: CliContext, word: 'enable' | 'disable', descript
 }
 
 function statusCommand(context: CliContext): Command {
-  return usesCluster(new Command('status'))
+  return addSharedOptions(new Command('status'))
     .description('print whether permissions are enabled, and their revision')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output, timeoutMs }) => {

@@ -8,7 +8,7 @@ import { startLoad, type LoadOptions, type LoadResult } from '../bench/load.ts'
 import { benchReport, reportText } from '../bench/report.ts'
 import { note, type CliContext } from '../context.ts'
 import { showProgress } from '../progress.ts'
-import { consistencyOption, openClient, sharedOptions, usesCluster } from '../shared.ts'
+import { consistencyOption, openClient, sharedOptions, addSharedOptions } from '../shared.ts'
 
 interface BenchOptions {
   readonly clients: number
@@ -74,7 +74,7 @@ function benchGet(context: CliContext): Command {
 }
 
 function addBenchOptions(command: Command): Command {
-  return usesCluster(command)
+  return addSharedOptions(command)
     .addOption(
       new Option('--clients <count>', 'number of requests in progress at the same time')
         .argParser(integer(1, 100_000))

@@ -3,8 +3,8 @@ import { Command } from 'commander'
 import { withApp } from '../app.ts'
 import { callService } from '../call/calling.ts'
 import type { CliContext } from '../context.ts'
-import { usesService } from '../namespace.ts'
-import { usesCall } from '../service-words.ts'
+import { addServiceArgument } from '../namespace.ts'
+import { addCallOptions } from '../service-words.ts'
 
 const examples = `
 After the endpoint every flag is a field of its input; options of nitrostate go before it.
@@ -19,14 +19,14 @@ Examples:
   nitrostate call shop order --json order.json`
 
 export function callCommand(context: CliContext): Command {
-  return usesService(usesCall(new Command('call')), '<service>', String)
+  return addServiceArgument(addCallOptions(new Command('call')), '<service>', String)
     .description('call an endpoint of a service; prints its answer')
     .argument('[endpoint]', 'name of the endpoint; without it, they are listed')
     .argument('[flags...]', 'fields of the input, such as --name Jane')
     .addHelpText('after', examples)
     .action(
       async (service: string, endpoint: string | undefined, flags: string[], _options: unknown, command: Command) => {
-        await withApp(context, command, (guest) => callService(context, command, guest, { service, endpoint, flags }))
+        await withApp(context, command, (scope) => callService(context, command, scope, { service, endpoint, flags }))
       },
     )
 }

@@ -3,7 +3,7 @@ import { Argument, Command } from 'commander'
 import { integer } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 No current value is deleted. Only reads and watches of revisions before the given one fail
@@ -13,7 +13,7 @@ Examples:
   nitrostate compact 12000    # keep the history from revision 12000 on`
 
 export function compactCommand(context: CliContext): Command {
-  return usesCluster(new Command('compact'))
+  return addSharedOptions(new Command('compact'))
     .description('delete the history before a revision')
     .addArgument(new Argument('<revision>', 'oldest revision to keep').argParser(integer(1)))
     .addHelpText('after', examples)

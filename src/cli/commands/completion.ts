@@ -1,10 +1,10 @@
 /** `nitrostate completion SHELL`: prints a shell script for tab completion of commands, flags and their values. */
 import { Argument, Command } from 'commander'
 import { oneOf } from '../arguments.ts'
-import { askedWords } from '../completion/asked.ts'
-import { scripts, type Place } from '../completion/scripts.ts'
+import { lookUpCompletions } from '../completion/asked.ts'
+import { scripts, type CommandCompletions } from '../completion/scripts.ts'
 import type { CliContext } from '../context.ts'
-import { usesCall } from '../service-words.ts'
+import { addCallOptions } from '../service-words.ts'
 
 const examples = `
 Examples:
@@ -16,7 +16,7 @@ Examples:
  * Command paths that may be followed by the name of a service, a program or an environment, which is looked up at
  * completion time.
  */
-const asking =
+const dynamicPaths =
   /^(|\/(call|logs|services)|\/service\/(update|start|stop|remove|config\/\w+)|\/env\/(use|remove)|\/program\/(call|rollback|remove))$/
 
 export function completionCommand(context: CliContext, root: Command): Command {
@@ -25,19 +25,21 @@ export function completionCommand(context: CliContext, root: Command): Command {
     .addArgument(oneOf(new Argument('<shell>', 'your shell'), Object.keys(scripts)))
     .addHelpText('after', examples)
     .action((shell: keyof typeof scripts) => {
-      const leading = usesCall(new Command()).options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat())
-      return context.stdout.write(scripts[shell]({ places: [...placesOf(root, '')], leading }))
+      const leading = addCallOptions(new Command()).options.flatMap(({ short, long }) =>
+        [short ?? [], long ?? []].flat(),
+      )
+      return context.stdout.write(scripts[shell]({ commands: [...completionsOf(root, '')], leading }))
     })
 }
 
 /** The hidden command that the completion scripts run to look up names. */
 export function completeCommand(context: CliContext, root: Command): Command {
   return new Command('__complete').argument('[words...]').action(async (typed: readonly string[]) => {
-    await context.stdout.write((await askedWords(context, root, typed)).map((word) => `${word}\n`).join(''))
+    await context.stdout.write((await lookUpCompletions(context, root, typed)).map((word) => `${word}\n`).join(''))
   })
 }
 
-function* placesOf(command: Command, path: string): Generator<Place, void, undefined> {
+function* completionsOf(command: Command, path: string): Generator<CommandCompletions, void, undefined> {
   const visible = command.createHelp()
   const commands = visible.visibleCommands(command)
   const options = visible.visibleOptions(command)
@@ -48,7 +50,7 @@ function* placesOf(command: Command, path: string): Generator<Place, void, undef
     choices: options.flatMap(({ short, long, argChoices }) =>
       argChoices === undefined ? [] : [[[short, long].filter((flag) => flag !== undefined), argChoices] as const],
     ),
-    asks: asking.test(path),
+    isDynamic: dynamicPaths.test(path),
   }
-  for (const one of command.commands) if (commands.includes(one)) yield* placesOf(one, `${path}/${one.name()}`)
+  for (const one of command.commands) if (commands.includes(one)) yield* completionsOf(one, `${path}/${one.name()}`)
 }

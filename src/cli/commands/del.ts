@@ -5,8 +5,8 @@ import type { DeleteResult, Store } from '../../api/index.ts'
 import { del, get, key as keyIs } from '../../store/index.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
-import { ifRevisionOption, notAsSeen } from './if-revision.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
+import { ifRevisionOption, revisionMismatch } from './if-revision.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 
 interface DelOptions extends KeyRangeOptions {
@@ -23,7 +23,7 @@ Examples:
   nitrostate del --all                          # every key`
 
 export function delCommand(context: CliContext): Command {
-  const command = usesCluster(new Command('del'))
+  const command = addSharedOptions(new Command('del'))
     .description('delete one or more keys; prints how many were deleted')
     .argument('[key]', 'key to delete')
     .option('--prefix <prefix>', 'delete all keys that begin with this prefix')
@@ -53,7 +53,7 @@ async function deleteOne(
 ): Promise<DeleteResult> {
   if (ifRev === undefined) return store.delete(key, { timeoutMs })
   const outcome = await store.txn().if(keyIs(key).mod.eq(ifRev)).then(del(key)).else(get(key)).commit({ timeoutMs })
-  if (!outcome.succeeded) throw notAsSeen(outcome.results[0])
+  if (!outcome.succeeded) throw revisionMismatch(outcome.results[0])
   return { deleted: 1, revision: outcome.revision }
 }
 

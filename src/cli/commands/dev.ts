@@ -9,9 +9,9 @@ import { homePath, shellLine } from '../../server/index.ts'
 import { integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { clusterPorts, endText, startCluster, stopCluster, untilReady, type ClusterNode } from '../dev/cluster.ts'
-import { encryptedSettings, rootIdentity } from '../dev/encrypted.ts'
-import { introduce } from '../dev/introduction.ts'
-import { openLifeline, type Lifeline } from '../dev/lifeline.ts'
+import { tlsArguments, rootIdentity } from '../dev/encrypted.ts'
+import { printSummary } from '../dev/introduction.ts'
+import { openShutdownPipe, type ShutdownPipe } from '../dev/lifeline.ts'
 import { openDevDirectory, type DevDirectory } from '../dev/directory.ts'
 import { arePortsFree, assertPortsFree, untilPortsFree } from '../dev/ports.ts'
 import type { DevServices } from '../dev/services.ts'
@@ -130,9 +130,9 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
   const onProblem = (name: string, line: string): void => {
     if (!first.aborted) void note(context, `${prefix(context, name)} ${line}`)
   }
-  const lifelines: Lifeline[] = []
+  const lifelines: ShutdownPipe[] = []
   const isEncrypted = options.tls === true
-  const encryption = isEncrypted ? await encryptedSettings(directory.path, options) : []
+  const encryption = isEncrypted ? await tlsArguments(directory.path, options) : []
   const { allowOrigin, consensus, programs } = options
   const operator = consensus === 'bft' ? await operatorOf(directory.path) : undefined
   const settings = {
@@ -158,7 +158,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     if (!first.aborted) {
       const tookMs = context.clock.monotonicMs() - started
       const identity = isEncrypted ? await rootIdentity(context, directory.path, endpoints) : undefined
-      await introduce(context, nodes, { directory, tookMs, identity })
+      await printSummary(context, nodes, { directory, tookMs, identity })
       if (options.services) {
         const { startServices } = await import('../dev/services.ts')
         services = startServices(context, {
@@ -174,7 +174,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
       const gateway = await services?.ready(first)
       const running = { endpoints, identity, gateway, dashboard: services?.dashboard(), hasServices: options.services }
       if (!first.aborted) await note(context, await nextSteps(context, running))
-      await untilOver(context, nodes, { directory: directory.path, lifelines, signal: first })
+      await untilStopped(context, nodes, { directory: directory.path, lifelines, signal: first })
     }
   } finally {
     if (first.aborted) await note(context, '\nStopping ...')
@@ -197,14 +197,14 @@ async function operatorOf(directory: string): Promise<string> {
 }
 
 /** Waits for Ctrl-C. If a node ends by itself, prints how to start it again. Throws when no node runs any more. */
-async function untilOver(
+async function untilStopped(
   context: CliContext,
   nodes: readonly ClusterNode[],
   {
     directory,
     lifelines,
     signal,
-  }: { readonly directory: string; readonly lifelines: Lifeline[]; readonly signal: AbortSignal },
+  }: { readonly directory: string; readonly lifelines: ShutdownPipe[]; readonly signal: AbortSignal },
 ): Promise<void> {
   const interrupted = new Promise<'interrupted'>((resolve) => {
     if (signal.aborted) resolve('interrupted')
@@ -212,7 +212,7 @@ async function untilOver(
   })
   const ports = nodes.map(({ address }) => Number(address.split(':')[1]))
   let running = nodes.length
-  const told = nodes.map(async ({ child }) => {
+  const reported = nodes.map(async ({ child }) => {
     const end = await child.ended
     running--
     if (signal.aborted) return
@@ -220,17 +220,17 @@ async function untilOver(
     if (running === 0 && (await arePortsFree(host, ports))) {
       return note(context, `${prefix(context, child.name)} ended with ${endText(end)}`)
     }
-    const lifeline = await openLifeline(join(directory, `${child.name}.open`))
-    if (lifeline !== undefined) lifelines.push(lifeline)
+    const pipe = await openShutdownPipe(join(directory, `${child.name}.open`))
+    if (pipe !== undefined) lifelines.push(pipe)
     await note(
       context,
       `${prefix(context, child.name)} ended with ${endText(end)}. To start it again, in another terminal:`,
     )
-    await note(context, `\n  ${againLine(context, child.startAgain, lifeline)}\n`)
+    await note(context, `\n  ${restartCommand(context, child.restartArgs, pipe)}\n`)
   })
   const how = await Promise.race([
     interrupted,
-    Promise.all(told).then(() => untilPortsFree(context, host, ports, { signal })),
+    Promise.all(reported).then(() => untilPortsFree(context, host, ports, { signal })),
   ])
   if (how === 'interrupted' || signal.aborted) return
   await note(context, 'error: all nodes have ended')
@@ -241,10 +241,10 @@ async function untilOver(
  * Returns the command line that restarts a node. It works from any directory, and the server that it starts exits with
  * this cluster.
  */
-function againLine(context: CliContext, words: readonly string[], lifeline: Lifeline | undefined): string {
+function restartCommand(context: CliContext, words: readonly string[], pipe: ShutdownPipe | undefined): string {
   const { invocation, invokedFrom } = context
   const there = invokedFrom === undefined ? '' : `${shellLine(['cd', invokedFrom])} && `
-  return `${there}${invocation} ${shellLine(words)}${lifeline === undefined ? '' : ` < ${shellLine([lifeline.path])}`}`
+  return `${there}${invocation} ${shellLine(words)}${pipe === undefined ? '' : ` < ${shellLine([pipe.path])}`}`
 }
 
 function prefix(context: CliContext, name: string): string {

@@ -11,12 +11,12 @@ import { observeDocuments } from '../../documents/observe.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
-import { newsJson, newsLines } from '../doc/news.ts'
+import { documentEventJson, documentEventLines } from '../doc/news.ts'
 import { isMap, jsonValue, outline } from '../doc/values.ts'
 import { printListing } from '../listing.ts'
 import { Measure } from '../measures.ts'
 import { printRecord, valueFor, writeText } from '../output.ts'
-import { consistencyOption, usesCluster, withClient, type SharedOptions } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient, type SharedOptions } from '../shared.ts'
 
 const examples = `
 A document is a value that many people change at once, offline too. It has nothing to do with a key
@@ -44,7 +44,7 @@ function listCommand(context: CliContext): Command {
     readonly limit?: number
     readonly consistency: Consistency
   }
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list documents, with their sizes')
     .argument('[prefix]', 'list only documents whose keys begin with this prefix')
     .addOption(new Option('--limit <count>', 'list at most this many documents').argParser(integer(1)))
@@ -62,7 +62,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function getCommand(context: CliContext): Command {
-  return usesCluster(new Command('get'))
+  return addSharedOptions(new Command('get'))
     .description('print the values of a document; exit code 3 if there is no such document')
     .argument('<key>', 'key of the document')
     .argument('[name]', 'name of one value; a text is printed as it is')
@@ -72,8 +72,8 @@ function getCommand(context: CliContext): Command {
         const { createRevision, revision } = document
         if (createRevision === 0) throw missing(key)
         const all = document.value()
-        const isThere = name === undefined || (isMap(all) && Object.hasOwn(all, name))
-        if (!isThere) throw new NitroError('NotFound', `"${escapeText(key)}" has no value "${escapeText(name)}"`)
+        const exists = name === undefined || (isMap(all) && Object.hasOwn(all, name))
+        if (!exists) throw new NitroError('NotFound', `"${escapeText(key)}" has no value "${escapeText(name)}"`)
         const value = name === undefined || !isMap(all) ? all : (all[name] ?? null)
         if (output === 'json' || output === 'jsonl') {
           const row = { key, createRevision, revision, value: jsonValue(value) }
@@ -106,7 +106,7 @@ function watchCommand(context: CliContext): Command {
     readonly prefix?: string
     readonly limit?: number
   }
-  return usesCluster(new Command('watch'))
+  return addSharedOptions(new Command('watch'))
     .description('print who changes what in documents as it happens, until Ctrl-C')
     .argument('[key]', 'key of the document; it need not exist yet')
     .option('--prefix <prefix>', 'watch all documents whose keys begin with this prefix')
@@ -126,13 +126,13 @@ function watchCommand(context: CliContext): Command {
         try {
           const options = { key, prefix, opened, timeoutMs, signal: interrupt.signal }
           let left = limit
-          for await (const news of observeDocuments({ store, engine }, options)) {
-            if (output === 'table') await writeText(context, newsLines(news))
-            else if (output === 'value') await writeText(context, `${escapeText(news.key)}\n`)
+          for await (const change of observeDocuments({ store, engine }, options)) {
+            if (output === 'table') await writeText(context, documentEventLines(change))
+            else if (output === 'value') await writeText(context, `${escapeText(change.key)}\n`)
             else
               await writeText(
                 context,
-                `${JSON.stringify(newsJson(news), undefined, output === 'json' ? 2 : undefined)}\n`,
+                `${JSON.stringify(documentEventJson(change), undefined, output === 'json' ? 2 : undefined)}\n`,
               )
             if (--left <= 0) return
           }
@@ -146,7 +146,7 @@ function watchCommand(context: CliContext): Command {
 }
 
 function deleteCommand(context: CliContext): Command {
-  return usesCluster(new Command('delete'))
+  return addSharedOptions(new Command('delete'))
     .description('delete a document for everybody; exit code 3 if there is no such document')
     .argument('<key>', 'key of the document')
     .action((key: string, _options: unknown, command: Command) =>
@@ -159,7 +159,7 @@ function deleteCommand(context: CliContext): Command {
 }
 
 function forgetCommand(context: CliContext): Command {
-  return usesCluster(new Command('forget'))
+  return addSharedOptions(new Command('forget'))
     .description('forget deleted text and old history of a document now; its values stay')
     .argument('<key>', 'key of the document')
     .action((key: string, _options: unknown, command: Command) =>

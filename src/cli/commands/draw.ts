@@ -7,7 +7,7 @@ import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../ba
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 interface Options {
   readonly key?: true
@@ -28,7 +28,7 @@ const afterNewKey = `From now on, new names are drawn with this key. Publish it 
 What was drawn before keeps its value, and is still checked with the key that it had.`
 
 export function drawCommand(context: CliContext): Command {
-  return usesCluster(new Command('draw'))
+  return addSharedOptions(new Command('draw'))
     .description('print the random value of a name, which anybody can check')
     .argument('[name]', 'name to draw for; it needs write permission on the key of that name')
     .option('--key', 'print the public key that checks draws; it is made if there is none')
@@ -45,7 +45,7 @@ export function drawCommand(context: CliContext): Command {
           if (name !== 'key' && name !== 'new-key') return
           return note(context, `This is the value of the name "${name}", not a key. Did you mean --${name}?`)
         }
-        if (newKey === true) await admin.newDrawKey({ timeoutMs }).catch(withDoubt)
+        if (newKey === true) await admin.newDrawKey({ timeoutMs }).catch(explainUnknownOutcome)
         await printRecord(context, output, { key: await draws.key({ timeoutMs }) }, 'key')
         if (newKey === true) await note(context, afterNewKey)
       })
@@ -53,7 +53,7 @@ export function drawCommand(context: CliContext): Command {
 }
 
 /** Adds a hint if the outcome is unknown, because a blind retry might discard a key that was just created. */
-function withDoubt(error: unknown): never {
+function explainUnknownOutcome(error: unknown): never {
   if (!isNitroError(error) || error.executed !== 'maybe') throw error
   throw withHint(error, '"nitrostate draw --key" shows whether the key has changed; check before you retry')
 }

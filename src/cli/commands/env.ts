@@ -12,7 +12,7 @@ import { environmentsPath, localName, readEnvironments, writeEnvironments, type 
 import { identityOf } from '../identity.ts'
 import { namespaceName } from '../namespace.ts'
 import { printRows, type OutputFormat } from '../output.ts'
-import { usesCluster } from '../shared.ts'
+import { addSharedOptions } from '../shared.ts'
 
 const examples = `
 An environment is an identity, which names its cluster, and a namespace. It holds for all commands.
@@ -89,7 +89,7 @@ function removeCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'), ['output'])
+  return addSharedOptions(new Command('list'), ['output'])
     .description('list the environments, and show which is in use')
     .action(async (_options: unknown, command: Command) => {
       const { use, added } = await readEnvironments(context)

@@ -5,7 +5,7 @@ import { note, type CliContext } from '../context.ts'
 import { dumpLine } from '../dump.ts'
 import { writeText } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { consistencyOption, usesCluster, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
 import { keyRange } from './key-range.ts'
 
 const examples = `
@@ -20,7 +20,7 @@ Examples:
 const chunkChars = 64 * 1024
 
 export function exportCommand(context: CliContext): Command {
-  return usesCluster(new Command('export'))
+  return addSharedOptions(new Command('export'))
     .description('write keys and values to standard output as JSON lines')
     .argument('[prefix]', 'export only keys that begin with this prefix')
     .addOption(consistencyOption())

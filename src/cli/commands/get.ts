@@ -6,7 +6,7 @@ import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, valueFor } from '../output.ts'
-import { consistencyOption, usesCluster, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
 
 interface Options {
   readonly rev?: number
@@ -20,7 +20,7 @@ Examples:
   nitrostate get config/mode -o json       # also print revisions, version and lease`
 
 export function getCommand(context: CliContext): Command {
-  return usesCluster(new Command('get'))
+  return addSharedOptions(new Command('get'))
     .description('print the value of a key; exit code 3 if there is no such key')
     .argument('<key>', 'key to read')
     .addOption(

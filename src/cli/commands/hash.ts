@@ -7,8 +7,8 @@ import type { HashInfo } from '../../api/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
-import { sharedOptions, usesCluster } from '../shared.ts'
-import { noteIfNobody, probeNodes } from './node-probe.ts'
+import { sharedOptions, addSharedOptions } from '../shared.ts'
+import { hintIfUnreachable, probeNodes } from './node-probe.ts'
 
 const examples = `
 Nodes at the same position ("index") of the log must have the same hash. The exit code is 1 if two
@@ -18,7 +18,7 @@ Examples:
   nitrostate hash --cluster`
 
 export function hashCommand(context: CliContext): Command {
-  return usesCluster(new Command('hash'))
+  return addSharedOptions(new Command('hash'))
     .description('check that all nodes have the same state, by comparing hashes')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .addHelpText('after', examples)
@@ -32,7 +32,7 @@ export function hashCommand(context: CliContext): Command {
         if (answer === undefined) await note(context, `${endpoint}: ${error}`)
         else answers.push(answer)
       }
-      await noteIfNobody(context, shared, probes)
+      await hintIfUnreachable(context, shared, probes)
       if (answers.length === 0) throw new ExitWith(exitCodes.unavailable)
       const rows = answers.map(({ name, index, revision, hash }) => ({ name, index, revision, hash }))
       await printRows(context, shared.output ?? 'table', rows, 'hash')

@@ -3,8 +3,8 @@ import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
-import { sharedOptions, usesCluster } from '../shared.ts'
-import { noteIfNobody, probeNodes } from './node-probe.ts'
+import { sharedOptions, addSharedOptions } from '../shared.ts'
+import { hintIfUnreachable, probeNodes } from './node-probe.ts'
 
 const examples = `
 A node is healthy if a linearizable read through it succeeds; this needs a leader and a majority of
@@ -15,7 +15,7 @@ Examples:
   nitrostate health --cluster --timeout 2s`
 
 export function healthCommand(context: CliContext): Command {
-  return usesCluster(new Command('health'))
+  return addSharedOptions(new Command('health'))
     .description('check that each node can answer an up-to-date read')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .addHelpText('after', examples)
@@ -32,7 +32,7 @@ export function healthCommand(context: CliContext): Command {
         error: error === '' ? undefined : error,
       }))
       await printRows(context, shared.output ?? 'table', rows, 'healthy')
-      await noteIfNobody(context, shared, probes)
+      await hintIfUnreachable(context, shared, probes)
       if (rows.some(({ healthy }) => !healthy)) throw new ExitWith(exitCodes.unavailable)
     })
 }

@@ -6,7 +6,7 @@ import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRows, type Row } from '../output.ts'
-import { consistencyOption, usesCluster, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
 
 interface Options {
   readonly rev?: number
@@ -21,7 +21,7 @@ Examples:
   nitrostate history config/mode -o value     # only the values`
 
 export function historyCommand(context: CliContext): Command {
-  return usesCluster(new Command('history'))
+  return addSharedOptions(new Command('history'))
     .description('list the stored versions of a key, newest first; exit code 3 if none')
     .argument('<key>', 'key to look up')
     .addOption(new Option('--rev <revision>', 'list only versions of this revision or earlier').argParser(integer(1)))

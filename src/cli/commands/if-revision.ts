@@ -15,7 +15,7 @@ export function ifRevisionOption(least: 0 | 1): Option {
 /**
  * The error for a failed comparison. It is not a `Conflict`, because that exit code suggests that a retry may succeed.
  */
-export function notAsSeen(found: Entry | undefined): Error {
+export function revisionMismatch(found: Entry | undefined): Error {
   const state = found === undefined ? 'there is no such key' : `the key is at revision ${found.modRevision}`
   return withHint(new Error(`${state}, so nothing was changed`), 'read it anew with "nitrostate get KEY -o json"')
 }

@@ -6,10 +6,10 @@ import type { Store } from '../../api/index.ts'
 import { integer } from '../arguments.ts'
 import { decodeChunks } from '../../server/index.ts'
 import { note, type CliContext } from '../context.ts'
-import { parseDump, placeOf } from '../dump.ts'
+import { parseDump, recordLocation } from '../dump.ts'
 import { jsonTexts, type JsonText } from '../json-records.ts'
 import { showProgress } from '../progress.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 The input is what "nitrostate export" writes. Objects may also span several lines, or be elements of
@@ -21,7 +21,7 @@ Examples:
   nitrostate export --endpoints old:7401 | nitrostate import --endpoints new:7401`
 
 export function importCommand(context: CliContext): Command {
-  return usesCluster(new Command('import'))
+  return addSharedOptions(new Command('import'))
     .description('write keys and values to the cluster, from JSON lines')
     .argument('[file]', 'file to read; if it is missing or "-", standard input')
     .addOption(
@@ -34,13 +34,13 @@ export function importCommand(context: CliContext): Command {
       const fromInput = file === undefined || file === '-'
       if (!fromInput) requireFile(file)
       await withClient(context, command, async ({ store }, { timeoutMs }) => {
-        const isTyped = fromInput && context.stdin.isTerminal
-        if (isTyped) await note(context, 'Type the records, then press Ctrl-D.')
+        const isInteractive = fromInput && context.stdin.isTerminal
+        if (isInteractive) await note(context, 'Type the records, then press Ctrl-D.')
         const bytes = fromInput ? context.stdin.chunks() : fileChunks(file)
         const records = jsonTexts(decodeChunks(bytes, fromInput ? 'standard input' : file))
         let done = 0
         // No progress line while somebody types the input, because it would hide the typed text.
-        const progress = isTyped ? undefined : showProgress(context, 'importing', () => done)
+        const progress = isInteractive ? undefined : showProgress(context, 'importing', () => done)
         try {
           await importRecords(records, { store, concurrency, timeoutMs, written: () => done++ })
         } finally {
@@ -79,7 +79,7 @@ async function importRecords(
       const { key, value } = parseDump(text, line)
       const write: Promise<void> = store
         .put(key, value, { timeoutMs })
-        .then(written, (error: unknown) => void failures.push(placed(error, placeOf(line, key))))
+        .then(written, (error: unknown) => void failures.push(withLocation(error, recordLocation(line, key))))
         .finally(() => outstanding.delete(write))
       outstanding.add(write)
       if (outstanding.size >= concurrency) await Promise.race(outstanding)
@@ -93,7 +93,7 @@ async function importRecords(
 }
 
 /** Returns the error with the location of the failed record prefixed to its message. */
-function placed(error: unknown, where: string): unknown {
+function withLocation(error: unknown, where: string): unknown {
   if (!isNitroError(error)) return error
   const { code, message, executed, retryable, details } = error
   return new NitroError(code, `${where}: ${message}`, { executed, retryable, details, cause: error })

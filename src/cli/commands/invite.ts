@@ -10,7 +10,7 @@ import { duration, integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { exactTime } from '../measures.ts'
 import { printRecord, writeText } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 The output is the line to run where the invite is used. Whoever sees it can use it.
@@ -27,7 +27,7 @@ interface InviteFlags extends InviteOptions {
 }
 
 export function inviteCommand(context: CliContext): Command {
-  return usesCluster(new Command('invite'), ['endpoints', 'identity', 'dataDir', 'output', 'timeout'])
+  return addSharedOptions(new Command('invite'), ['endpoints', 'identity', 'dataDir', 'output', 'timeout'])
     .description('let a machine, a person or a service into the cluster, by one line to paste')
     .option('--user <name>', 'for this person, who gets an identity for a year; the user is made if there is none')
     .option('--role <name>', 'a role that the user gets')
@@ -43,11 +43,11 @@ export function inviteCommand(context: CliContext): Command {
         throw new NitroError('InvalidArgument', '--role is for a user: give --user too')
       }
       return withClient(context, command, async ({ trust }, { output, timeoutMs }) => {
-        const wish = { user, role, service, learner, uses, ttlMs: ttl, timeoutMs }
-        const { invite, number } = await trust.invite(wish)
+        const request = { user, role, service, learner, uses, ttlMs: ttl, timeoutMs }
+        const { invite, number } = await trust.invite(request)
         if (output !== undefined && output !== 'table')
           return printRecord(context, output, { invite, number }, 'invite')
-        await writeText(context, `${lineFor(context, wish, invite)}\n`)
+        await writeText(context, `${lineFor(context, request, invite)}\n`)
         const ends =
           service === undefined ? `is valid for ${exactTime(ttl ?? 3_600_000)}` : 'is valid until you revoke it'
         await note(context, `Invite ${number} ${ends}. To revoke it: ${context.invocation} trust revoke ${number}`)

@@ -9,7 +9,7 @@ import { integer, lifetime } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 Examples:
@@ -32,7 +32,7 @@ export function leaseCommand(context: CliContext): Command {
 const idArgument = (): Argument => new Argument('<id>', 'id of the lease').argParser(integer(1))
 
 function grantCommand(context: CliContext): Command {
-  return usesCluster(new Command('grant'))
+  return addSharedOptions(new Command('grant'))
     .description('create a lease; prints its id')
     .addArgument(
       new Argument('<ttl>', 'time after which the lease ends if it is not renewed, such as 30s; at least 1s').argParser(
@@ -52,7 +52,7 @@ function grantCommand(context: CliContext): Command {
 }
 
 function keepCommand(context: CliContext): Command {
-  return usesCluster(new Command('keep'))
+  return addSharedOptions(new Command('keep'))
     .description('keep a lease alive until Ctrl-C; exit code 4 if it is lost')
     .addArgument(idArgument())
     .option('--once', 'renew the lease only once')
@@ -120,7 +120,7 @@ function lost(id: number, why: string): NitroError {
 }
 
 function revokeCommand(context: CliContext): Command {
-  return usesCluster(new Command('revoke'))
+  return addSharedOptions(new Command('revoke'))
     .description('end a lease now and delete its keys; prints how many were deleted')
     .addArgument(idArgument())
     .action((id: number, _options: unknown, command: Command) =>
@@ -132,7 +132,7 @@ function revokeCommand(context: CliContext): Command {
 }
 
 function ttlCommand(context: CliContext): Command {
-  return usesCluster(new Command('ttl'))
+  return addSharedOptions(new Command('ttl'))
     .description('print how long a lease has left, and how many keys it has')
     .addArgument(idArgument())
     .option('--keys', 'also print the keys')
@@ -147,7 +147,7 @@ function ttlCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list the ids of all leases')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ leases }, { output = 'table', timeoutMs }) => {

@@ -10,7 +10,7 @@ import { duration, lifetime } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
 import type { CliContext } from '../context.ts'
 import { holdFor } from '../holding.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 interface Options {
   readonly ttl: number
@@ -41,7 +41,7 @@ Examples:
 
 /** Runs a command under a lock. */
 export function lockCommand(context: CliContext, childWords: number): Command {
-  return holdOptions(usesCluster(new Command('lock')))
+  return holdOptions(addSharedOptions(new Command('lock')))
     .description('run a command while holding a lock, or hold the lock until Ctrl-C')
     .usage('[options] <name> [-- command...]')
     .argument('<name>', 'name of the lock')
@@ -63,7 +63,7 @@ export function lockCommand(context: CliContext, childWords: number): Command {
 
 /** Runs a command as a leader. */
 export function electCommand(context: CliContext, childWords: number): Command {
-  return holdOptions(usesCluster(new Command('elect')))
+  return holdOptions(addSharedOptions(new Command('elect')))
     .description('run a command while leading an election, or lead until Ctrl-C')
     .usage('[options] <name> [value] [-- command...]')
     .argument('<name>', 'name of the election')

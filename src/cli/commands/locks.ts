@@ -9,12 +9,12 @@ import { oneOf } from '../arguments.ts'
 import { displayBytes } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const kinds: readonly SyncKind[] = ['lock', 'rwlock', 'semaphore', 'leader', 'doubleBarrier', 'once', 'assign']
 
 export function locksCommand(context: CliContext): Command {
-  return usesCluster(new Command('locks'))
+  return addSharedOptions(new Command('locks'))
     .description('list the locks, leaderships and jobs that are held or waited for')
     .argument('[prefix]', 'list only names that begin with this prefix')
     .addOption(oneOf(new Option('--kind <kind>', 'list only this kind'), kinds))
@@ -30,7 +30,7 @@ export function locksCommand(context: CliContext): Command {
           const rows = listed.map(({ holder, kind, namespace, name, item, holding, waiting }) => ({
             kind,
             namespace,
-            name: output === 'table' ? shown(name) : name,
+            name: output === 'table' ? displayName(name) : name,
             item,
             holding,
             waiting,
@@ -44,6 +44,6 @@ export function locksCommand(context: CliContext): Command {
 }
 
 /** Internal names begin with a zero byte and `n`. They are shown without that prefix, and marked as built in. */
-function shown(name: Uint8Array): Uint8Array | string {
+function displayName(name: Uint8Array): Uint8Array | string {
   return latin1(name).startsWith('\0n') ? `${displayBytes(name.subarray(2))} (built in)` : name
 }

@@ -48,7 +48,7 @@ export function loginCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async (invite: string | undefined, { identity: given, etcd, withToken }: LoginFlags) => {
       if (withToken === true) {
-        if (invite === undefined && etcd === undefined) return keepToken(context, given)
+        if (invite === undefined && etcd === undefined) return saveToken(context, given)
         throw new NitroError('InvalidArgument', '--with-token cannot be combined with an invite or --etcd')
       }
       if (invite === undefined && etcd === undefined) {
@@ -68,7 +68,7 @@ async function fileFor(context: CliContext, given: string | undefined): Promise<
   throw new NitroError('InvalidArgument', 'there is no home directory: name a file with --identity')
 }
 
-async function keepToken(context: CliContext, given: string | undefined): Promise<void> {
+async function saveToken(context: CliContext, given: string | undefined): Promise<void> {
   const path = await fileFor(context, given)
   const token = (await readText(context.stdin)).trim()
   if (!/^[\w.~+/=-]+$/.test(token)) throw new NitroError('InvalidArgument', 'standard input holds no token')

@@ -9,11 +9,11 @@ import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
-import { failed } from '../failure.ts'
+import { reportFailure } from '../failure.ts'
 import { millisecondsOf } from '../measures.ts'
-import { namespaceOf, usesNamespace, usesService } from '../namespace.ts'
+import { namespaceOf, addNamespaceOptions, addServiceArgument } from '../namespace.ts'
 import { writeText, type OutputFormat } from '../output.ts'
-import { withSite } from '../run/site.ts'
+import { withDeployScope } from '../run/site.ts'
 import { withRunners } from '../runner/asker.ts'
 
 interface Options {
@@ -37,7 +37,7 @@ Examples:
   nitrostate logs helloworld -o value | wc -l   # only what the service has written`
 
 export function logsCommand(context: CliContext): Command {
-  return usesService(usesNamespace(new Command('logs')), '<name>')
+  return addServiceArgument(addNamespaceOptions(new Command('logs')), '<name>')
     .description('print what the instances of a service have written, on all hosts')
     .option('-f, --follow', 'go on with new lines, until Ctrl-C')
     .addOption(
@@ -48,7 +48,7 @@ export function logsCommand(context: CliContext): Command {
     )
     .addOption(
       new Option('--since <time>', 'only lines of the last 10m, 2h or 1d, or from 2030-01-31T12:00 on').argParser(
-        (value) => moment(value, context.clock.wallMs()),
+        (value) => parseSince(value, context.clock.wallMs()),
       ),
     )
     .addOption(new Option('--instance <number>', 'only lines of this instance').argParser(integer(1)))
@@ -65,47 +65,47 @@ export function logsCommand(context: CliContext): Command {
     )
 }
 
-function moment(value: string, nowMs: number): number {
+function parseSince(value: string, nowMs: number): number {
   const at = /^\d{4}-\d\d-\d\d/.test(value) ? Date.parse(value) : nowMs - millisecondsOf(value)
   if (Number.isNaN(at)) throw new InvalidArgumentError('Expected a time such as 30s, 10m, 2h, 1d or 2030-01-31T12:00.')
   return Math.max(0, Math.floor(at))
 }
 
-function printLogs(context: CliContext, command: Command, question: LogsQuery): Promise<void> {
-  return withSite(context, command, async ({ client, output, timeoutMs }) => {
+function printLogs(context: CliContext, command: Command, query: LogsQuery): Promise<void> {
+  return withDeployScope(context, command, async ({ client, output, timeoutMs }) => {
     const { fetchLogs } = await import('../../platform/runner/index.ts')
     const { clock, scheduler } = context
-    const { namespace, name, follow } = question
+    const { namespace, name, follow } = query
     // Logs are retained for a while after their service is removed, so an unknown service is not yet an error.
-    const isKnown = (await client.store.get(wantedKey(question), { consistency: 'committed' })) !== undefined
+    const isKnown = (await client.store.get(wantedKey(query), { consistency: 'committed' })) !== undefined
     const unknown = `there is no service ${name} in ${namespace}`
     if (!isKnown && follow) await note(context, `${unknown}; its lines will follow when it is run`)
     let hasLines = false
-    let isWhole = true
+    let isComplete = true
     const take = (lines: readonly OfHost<LogLine>[]): Promise<void> => {
       hasLines = true
       return print(context, output, lines)
     }
     const silent = (silence: RunnerFailure): void => {
-      isWhole = false
-      void note(context, silenceText(silence))
+      isComplete = false
+      void note(context, unreachableHostText(silence))
     }
     await untilInterrupted(context, async (signal) => {
-      const asked = await withRunners(context, client, timeoutMs, (asker) =>
-        fetchLogs({ ...asker, clock, scheduler, signal, take, silent }, question),
+      const asked = await withRunners(context, client, timeoutMs, (runners) =>
+        fetchLogs({ ...runners, clock, scheduler, signal, take, silent }, query),
       )
       if (follow || signal.aborted) return
       if (!hasLines && !isKnown) throw new NitroError('NotFound', `${unknown}; see "nitrostate services"`)
       if (asked === 0) {
         const message = 'Unavailable: no runner is there, and runners have the logs'
-        throw await failed(context, exitCodes.unavailable, message, 'see "nitrostate service host list"')
+        throw await reportFailure(context, exitCodes.unavailable, message, 'see "nitrostate service host list"')
       }
-      if (!isWhole) throw new ExitWith(exitCodes.unavailable)
+      if (!isComplete) throw new ExitWith(exitCodes.unavailable)
     })
   })
 }
 
-function silenceText({ host, error }: RunnerFailure): string {
+function unreachableHostText({ host, error }: RunnerFailure): string {
   const reason = isNitroError(error, 'ServiceNotFound') ? 'its runner is gone' : messageOf(error)
   return escapeText(`${host} does not answer, so its lines are missing: ${reason}`)
 }
@@ -113,7 +113,7 @@ function silenceText({ host, error }: RunnerFailure): string {
 function print(context: CliContext, format: OutputFormat, lines: readonly OfHost<LogLine>[]): Promise<void> {
   const each = (line: (one: OfHost<LogLine>) => string, of = lines): string =>
     of.map((one) => `${line(one)}\n`).join('')
-  if (format === 'table') return context.stdout.write(each(forPeople))
+  if (format === 'table') return context.stdout.write(each(formatLine))
   if (format === 'value') {
     const written = lines.filter(({ stream }) => stream !== 'runner')
     return writeText(
@@ -130,7 +130,7 @@ function print(context: CliContext, format: OutputFormat, lines: readonly OfHost
 }
 
 /** Formats a line for reading. Control characters are escaped even for a pipe, which often ends at a terminal. */
-function forPeople({ at, host, instance, stream, text }: OfHost<LogLine>): string {
+function formatLine({ at, host, instance, stream, text }: OfHost<LogLine>): string {
   const local = new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, -1).replace('T', ' ')
   return `${local} ${host}/${instance} ${stream.padEnd(6)} ${text}`.replaceAll(/[^\t]+/g, escapeText)
 }

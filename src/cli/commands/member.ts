@@ -7,7 +7,7 @@ import { shellLine } from '../../server/index.ts'
 import { endpoint } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, printRows } from '../output.ts'
-import { sharedOptions, usesCluster, withClient, withNode } from '../shared.ts'
+import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared.ts'
 import { changeMembers, operatorKeyOption, type NewMember } from '../signed-members.ts'
 
 const examples = `
@@ -39,7 +39,7 @@ export function memberCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list all members with their addresses and roles')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
@@ -67,33 +67,34 @@ async function membersOf(
 }
 
 function addCommand(context: CliContext): Command {
-  return usesCluster(new Command('add'))
+  return addSharedOptions(new Command('add'))
     .description('reserve a place for a new node; prints the command that starts it')
     .argument('<name>', 'name of the new node')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
     .argument('[more...]', 'with BFT: names and addresses of further nodes for the same change')
     .addOption(operatorKeyOption())
-    .action((name: string, address: string, more: readonly string[], { operatorKey }: Signed, command: Command) =>
-      change(context, command, { added: name, address }, async (client, options, endpoints) => {
-        const { admin, trust } = client
-        if (operatorKey !== undefined) {
-          const joining = [{ name, address }, ...pairsOf(more)]
-          await changeMembers(context, client, sharedOptions(context, command), operatorKey, { joining })
-          return undefined
-        }
-        if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
-        await admin.addMember(name, address, options)
-        const invite = await inviteFor(trust, options)
-        return joinNote(context, { name, address, directory: `data/${name}`, invite }, endpoints)
-      }),
+    .action(
+      (name: string, address: string, more: readonly string[], { operatorKey }: OperatorKeyFlag, command: Command) =>
+        change(context, command, { added: name, address }, async (client, options, endpoints) => {
+          const { admin, trust } = client
+          if (operatorKey !== undefined) {
+            const joining = [{ name, address }, ...pairsOf(more)]
+            await changeMembers(context, client, sharedOptions(context, command), operatorKey, { joining })
+            return undefined
+          }
+          if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
+          await admin.addMember(name, address, options)
+          const invite = await inviteFor(trust, options)
+          return joinNote(context, { name, address, directory: `data/${name}`, invite }, endpoints)
+        }),
     )
 }
 
-interface Replacing extends Signed {
+interface ReplaceFlags extends OperatorKeyFlag {
   readonly force?: true
 }
 
-interface Signed {
+interface OperatorKeyFlag {
   readonly operatorKey?: string
 }
 
@@ -104,7 +105,7 @@ function pairsOf(words: readonly string[]): readonly NewMember[] {
 }
 
 function promoteCommand(context: CliContext): Command {
-  return usesCluster(new Command('promote'))
+  return addSharedOptions(new Command('promote'))
     .description('make a learner a voter; it must have caught up')
     .argument('<name>', 'name of the learner')
     .action((name: string, _options: unknown, command: Command) =>
@@ -116,7 +117,7 @@ function promoteCommand(context: CliContext): Command {
 }
 
 function updateCommand(context: CliContext): Command {
-  return usesCluster(new Command('update'))
+  return addSharedOptions(new Command('update'))
     .description('change the address of a member; it keeps its data')
     .argument('<name>', 'name of the member')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
@@ -129,7 +130,7 @@ function updateCommand(context: CliContext): Command {
 }
 
 function removeCommand(context: CliContext): Command {
-  return usesCluster(new Command('remove'))
+  return addSharedOptions(new Command('remove'))
     .description('take a member out of the cluster')
     .argument('<name>', 'name of the member')
     .option(
@@ -137,7 +138,7 @@ function removeCommand(context: CliContext): Command {
       'somebody else may have its data directory: make a new authority, so that all identities are void',
     )
     .addOption(operatorKeyOption())
-    .action((name: string, { operatorKey, stolen }: Signed & { readonly stolen?: true }, command: Command) =>
+    .action((name: string, { operatorKey, stolen }: OperatorKeyFlag & { readonly stolen?: true }, command: Command) =>
       change(context, command, { removed: name }, async (client, options) => {
         const { admin, trust } = client
         if (operatorKey !== undefined) {
@@ -160,7 +161,7 @@ function removeCommand(context: CliContext): Command {
 }
 
 function replaceCommand(context: CliContext): Command {
-  return usesCluster(new Command('replace'))
+  return addSharedOptions(new Command('replace'))
     .description('replace a member that has lost its data by an empty node of the same name')
     .argument('<name>', 'name of the member')
     .addArgument(
@@ -168,18 +169,18 @@ function replaceCommand(context: CliContext): Command {
     )
     .option('--force', 'on a terminal: replace it even if it is connected, which shuts it down')
     .addOption(operatorKeyOption())
-    .action((name: string, address: string | undefined, { force, operatorKey }: Replacing, command: Command) =>
+    .action((name: string, address: string | undefined, { force, operatorKey }: ReplaceFlags, command: Command) =>
       change(context, command, { replaced: name, address }, async (client, options, endpoints) => {
         const { admin, trust } = client
         if (operatorKey !== undefined) {
           if (address === undefined) throw new NitroError('InvalidArgument', 'give the address of the new node, too')
-          const wish = { joining: [{ name, address }], leaving: [name] }
-          await changeMembers(context, client, sharedOptions(context, command), operatorKey, wish)
+          const request = { joining: [{ name, address }], leaving: [name] }
+          await changeMembers(context, client, sharedOptions(context, command), operatorKey, request)
           return undefined
         }
         // Only interactive use is guarded, so that scripts keep working without --force.
-        const isTyped = context.stderr.isTerminal
-        if (isTyped && force !== true) refuseConnected(name, await admin.members(options))
+        const isInteractive = context.stderr.isTerminal
+        if (isInteractive && force !== true) refuseConnected(name, await admin.members(options))
         await admin.replaceMember(name, address, options)
         const successor = (await admin.members(options)).find((member) => member.name === name)
         const invite = await inviteFor(trust, options)

@@ -5,7 +5,7 @@
 import { Command } from 'commander'
 import { endpoint, endpointList, integer, listenAddress, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
-import { usesCluster } from '../shared.ts'
+import { addSharedOptions } from '../shared.ts'
 
 const examples = `
 A mesh is processes that find each other and gossip, without a cluster. Each of these commands is a
@@ -28,7 +28,7 @@ export function meshCommand(context: CliContext): Command {
       .option('--insecure', 'allow plain text beyond loopback')
       // Loaded here, because no other command needs gossip.
       .action(async () => (await import('../mesh.ts')).meshActions[name](context, command))
-    return name === 'run' ? command : usesCluster(command, ['output', 'timeout'])
+    return name === 'run' ? command : addSharedOptions(command, ['output', 'timeout'])
   }
   return new Command('mesh')
     .description('show, watch and join processes that gossip without a cluster')

@@ -5,7 +5,7 @@ import { NitroError } from '../../../base/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
-import { isOwnWord } from '../service-words.ts'
+import { isReservedWord } from '../service-words.ts'
 import { linkPackage, templates, writeProject } from '../templates/write.ts'
 
 interface Options {
@@ -15,7 +15,7 @@ interface Options {
 }
 
 /** Names that collide with the gateway's own paths, or with the prefix of internal names. */
-const takenElsewhere = ['livez', 'readyz', 'metrics', 'nitro', 'nitrostate']
+const reservedNames = ['livez', 'readyz', 'metrics', 'nitro', 'nitrostate']
 
 const examples = `
 The code is TypeScript if this Node runs it (from 22.18 on), else JavaScript.
@@ -57,6 +57,6 @@ function checkedName(name: string, root: Command): string {
     const message = `"${name}" is no name of a service: it has up to 63 small letters, digits and dashes, and begins with a letter`
     throw new NitroError('InvalidArgument', message)
   }
-  if (!isOwnWord(name, root) && !takenElsewhere.includes(name)) return name
+  if (!isReservedWord(name, root) && !reservedNames.includes(name)) return name
   throw new NitroError('InvalidArgument', `"${name}" is a reserved word: choose another name, such as ${name}-service`)
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { nobodyThere } from '../advice.ts'
+import { unreachableHint } from '../advice.ts'
 import type { CliContext } from '../context.ts'
 import { hintLine } from '../failure.ts'
 import { followMembers } from '../moved.ts'
@@ -33,12 +33,12 @@ export async function probeNodes<T>(
   const probes = await probe(context, shared, endpoints, ask)
   const identity = shared.login?.identity
   const silent = probes.filter(({ error }) => error !== '').map(({ endpoint }) => endpoint)
-  const there = endpoints.find((one) => !silent.includes(one))
-  if (endpoints !== identity?.content.endpoints || silent.length === 0 || there === undefined) return probes
+  const reachable = endpoints.find((one) => !silent.includes(one))
+  if (endpoints !== identity?.content.endpoints || silent.length === 0 || reachable === undefined) return probes
   const follow = (client: Client): ReturnType<typeof followMembers> =>
     followMembers(context, command, client, { identity, silent })
   // A user who may not list members gets the results of the first round.
-  const members = await withNode(context, shared, there, follow).catch(() => undefined)
+  const members = await withNode(context, shared, reachable, follow).catch(() => undefined)
   return members === undefined ? probes : probe(context, shared, members, ask)
 }
 
@@ -82,13 +82,13 @@ async function askOne<T>(
 }
 
 /** Prints a hint if no node could be reached. */
-export async function noteIfNobody(
+export async function hintIfUnreachable(
   context: CliContext,
-  { ifAway }: SharedOptions,
+  { endpointsHint }: SharedOptions,
   probes: readonly Probe<unknown>[],
 ): Promise<void> {
   if (probes.every(({ error }) => error.startsWith('Unavailable: ')))
-    await context.stderr.write(hintLine(ifAway ?? nobodyThere, context.invocation))
+    await context.stderr.write(hintLine(endpointsHint ?? unreachableHint, context.invocation))
 }
 
 /** The endpoints to ask: the given endpoints, or with `cluster` the addresses of all members. */

@@ -5,7 +5,7 @@ import { displayBytes } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { jsonOf, printRecord, writeText, type OutputFormat, type Row } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 Examples:
@@ -13,7 +13,7 @@ Examples:
   nitrostate observe scheduler --once -o value    # print only the text of the current leader`
 
 export function observeCommand(context: CliContext): Command {
-  return usesCluster(new Command('observe'))
+  return addSharedOptions(new Command('observe'))
     .description('print the leader of an election, and each new one, until Ctrl-C')
     .argument('<name>', 'name of the election')
     .option('--once', 'print only the current leader; exit code 3 if there is none')

@@ -15,7 +15,7 @@ import { printDone, printRecord, valueFor, type OutputFormat, type Row } from '.
 import { callFailure, changeFailure } from '../programs/advice.ts'
 import { argumentsOf } from '../programs/call-arguments.ts'
 import { nameOfFile, readModule } from '../programs/module-file.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 A program is state code of your own that runs on every member. A deployed one is a module of
@@ -49,15 +49,15 @@ export function programCommand(context: CliContext): Command {
  * Creates a command that may wait until a new version is active. Without `--timeout` it uses the longer default
  * deadline of `admin`.
  */
-function waitsForSwitch(name: string): Command {
-  const command = usesCluster(new Command(name))
+function activationCommand(name: string): Command {
+  const command = addSharedOptions(new Command(name))
   for (const option of command.options)
     if (option.long === '--timeout') option.description = 'time limit, such as 30s or 2m (default: 1m)'
   return command
 }
 
 /** Makes a change, and explains its failure. */
-function changing(
+function changeProgram(
   context: CliContext,
   command: Command,
   name: string,
@@ -76,18 +76,18 @@ function rowOf({ name, version, bytes, methods, origin }: DeployedProgram): Row 
 }
 
 /** Prints `line` in the table format, and `row` in all other formats. */
-function tell(context: CliContext, output: OutputFormat, line: string, row: Row): Promise<void> {
+function printOutcome(context: CliContext, output: OutputFormat, line: string, row: Row): Promise<void> {
   if (output === 'table') return context.stdout.write(`${line}\n`)
   return printRecord(context, output, row, 'version' in row ? 'version' : 'name')
 }
 
 /** The timeout for fetching the program's current methods. It is short because a deployment does not depend on them. */
-const lookMs = 1_000
+const lookupTimeoutMs = 1_000
 
-const listed = (methods: readonly string[]): string => methods.join(', ') || 'no methods'
+const methodList = (methods: readonly string[]): string => methods.join(', ') || 'no methods'
 
 function deployCommand(context: CliContext): Command {
-  return waitsForSwitch('deploy')
+  return activationCommand('deploy')
     .description('make a module the next version of a program; waits until it is active')
     .argument('<file>', 'module of WebAssembly, a .wasm file')
     .option('--name <name>', 'name of the program (default: that of the file, without .wasm)')
@@ -95,28 +95,33 @@ function deployCommand(context: CliContext): Command {
     .action(async (file: string, options: { readonly name?: string; readonly check?: true }, command: Command) => {
       const module = await readModule(file)
       const name = options.name ?? nameOfFile(file)
-      await changing(context, command, name, async (admin, output, deadline) => {
+      await changeProgram(context, command, name, async (admin, output, deadline) => {
         if (options.check === true) {
           const { bytes, methods } = await admin.checkProgram(name, module, deadline)
           const row = { name, sizeBytes: Measure.size(bytes), methods }
-          return tell(context, output, `${name}: ${listed(methods)}; checked, not deployed`, row)
+          return printOutcome(context, output, `${name}: ${methodList(methods)}; checked, not deployed`, row)
         }
-        const before = (await admin.listPrograms({ timeoutMs: lookMs }).catch(() => [])).find(
+        const before = (await admin.listPrograms({ timeoutMs: lookupTimeoutMs }).catch(() => [])).find(
           (one) => one.name === name,
         )
         const deployed = await admin.deployProgram(name, module, deadline)
         const { methods, version } = deployed
         const replaces = version > 1 ? `; replaces ${version - 1}` : ''
         const gone = before?.version === version - 1 ? before.methods.filter((one) => !methods.includes(one)) : []
-        const drops = gone.length === 0 ? '' : `; drops ${listed(gone)}`
-        await tell(context, output, `${name} ${version}: ${listed(methods)}${replaces}${drops}`, rowOf(deployed))
+        const drops = gone.length === 0 ? '' : `; drops ${methodList(gone)}`
+        await printOutcome(
+          context,
+          output,
+          `${name} ${version}: ${methodList(methods)}${replaces}${drops}`,
+          rowOf(deployed),
+        )
       })
     })
 }
 
 function callCommand(context: CliContext): Command {
   type Options = { readonly json?: string; readonly query?: true }
-  return usesCluster(new Command('call'))
+  return addSharedOptions(new Command('call'))
     .description('call a method of a program, deployed or in code; prints its result')
     .argument('<name>', 'name of the program')
     .argument('<method>', 'name of the method')
@@ -144,10 +149,10 @@ function callCommand(context: CliContext): Command {
 }
 
 /** A program that can be called. */
-type Listed = DeployedProgram | { readonly name: string; readonly version: number; readonly methods?: undefined }
+type ActiveProgram = DeployedProgram | { readonly name: string; readonly version: number; readonly methods?: undefined }
 
 /** Returns the active programs, sorted by name. */
-export async function programsIn(admin: Admin, timeoutMs: number): Promise<readonly Listed[]> {
+export async function activePrograms(admin: Admin, timeoutMs: number): Promise<readonly ActiveProgram[]> {
   const deployed = await admin.listPrograms({ timeoutMs }).catch((error: unknown) => {
     // A cluster that does not support deployed programs has none.
     if (isNitroError(error, 'UnknownProgram') || isNitroError(error, 'ProtocolMismatch')) return []
@@ -161,11 +166,11 @@ export async function programsIn(admin: Admin, timeoutMs: number): Promise<reado
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list the active programs, with their versions and methods')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
-        const rows = (await programsIn(admin, timeoutMs)).map((one): Row => {
+        const rows = (await activePrograms(admin, timeoutMs)).map((one): Row => {
           const row = one.methods === undefined ? { ...one, inCode: true } : { ...rowOf(one), inCode: false }
           if (output !== 'table') return row
           const sizeBytes = one.methods && Measure.size(one.bytes)
@@ -178,23 +183,23 @@ function listCommand(context: CliContext): Command {
 }
 
 function rollbackCommand(context: CliContext): Command {
-  return waitsForSwitch('rollback')
+  return activationCommand('rollback')
     .description('go back to the previous module, as a new version; keys stay as they are')
     .argument('<name>', 'name of a deployed program')
     .action((name: string, _options: unknown, command: Command) =>
-      changing(context, command, name, async (admin, output, deadline) => {
+      changeProgram(context, command, name, async (admin, output, deadline) => {
         const next = await admin.rollbackProgram(name, deadline)
-        await tell(context, output, `${name} ${next.version}: the module of ${next.origin}`, rowOf(next))
+        await printOutcome(context, output, `${name} ${next.version}: the module of ${next.origin}`, rowOf(next))
       }),
     )
 }
 
 function removeCommand(context: CliContext): Command {
-  return usesCluster(new Command('remove'))
+  return addSharedOptions(new Command('remove'))
     .description('remove a deployed program with its modules; its keys stay')
     .argument('<name>', 'name of a deployed program')
     .action((name: string, _options: unknown, command: Command) =>
-      changing(context, command, name, async (admin, output, deadline) => {
+      changeProgram(context, command, name, async (admin, output, deadline) => {
         await admin.removeProgram(name, deadline)
         await printDone(context, output, { removed: name }, `Removed ${name}; its keys stay.`)
       }),

@@ -3,8 +3,8 @@ import { Command, Option } from 'commander'
 import { integer, timeWithUnit } from '../arguments.ts'
 import { note, readInput, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
-import { ifRevisionOption, notAsSeen } from './if-revision.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
+import { ifRevisionOption, revisionMismatch } from './if-revision.ts'
 
 interface Options {
   readonly lease?: number
@@ -21,7 +21,7 @@ Examples:
   date | nitrostate put last/run              # the value is the output of a command`
 
 export function putCommand(context: CliContext): Command {
-  return usesCluster(new Command('put'))
+  return addSharedOptions(new Command('put'))
     .description('write a key; prints the new revision of the store')
     .argument('<key>', 'key to write')
     .argument('[value]', 'value to write; if it is missing or "-", standard input is the value, byte for byte')
@@ -41,7 +41,7 @@ export function putCommand(context: CliContext): Command {
         const bytes = value === undefined || value === '-' ? await fromInput(context) : value
         if (ifRev !== undefined) {
           const result = await store.putIfRevision(key, bytes, ifRev, { lease, ttl, timeoutMs })
-          if (!result.succeeded) throw notAsSeen(result.entry)
+          if (!result.succeeded) throw revisionMismatch(result.entry)
           return printRecord(context, output ?? 'table', { revision: result.revision }, 'revision')
         }
         const { revision, previous } = await store.put(key, bytes, { lease, ttl, prev, timeoutMs })

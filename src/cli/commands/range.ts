@@ -7,7 +7,7 @@ import { integer, oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printListing, tableRows } from '../listing.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
-import { consistencyOption, usesCluster, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 
 interface Options extends KeyRangeOptions {
@@ -40,7 +40,7 @@ Examples:
   nitrostate range -o jsonl | jq .value                     # all values, for other programs`
 
 export function rangeCommand(context: CliContext): Command {
-  const command = usesCluster(new Command('range'))
+  const command = addSharedOptions(new Command('range'))
     .description('list keys and their values: all, or those with a prefix or in a range')
     .argument('[prefix]', 'list only keys that begin with this prefix')
     .option('--prefix <prefix>', 'the same as the argument')

@@ -9,7 +9,7 @@ import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import type { Row } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 import { change } from './user.ts'
 
 const examples = `
@@ -44,7 +44,7 @@ export function roleCommand(context: CliContext): Command {
 }
 
 function nameCommand(context: CliContext, word: string, description: string, past: 'added' | 'deleted'): Command {
-  return usesCluster(new Command(word))
+  return addSharedOptions(new Command(word))
     .description(description)
     .argument('<role>', 'name of the role')
     .action((role: string, _options: unknown, command: Command) =>
@@ -55,14 +55,14 @@ function nameCommand(context: CliContext, word: string, description: string, pas
 }
 
 function getCommand(context: CliContext): Command {
-  return usesCluster(new Command('get'))
+  return addSharedOptions(new Command('get'))
     .description('list the permissions of a role')
     .argument('<role>', 'name of the role')
     .action((role: string, _options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
         const found = await auth.roleGet(role, { timeoutMs })
         const { permissions } = found
-        const rows = output === 'table' ? withoutDiscoveryPermissions(found).map(typedRowOf) : permissions.map(rowOf)
+        const rows = output === 'table' ? withoutDiscoveryPermissions(found).map(tableRowOf) : permissions.map(rowOf)
         await printList(context, output, rows, { main: 'key', what: 'permissions' })
       }),
     )
@@ -74,13 +74,13 @@ function rowOf({ access, key, rangeEnd }: Permission): Row {
 }
 
 /** A row for the table. A permission to call a service is shown as the user would type it. */
-function typedRowOf({ access, key, rangeEnd }: Permission): Row {
+function tableRowOf({ access, key, rangeEnd }: Permission): Row {
   const called = callTargetOf(key, rangeEnd)
   return called === undefined ? { access, key, rangeEnd } : { access, key: `${called} --service`, rangeEnd: undefined }
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list all roles')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
@@ -96,7 +96,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function grantCommand(context: CliContext): Command {
-  const command = usesCluster(new Command('grant-permission'))
+  const command = addSharedOptions(new Command('grant-permission'))
     .description('allow a role to read or write keys')
     .argument('<role>', 'name of the role')
     .addArgument(oneOf(new Argument('<access>', 'what to allow'), ['read', 'write', 'readwrite'] satisfies Access[]))
@@ -126,7 +126,7 @@ function grantCommand(context: CliContext): Command {
 }
 
 function revokeCommand(context: CliContext): Command {
-  const command = usesCluster(new Command('revoke-permission'))
+  const command = addSharedOptions(new Command('revoke-permission'))
     .description('take a permission from a role; give the same keys as in the grant')
     .argument('<role>', 'name of the role')
   return withRange(command).action(

@@ -8,11 +8,11 @@ import { homePath } from '../../server/index.ts'
 import { splitOperands } from '../child.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
-import { announce, serviceIn, usesNamespace } from '../namespace.ts'
+import { announce, serviceNameParser, addNamespaceOptions } from '../namespace.ts'
 import { runAtEachSave, runOnce } from '../run/running.ts'
-import { usesSettings } from '../run/settings.ts'
+import { addSettingOptions } from '../run/settings.ts'
 import type { SettingFlags } from '../run/settings.ts'
-import { withSite } from '../run/site.ts'
+import { withDeployScope } from '../run/site.ts'
 
 interface RunFlags extends SettingFlags {
   readonly wait: boolean
@@ -41,9 +41,9 @@ export function runCommand(context: CliContext, childWords: number): Command {
   command.option(
     '--name <name>',
     'name of the service (default: that in package.json, or of the folder)',
-    serviceIn(command),
+    serviceNameParser(command),
   )
-  return usesNamespace(usesSettings(command))
+  return addNamespaceOptions(addSettingOptions(command))
     .option('--no-command', 'forget the command of earlier releases')
     .option('--watch', 'make a release at each save, until Ctrl-C')
     .addHelpText('after', examples)
@@ -55,7 +55,7 @@ export function runCommand(context: CliContext, childWords: number): Command {
           `"${extra}" is one word too many: a command goes after --, a name after --name`,
         )
       }
-      const wish = {
+      const request = {
         typed: homePath(source),
         flags,
         waits: flags.wait,
@@ -67,8 +67,8 @@ export function runCommand(context: CliContext, childWords: number): Command {
       const { signal } = interrupted
       const leave = context.onInterrupt(() => interrupted.abort())
       try {
-        await withSite(context, command, (site) =>
-          (flags.watch ? runAtEachSave : runOnce)(context, { ...site, signal }, wish),
+        await withDeployScope(context, command, (scope) =>
+          (flags.watch ? runAtEachSave : runOnce)(context, { ...scope, signal }, request),
         )
       } catch (error) {
         throw signal.aborted ? new ExitWith(exitCodes.error) : error

@@ -8,7 +8,7 @@ import {
   settingNames,
   settings,
 } from '../../server/index.ts'
-import { besideServer } from '../beside/server.ts'
+import { startServerSidecars } from '../beside/server.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith } from '../exit-codes.ts'
 import { takeSystemd } from '../systemd.ts'
@@ -50,7 +50,9 @@ export function serverCommand(context: CliContext): Command {
     const settled = await inferOptions(options)
     const code = await runServer(settled, processHost(context.colors), {
       notify,
-      sidecars: settled.services ? (address, logger) => besideServer(context, settled, address, logger) : undefined,
+      sidecars: settled.services
+        ? (address, logger) => startServerSidecars(context, settled, address, logger)
+        : undefined,
     })
     throw new ExitWith(code)
   })

@@ -1,19 +1,19 @@
 /** `nitrostate services [NAME]`: lists the services, or the instances or releases of one service. */
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
-import { usesNamespace, usesService } from '../namespace.ts'
+import { addNamespaceOptions, addServiceArgument } from '../namespace.ts'
 import { printInstances, printReleases, printServices } from '../run/lists.ts'
-import { withSite } from '../run/site.ts'
+import { withDeployScope } from '../run/site.ts'
 
 export function servicesCommand(context: CliContext): Command {
-  return usesService(usesNamespace(new Command('services')), '[name]')
+  return addServiceArgument(addNamespaceOptions(new Command('services')), '[name]')
     .description('list the services, or the instances of one')
     .option('--releases', 'list the releases of this service that are kept')
     .action(async (name: string | undefined, { releases }: { readonly releases?: true }, command: Command) => {
       if (name === undefined && releases === true) command.error('error: --releases needs the name of a service')
-      await withSite(context, command, (site) => {
-        if (name === undefined) return printServices(context, site)
-        return (releases === true ? printReleases : printInstances)(context, site, name)
+      await withDeployScope(context, command, (scope) => {
+        if (name === undefined) return printServices(context, scope)
+        return (releases === true ? printReleases : printInstances)(context, scope, name)
       })
     })
 }

@@ -12,7 +12,7 @@ import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, type Row } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { sharedOptions, usesCluster, withClient } from '../shared.ts'
+import { sharedOptions, addSharedOptions, withClient } from '../shared.ts'
 
 interface RestoreFlags {
   readonly name: string
@@ -40,7 +40,7 @@ export function snapshotCommand(context: CliContext): Command {
 }
 
 function saveCommand(context: CliContext): Command {
-  return usesCluster(new Command('save'))
+  return addSharedOptions(new Command('save'))
     .description('save the whole state to a file')
     .argument('<file>', 'file to write')
     .addHelpText('after', '\nThe state is that of the node that answers. Without --timeout, there is no time limit.')
@@ -50,9 +50,11 @@ function saveCommand(context: CliContext): Command {
         const { timeout: timeoutMs } = command.optsWithGlobals<{ readonly timeout?: number }>()
         let received = 0
         const progress = showProgress(context, 'bytes saved', () => received)
-        const chunks = counted(admin.snapshot({ timeoutMs }), (bytes) => (received += bytes))
+        const chunks = countBytes(admin.snapshot({ timeoutMs }), (bytes) => (received += bytes))
         try {
-          const info = await saveSnapshotFile(nodeFiles, file, chunks).catch(plainly(file, `the directory of ${file}`))
+          const info = await saveSnapshotFile(nodeFiles, file, chunks).catch(
+            explainFileError(file, `the directory of ${file}`),
+          )
           await progress.stop()
           await printRecord(context, output ?? 'table', infoRow(file, info), 'file')
         } finally {
@@ -63,17 +65,17 @@ function saveCommand(context: CliContext): Command {
 }
 
 function verifyCommand(context: CliContext): Command {
-  return usesCluster(new Command('verify'), ['output'])
+  return addSharedOptions(new Command('verify'), ['output'])
     .description('check that a snapshot file is not damaged')
     .argument('<file>', 'snapshot file to read')
     .action(async (file: string, _options: unknown, command: Command) => {
-      const info = await verifySnapshotFile(nodeFiles, file).catch(plainly(file))
+      const info = await verifySnapshotFile(nodeFiles, file).catch(explainFileError(file))
       await printRecord(context, sharedOptions(context, command).output ?? 'table', infoRow(file, info), 'file')
     })
 }
 
 function restoreCommand(context: CliContext): Command {
-  return usesCluster(new Command('restore'), ['output'])
+  return addSharedOptions(new Command('restore'), ['output'])
     .description('create the data directory for a node of a new cluster from a snapshot file')
     .argument('<file>', 'snapshot file to read')
     .requiredOption('--name <name>', 'name of the node that will use the directory (required)')
@@ -89,7 +91,9 @@ function restoreCommand(context: CliContext): Command {
     )
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
-      const { inviteAnew, hadDrawKey, ...result } = await restoreSnapshot({ file, ...flags }).catch(plainly(file))
+      const { inviteAnew, hadDrawKey, ...result } = await restoreSnapshot({ file, ...flags }).catch(
+        explainFileError(file),
+      )
       await printRecord(context, sharedOptions(context, command).output ?? 'table', result, 'clusterId')
       if (inviteAnew.length > 0) {
         const names = inviteAnew.map(escapeText).join(', ')
@@ -103,7 +107,7 @@ function restoreCommand(context: CliContext): Command {
 }
 
 /** Turns an error about a file into a message that names the path as the user typed it. */
-function plainly(file: string, missing = file): (error: unknown) => never {
+function explainFileError(file: string, missing = file): (error: unknown) => never {
   return (error) => {
     if (!isNitroError(error)) throw error
     const { code, details } = error
@@ -145,7 +149,10 @@ function peerList(value: string): Readonly<Record<string, string>> {
   return readPeers({ value, origin: '--peers' }) ?? {}
 }
 
-async function* counted(chunks: AsyncIterable<Uint8Array>, count: (bytes: number) => void): AsyncIterable<Uint8Array> {
+async function* countBytes(
+  chunks: AsyncIterable<Uint8Array>,
+  count: (bytes: number) => void,
+): AsyncIterable<Uint8Array> {
   for await (const chunk of chunks) {
     count(chunk.length)
     yield chunk

@@ -12,8 +12,8 @@ import { shortTime } from '../measures.ts'
 import { followMove } from '../moved.ts'
 import { printRows, type Row } from '../output.ts'
 import { shareNotes } from '../share-notes.ts'
-import { sharedOptions, usesCluster } from '../shared.ts'
-import { noteIfNobody, probeNodes, type Probe } from './node-probe.ts'
+import { sharedOptions, addSharedOptions } from '../shared.ts'
+import { hintIfUnreachable, probeNodes, type Probe } from './node-probe.ts'
 
 const examples = `
 KEYS and REVISION include the product's own keys, which "range" hides.
@@ -31,7 +31,7 @@ interface Options {
 }
 
 export function statusCommand(context: CliContext): Command {
-  return usesCluster(new Command('status'))
+  return addSharedOptions(new Command('status'))
     .description('show role, leader, log positions and revision of each node')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .option('--check', 'exit code 5 unless every node answers and is ready')
@@ -54,16 +54,16 @@ export function statusCommand(context: CliContext): Command {
       for (const { endpoint, error } of probes) {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
-      for (const line of liesOf(probes)) await note(context, line)
+      for (const line of evidenceLines(probes)) await note(context, line)
       for (const line of drawNotes(probes, members)) await note(context, asTyped(escapeText(line), context.invocation))
       const others = members.filter(({ address }) => !probes.some(({ endpoint }) => endpoint === address))
       const step = output === 'table' ? upgradeStep(probes, others.length === 0) : undefined
       if (step !== undefined) await note(context, step)
-      await noteIfNobody(context, shared, probes)
+      await hintIfUnreachable(context, shared, probes)
       if (others.length > 0 && members.length > others.length)
         await note(context, `Not asked: ${namesOf(others)}; --cluster asks all members.`)
-      const isWell = check === true ? probes.every(({ answer }) => answer?.ready) : anyAnswered
-      if (!isWell) throw new ExitWith(exitCodes.unavailable)
+      const isHealthy = check === true ? probes.every(({ answer }) => answer?.ready) : anyAnswered
+      if (!isHealthy) throw new ExitWith(exitCodes.unavailable)
     })
 }
 
@@ -94,7 +94,7 @@ function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean)
 }
 
 /** Returns one line for each Byzantine member against which any node has evidence. */
-function liesOf(probes: readonly Probe<NodeStatus>[]): Iterable<string> {
+function evidenceLines(probes: readonly Probe<NodeStatus>[]): Iterable<string> {
   const lines = new Map<string, string>()
   for (const { answer } of probes) {
     for (const { member, view, votes } of answer?.evidence ?? []) {

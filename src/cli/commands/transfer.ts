@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 Examples:
@@ -10,7 +10,7 @@ Examples:
   nitrostate transfer       # make the member with the most complete log the leader`
 
 export function transferCommand(context: CliContext): Command {
-  return usesCluster(new Command('transfer'))
+  return addSharedOptions(new Command('transfer'))
     .description('make another member the leader; prints its name')
     .argument('[name]', 'name of the new leader (default: the member with the most complete log)')
     .addHelpText('after', examples)

@@ -8,7 +8,7 @@ import { homePath } from '../../server/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printDone, printRecord, printRows, type OutputFormat } from '../output.ts'
-import { sharedOptions, usesCluster, withClient, withNode } from '../shared.ts'
+import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared.ts'
 
 const examples = `
 Examples:
@@ -34,7 +34,7 @@ export function trustCommand(context: CliContext): Command {
 }
 
 function statusCommand(context: CliContext): Command {
-  return usesCluster(new Command('status'))
+  return addSharedOptions(new Command('status'))
     .description('print for each member whether it has the cluster secret, and how many connections are plain')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin, trust }, { output = 'table', timeoutMs }) => {
@@ -68,7 +68,7 @@ function statusCommand(context: CliContext): Command {
 }
 
 function invitesCommand(context: CliContext): Command {
-  return usesCluster(new Command('invites'))
+  return addSharedOptions(new Command('invites'))
     .description('list invites, ended ones of the last week included')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ trust }, { output = 'table', timeoutMs }) => {
@@ -83,7 +83,7 @@ function invitesCommand(context: CliContext): Command {
 }
 
 function revokeCommand(context: CliContext): Command {
-  return usesCluster(new Command('revoke'))
+  return addSharedOptions(new Command('revoke'))
     .description('revoke what was issued to a user or service, or one invite')
     .argument('<who>', 'name of a user or service, or number of an invite')
     .action((who: string, _options: unknown, command: Command) =>
@@ -95,7 +95,7 @@ function revokeCommand(context: CliContext): Command {
 }
 
 function requireCommand(context: CliContext, word: string, isRequired: boolean, description: string): Command {
-  return usesCluster(new Command(word))
+  return addSharedOptions(new Command(word))
     .description(description)
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ trust }, { output = 'table', timeoutMs }) => {
@@ -107,7 +107,7 @@ function requireCommand(context: CliContext, word: string, isRequired: boolean, 
 }
 
 function operatorKeyCommand(context: CliContext): Command {
-  return usesCluster(new Command('operator-key'), ['output'])
+  return addSharedOptions(new Command('operator-key'), ['output'])
     .description('make the key of whoever may change the members of a BFT cluster, and print its public half')
     .argument('<file>', 'new file for the key; keep it where no member runs')
     .action(async (file: string, _options: unknown, command: Command) => {

@@ -3,8 +3,8 @@ import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { parseJson } from '../../server/index.ts'
 import { note, readText, type CliContext } from '../context.ts'
-import { usesCluster, withClient } from '../shared.ts'
-import { fill } from '../txn/document.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
+import { buildTxn } from '../txn/document.ts'
 import { printResult } from '../txn/result.ts'
 import { parseTxn } from '../txn/text.ts'
 
@@ -34,14 +34,14 @@ Examples:
   echo '{"if":[{"test":"missing","key":"a"}],"then":[{"op":"del","key":"b"}]}' | nitrostate txn`
 
 export function txnCommand(context: CliContext): Command {
-  return usesCluster(new Command('txn'))
+  return addSharedOptions(new Command('txn'))
     .description('run a transaction, read from standard input as lines or as JSON')
     .addHelpText('after', examples)
     .action(async (_options: unknown, command: Command) => {
       if (context.stdin.isTerminal) await note(context, 'Type the transaction, then press Ctrl-D.')
       const document = parse(await readText(context.stdin))
       await withClient(context, command, async ({ store }, { output = 'table', timeoutMs }) => {
-        const result = await fill(store.txn(), document).commit({ timeoutMs })
+        const result = await buildTxn(store.txn(), document).commit({ timeoutMs })
         await printResult(context, output, result)
       })
     })

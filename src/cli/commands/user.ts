@@ -8,7 +8,7 @@ import type { CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printRecord, type Row } from '../output.ts'
 import { readPassword } from '../password.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 
 const examples = `
 On a terminal, you are asked for the password. In scripts, it is the first line of standard input.
@@ -27,7 +27,13 @@ export function userCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .addCommand(addCommand(context))
     .addCommand(
-      simple(context, 'delete', 'delete a user', (auth, name, options) => auth.userDelete(name, options), 'deleted'),
+      nameCommand(
+        context,
+        'delete',
+        'delete a user',
+        (auth, name, options) => auth.userDelete(name, options),
+        'deleted',
+      ),
     )
     .addCommand(passwordCommand(context))
     .addCommand(getCommand(context))
@@ -37,7 +43,7 @@ export function userCommand(context: CliContext): Command {
 }
 
 function addCommand(context: CliContext): Command {
-  return usesCluster(new Command('add'))
+  return addSharedOptions(new Command('add'))
     .description('add a user; asks for the password, or reads it from standard input')
     .argument('<name>', 'name of the user')
     .option('--no-password', "add a user who can't log in with a password")
@@ -50,14 +56,14 @@ function addCommand(context: CliContext): Command {
 }
 
 function passwordCommand(context: CliContext): Command {
-  return usesCluster(new Command('passwd'))
+  return addSharedOptions(new Command('passwd'))
     .description('change the password of a user, who must log in again everywhere')
     .argument('<name>', 'name of the user')
     .action(async (name: string, _options: unknown, command: Command) => {
       const password = await readPassword(context)
       await change(context, command, { changed: name }, async (auth, options) => {
         await auth.userChangePassword(name, password, options)
-        if ((await auth.userGet(name, options)).noPassword) throw stillWithout(name)
+        if ((await auth.userGet(name, options)).noPassword) throw noPasswordError(name)
       })
     })
 }
@@ -66,7 +72,7 @@ function passwordCommand(context: CliContext): Command {
  * As in etcd, setting a password has no effect on a user who was created without one. Only the cluster's owner is
  * exempt.
  */
-function stillWithout(name: string): NitroError {
+function noPasswordError(name: string): NitroError {
   const message =
     `${name} was made without a password and still has none: ` +
     'only the owner can set a first one, with --data-dir, once flag 2 is in force (see "nitrostate status")'
@@ -74,7 +80,7 @@ function stillWithout(name: string): NitroError {
 }
 
 function getCommand(context: CliContext): Command {
-  return usesCluster(new Command('get'))
+  return addSharedOptions(new Command('get'))
     .description('print the roles of a user')
     .argument('<name>', 'name of the user')
     .action((name: string, _options: unknown, command: Command) =>
@@ -86,7 +92,7 @@ function getCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list all users')
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ auth }, { output = 'table', timeoutMs }) => {
@@ -102,7 +108,7 @@ function listCommand(context: CliContext): Command {
 }
 
 function roleCommand(context: CliContext, word: string, description: string, past: 'granted' | 'revoked'): Command {
-  return usesCluster(new Command(word))
+  return addSharedOptions(new Command(word))
     .description(description)
     .argument('<name>', 'name of the user')
     .argument('<role>', 'name of the role')
@@ -114,14 +120,14 @@ function roleCommand(context: CliContext, word: string, description: string, pas
 }
 
 /** A command for a change that takes only a name. */
-function simple(
+function nameCommand(
   context: CliContext,
   word: string,
   description: string,
   run: (auth: Auth, name: string, options: RequestOptions) => Promise<void>,
   past: string,
 ): Command {
-  return usesCluster(new Command(word))
+  return addSharedOptions(new Command(word))
     .description(description)
     .argument('<name>', 'name of the user')
     .action((name: string, _options: unknown, command: Command) =>

@@ -8,9 +8,9 @@ import { duration, integer, oneOf } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
 import { note, type CliContext } from '../context.ts'
 import { jsonOf, printRecord, writeText, type OutputFormat, type Row } from '../output.ts'
-import { usesCluster, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared.ts'
 import { checkRunnable, childOf } from '../watch/child.ts'
-import { readMark, writeMark } from '../watch/mark.ts'
+import { readCheckpoint, writeCheckpoint } from '../watch/mark.ts'
 import { eventLine } from '../watch/line.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 
@@ -44,7 +44,7 @@ Examples:
   nitrostate watch --prefix config/ --resume seen -- ./reload.sh    # run a script for each event`
 
 export function watchCommand(context: CliContext, childWords: number): Command {
-  const command = usesCluster(new Command('watch'))
+  const command = addSharedOptions(new Command('watch'))
     .description('print changes of keys as they happen, or run a command for each')
     .usage('[options] [key] [-- command...]')
     .argument('[key]', 'key to watch')
@@ -73,14 +73,14 @@ export function watchCommand(context: CliContext, childWords: number): Command {
       const range = rangeOf(own, options)
       if (child.length > 0) await checkRunnable(context, child, options.keepGoing === true)
       const { resume } = options
-      const mark = resume === undefined ? undefined : await readMark(context, resume)
-      if (mark !== undefined && options.rev !== undefined) {
+      const checkpoint = resume === undefined ? undefined : await readCheckpoint(context, resume)
+      if (checkpoint !== undefined && options.rev !== undefined) {
         throw new NitroError(
           'InvalidArgument',
-          `give either --rev or --resume: the file ${resume} already says to continue after revision ${mark}`,
+          `give either --rev or --resume: the file ${resume} already says to continue after revision ${checkpoint}`,
         )
       }
-      const fromRevision = mark === undefined ? options.rev : mark + 1
+      const fromRevision = checkpoint === undefined ? options.rev : checkpoint + 1
       const { prev, filter, progress: progressMs } = options
       await withClient(context, self, async ({ store }, { output = 'table', endpoints }) => {
         const interrupt = new AbortController()
@@ -90,7 +90,7 @@ export function watchCommand(context: CliContext, childWords: number): Command {
         try {
           const after = await watch.opened
           // Written now, so that nothing is missed later, even if this run ends before the first event.
-          if (resume !== undefined) await writeMark(resume, mark ?? after)
+          if (resume !== undefined) await writeCheckpoint(resume, checkpoint ?? after)
           await note(context, `Watching for changes after revision ${after}. Press Ctrl-C to stop.`)
           let left = options.limit ?? Infinity
           for await (const batch of watch) {
@@ -99,10 +99,11 @@ export function watchCommand(context: CliContext, childWords: number): Command {
               if (run === undefined) await print(context, output, batch.revision, event)
               else await run(batch.revision, event)
             }
-            if (batch.events.length === 0) await printMark(context, output, batch)
+            if (batch.events.length === 0) await printProgress(context, output, batch)
             left -= events.length
             // A revision whose events were cut short by the limit is not recorded as handled.
-            if (resume !== undefined && events.length === batch.events.length) await writeMark(resume, batch.revision)
+            if (resume !== undefined && events.length === batch.events.length)
+              await writeCheckpoint(resume, batch.revision)
             if (left <= 0) return
           }
         } catch (error) {
@@ -142,7 +143,7 @@ async function print(context: CliContext, output: OutputFormat, revision: number
   return writeText(context, `${JSON.stringify(jsonOf(row), undefined, 2)}\n`)
 }
 
-async function printMark(context: CliContext, output: OutputFormat, { revision }: WatchBatch): Promise<void> {
+async function printProgress(context: CliContext, output: OutputFormat, { revision }: WatchBatch): Promise<void> {
   if (output === 'table') await context.stdout.write(`${revision}  progress\n`)
   else if (output !== 'value') await printRecord(context, output, { revision, type: 'progress' }, 'revision')
 }

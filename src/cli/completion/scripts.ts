@@ -5,63 +5,63 @@
  */
 
 /** The static completions of one command. The path of `member add` is `/member/add`. */
-export interface Place {
+export interface CommandCompletions {
   readonly path: string
   readonly words: readonly string[]
   /** Options with a fixed set of values, such as `-o` and `--output` with `table`, `json` and so on. */
   readonly choices: readonly (readonly [flags: readonly string[], words: readonly string[]])[]
   /** Whether `nitrostate __complete` has further candidates. */
-  readonly asks: boolean
+  readonly isDynamic: boolean
 }
 
 /** The command tree, and the options with a value that may precede a command. */
 export interface Tree {
-  readonly places: readonly Place[]
+  readonly commands: readonly CommandCompletions[]
   readonly leading: readonly string[]
 }
 
 export const scripts = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
 
-const pathsOf = (places: readonly Place[]): readonly string[] =>
-  places.flatMap(({ path }) => (path === '' ? [] : [path]))
+const pathsOf = (commands: readonly CommandCompletions[]): readonly string[] =>
+  commands.flatMap(({ path }) => (path === '' ? [] : [path]))
 const quoted = (words: readonly string[], between: string): string => words.map((word) => `'${word}'`).join(between)
 
 /**
  * For each option with choices: the patterns that match the command path and the word before the cursor, and the
  * choices.
  */
-function choicesOf(places: readonly Place[]): readonly (readonly [readonly string[], string])[] {
-  return places.flatMap(({ path, choices }) =>
+function choicesOf(commands: readonly CommandCompletions[]): readonly (readonly [readonly string[], string])[] {
+  return commands.flatMap(({ path, choices }) =>
     choices.map(([flags, words]) => [flags.map((flag) => `${path} ${flag}`), words.join(' ')] as const),
   )
 }
 
 /** The shell function that bash and zsh share. It prints the words that may follow its arguments. */
-function wordsFunction({ places, leading }: Tree): string {
-  const asking = places.filter(({ asks }) => asks).map(({ path }) => path)
+function wordsFunction({ commands, leading }: Tree): string {
+  const dynamicPaths = commands.filter(({ isDynamic: asks }) => asks).map(({ path }) => path)
   return `_nitrostate_words() {
   local word at='' before='' skip=''
   for word in "$@"; do
     before="$word"
     if [ -n "$skip" ]; then skip=''; continue; fi
     case "$at/$word" in
-      ${pathsOf(places).join(' | ')}) at="$at/$word" ;;
+      ${pathsOf(commands).join(' | ')}) at="$at/$word" ;;
       ${leading.map((flag) => `/${flag}`).join(' | ')}) skip=yes ;;
       /-*) ;;
       *) [ -n "$at" ] || at=/call ;;
     esac
   done
   case "$at $before" in
-${choicesOf(places)
+${choicesOf(commands)
   .map(([at, words]) => `    ${quoted(at, ' | ')}) echo '${words}'; return ;;`)
   .join('\n')}
   esac
   [ -z "$skip" ] || return
   case "$at" in
-${places.map(({ path, words }) => `    '${path}') echo '${words.join(' ')}' ;;`).join('\n')}
+${commands.map(({ path, words }) => `    '${path}') echo '${words.join(' ')}' ;;`).join('\n')}
   esac
   case "$at" in
-    ${quoted(asking, ' | ')}) nitrostate __complete -- "$@" 2>/dev/null </dev/null ;;
+    ${quoted(dynamicPaths, ' | ')}) nitrostate __complete -- "$@" 2>/dev/null </dev/null ;;
   esac
 }`
 }
@@ -92,10 +92,10 @@ compdef _nitrostate nitrostate
 `
 }
 
-function fishScript({ places, leading }: Tree): string {
+function fishScript({ commands, leading }: Tree): string {
   // After a word like `member` comes a subcommand, never a file.
-  const groups = places.flatMap(({ path }) => (places.some((one) => one.path.startsWith(`${path}/`)) ? [path] : []))
-  const asking = places.filter(({ asks }) => asks).map(({ path }) => path)
+  const groups = commands.flatMap(({ path }) => (commands.some((one) => one.path.startsWith(`${path}/`)) ? [path] : []))
+  const dynamicPaths = commands.filter(({ isDynamic: asks }) => asks).map(({ path }) => path)
   return `function __nitrostate_words
   set -l typed (commandline -opc)
   set -l at ''
@@ -106,7 +106,7 @@ function fishScript({ places, leading }: Tree): string {
       continue
     end
     switch "$at/$word"
-      case ${pathsOf(places).join(' ')}
+      case ${pathsOf(commands).join(' ')}
         set at "$at/$word"
       case ${leading.map((flag) => `/${flag}`).join(' ')}
         set skip yes
@@ -116,7 +116,7 @@ function fishScript({ places, leading }: Tree): string {
     end
   end
   switch "$at $typed[-1]"
-${choicesOf(places)
+${choicesOf(commands)
   .map(([at, words]) => `    case ${quoted(at, ' ')}\n      printf '%s\\n' ${words}\n      return`)
   .join('\n')}
   end
@@ -125,10 +125,10 @@ ${choicesOf(places)
     return
   end
   switch "$at"
-${places.map(({ path, words }) => `    case '${path}'\n      printf '%s\\n' ${words.join(' ')}`).join('\n')}
+${commands.map(({ path, words }) => `    case '${path}'\n      printf '%s\\n' ${words.join(' ')}`).join('\n')}
   end
   switch "$at"
-    case ${quoted(asking, ' ')}
+    case ${quoted(dynamicPaths, ' ')}
       set -l asked (nitrostate __complete -- $typed[2..] 2>/dev/null </dev/null)
       printf '%s\\n' $asked
       test "$at" != /call -o (count $asked) -gt 0; or __fish_complete_path (commandline -ct)

@@ -16,7 +16,7 @@ export interface ChildOptions {
   readonly name: string
   readonly mainPath: string
   readonly args: readonly string[]
-  readonly startAgain: readonly string[]
+  readonly restartArgs: readonly string[]
   readonly environment: Readonly<Record<string, string | undefined>>
   /** The file for everything that the child writes. */
   readonly logPath: string
@@ -36,7 +36,7 @@ export interface Child {
   readonly name: string
   readonly pid: number
   /** The command line that starts the same server by hand. It needs a standard input that ends with the cluster. */
-  readonly startAgain: readonly string[]
+  readonly restartArgs: readonly string[]
   readonly ended: Promise<ChildEnd>
   /** Asks the server to stop without a leadership transfer, because the other servers stop as well. */
   stop(): void
@@ -58,7 +58,7 @@ export function startChild(options: ChildOptions): Child {
   const lines = createInterface({ input: child.stderr, crlfDelay: Number.POSITIVE_INFINITY })
   lines.on('line', (line) => {
     log.write(`${line}\n`)
-    if (concernsPeople(line)) onProblem(prettyLine(line, colors).trimEnd())
+    if (isProblemLine(line)) onProblem(prettyLine(line, colors).trimEnd())
   })
   const ended = new Promise<ChildEnd>((resolve) => {
     child.once('error', (error) => {
@@ -73,7 +73,7 @@ export function startChild(options: ChildOptions): Child {
   return {
     name,
     pid: child.pid ?? 0,
-    startAgain: options.startAgain,
+    restartArgs: options.restartArgs,
     ended,
     stop: () => void child.stdin.end(),
     kill: () => void child.kill('SIGKILL'),
@@ -92,6 +92,6 @@ export function withoutSettings(
   )
 }
 
-function concernsPeople(line: string): boolean {
+function isProblemLine(line: string): boolean {
   return !/^\{"level":"(?:debug|info)"/.test(line)
 }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { startChild, type Child, type ChildEnd } from './child.ts'
-import { missing } from './readiness.ts'
+import { notReadyReason } from './readiness.ts'
 
 /** Options of {@link startCluster}. */
 export interface ClusterOptions {
@@ -75,7 +75,7 @@ export function startCluster(context: CliContext, options: ClusterOptions): read
       name,
       mainPath: context.mainPath,
       args,
-      startAgain: ['server', ...own, ...absolute(programs), ...origins, ...options.encryption, '--exit-with-parent'],
+      restartArgs: ['server', ...own, ...absolute(programs), ...origins, ...options.encryption, '--exit-with-parent'],
       environment: context.environment,
       logPath: join(options.directory, `${name}.log`),
       colors: context.colors,
@@ -117,7 +117,7 @@ export async function untilReady(
   const waiting = new Map(nodes.map((node) => [node, '']))
   while (!signal.aborted && problem === undefined) {
     for (const node of [...waiting.keys()]) {
-      const reason = await missing(node.address, isEncrypted)
+      const reason = await notReadyReason(node.address, isEncrypted)
       if (reason === undefined) waiting.delete(node)
       else waiting.set(node, reason)
     }
@@ -135,11 +135,11 @@ export async function untilReady(
 export async function stopCluster(
   context: CliContext,
   nodes: readonly ClusterNode[],
-  hurry: AbortSignal,
+  force: AbortSignal,
 ): Promise<void> {
   const killAll = (): void => nodes.forEach(({ child }) => child.kill())
   const timer = context.scheduler.after(killAfterMs, killAll)
-  hurry.addEventListener('abort', killAll, { once: true })
+  force.addEventListener('abort', killAll, { once: true })
   for (const { child } of nodes) child.stop()
   await Promise.all(nodes.map(({ child }) => child.ended))
   timer.cancel()

@@ -17,19 +17,27 @@ const secretBytes = 32
  * Returns the servers' TLS arguments. Creates the founding secret if the directory has none; it is valid until the
  * cluster has formed.
  */
-export async function encryptedSettings(
+export async function tlsArguments(
   directory: string,
   { certFile, keyFile }: { readonly certFile?: string; readonly keyFile?: string },
 ): Promise<readonly string[]> {
   const file = join(directory, 'founding-secret')
-  const isThere = await access(file).then(
+  const exists = await access(file).then(
     () => true,
     () => false,
   )
-  if (!isThere) await writeFile(file, randomBytes(secretBytes).toString('hex'), { mode: 0o600 })
+  if (!exists) await writeFile(file, randomBytes(secretBytes).toString('hex'), { mode: 0o600 })
   // Paths are absolute because the printed restart command may be run in any directory.
-  const named = (flag: string, path?: string): string[] => (path === undefined ? [] : [flag, resolve(homePath(path))])
-  return ['--tls', 'on', '--founding-secret', file, ...named('--cert-file', certFile), ...named('--key-file', keyFile)]
+  const pathFlag = (flag: string, path?: string): string[] =>
+    path === undefined ? [] : [flag, resolve(homePath(path))]
+  return [
+    '--tls',
+    'on',
+    '--founding-secret',
+    file,
+    ...pathFlag('--cert-file', certFile),
+    ...pathFlag('--key-file', keyFile),
+  ]
 }
 
 /** The path of an identity file for root, which is made if the directory has none. */

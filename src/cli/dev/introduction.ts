@@ -6,7 +6,7 @@ import { printRows } from '../output.ts'
 import type { ClusterNode } from './cluster.ts'
 import type { DevDirectory } from './directory.ts'
 
-interface Introduction {
+interface SummaryOptions {
   readonly directory: DevDirectory
   readonly tookMs: number
   /** Path of the identity to use; undefined for a plain cluster. */
@@ -14,10 +14,10 @@ interface Introduction {
 }
 
 /** Prints the table of nodes, and where their data is. */
-export async function introduce(
+export async function printSummary(
   context: CliContext,
   nodes: readonly ClusterNode[],
-  { directory, tookMs, identity }: Introduction,
+  { directory, tookMs, identity }: SummaryOptions,
 ): Promise<void> {
   const endpoints = nodes.map(({ address }) => address)
   const known = identity === undefined ? undefined : await identityOf(context, identity)

@@ -7,14 +7,14 @@ import { open, rm } from 'node:fs/promises'
 import { promisify } from 'node:util'
 
 /** An open pipe. */
-export interface Lifeline {
+export interface ShutdownPipe {
   readonly path: string
   /** Closes the pipe, which ends the servers that read from it. */
   close(): Promise<void>
 }
 
 /** Makes the pipe, and first removes an old pipe at this path. Undefined if the system has no named pipes. */
-export async function openLifeline(path: string): Promise<Lifeline | undefined> {
+export async function openShutdownPipe(path: string): Promise<ShutdownPipe | undefined> {
   try {
     await rm(path, { force: true })
     await promisify(execFile)('mkfifo', [path])

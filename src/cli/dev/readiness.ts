@@ -9,7 +9,7 @@ const probeMs = 1_000
  * Returns the reason that `/readyz` gives for not being ready, or undefined if the server is ready. The server's
  * certificate is not verified.
  */
-export async function missing(address: string, isEncrypted: boolean): Promise<string | undefined> {
+export async function notReadyReason(address: string, isEncrypted: boolean): Promise<string | undefined> {
   const get = isEncrypted ? httpsGet : httpGet
   const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(probeMs) }
   try {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { LogFields, Logger } from '../../../base/index.ts'
 import { prettyLine } from '../../server/index.ts'
 import { createLogger } from '../../server/logger.ts'
-import { startBeside, within } from '../beside/services.ts'
+import { startSidecars, within } from '../beside/services.ts'
 import type { CliContext } from '../context.ts'
 
 export interface DevServicesOptions {
@@ -27,7 +27,7 @@ export interface DevServices {
   /** The dashboard's address, once it listens. */
   dashboard(): string | undefined
   /** Must be called while the nodes are still running. */
-  stop(hurry: AbortSignal): Promise<void>
+  stop(force: AbortSignal): Promise<void>
 }
 
 const readyMs = 30_000
@@ -36,7 +36,7 @@ const stopMs = 15_000
 
 export function startServices(context: CliContext, options: DevServicesOptions): DevServices {
   const { directory, endpoints, allowOrigin, dashboardPort, isReadOnly } = options
-  const { runner, gateway, address, dashboard } = startBeside(context, {
+  const { runner, gateway, address, dashboard } = startSidecars(context, {
     member: { dataDir: join(directory, 'n1'), address: endpoints[0] ?? '', isPlain: false },
     endpoints,
     directory,
@@ -60,11 +60,11 @@ export function startServices(context: CliContext, options: DevServicesOptions):
     ready: async (signal) =>
       (await within(context, readyMs, Promise.all([runner.ready(), gateway.ready()]), signal)) ? address() : undefined,
     dashboard,
-    async stop(hurry) {
+    async stop(force) {
       const stopped = gateway.stop()
       // Only a runner that has adopted the services can end them.
-      if (hasRun) await within(context, stopMs, runner.ready(), hurry)
-      await within(context, stopMs, Promise.all([stopped, runner.stop()]), hurry)
+      if (hasRun) await within(context, stopMs, runner.ready(), force)
+      await within(context, stopMs, Promise.all([stopped, runner.stop()]), force)
       // A slow runner is not killed, so that it can finish stopping the services.
       gateway.kill()
     },

@@ -4,7 +4,7 @@ import { defaultEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import { environmentInUse, localName } from '../environments.ts'
 
-interface Running {
+interface RunningCluster {
   readonly endpoints: readonly string[]
   /** Path of the identity to use; undefined for a plain cluster. */
   readonly identity: string | undefined
@@ -16,7 +16,7 @@ interface Running {
 
 export async function nextSteps(
   context: CliContext,
-  { endpoints, identity, hasServices, gateway, dashboard }: Running,
+  { endpoints, identity, hasServices, gateway, dashboard }: RunningCluster,
 ): Promise<string> {
   const name = context.invocation
   const isUsual = endpoints.join() === defaultEndpoints.join()

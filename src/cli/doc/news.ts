@@ -10,22 +10,22 @@ type Patch = Extract<ObservedEvent, { readonly type: 'changed' }>['patches'][num
 const shownMax = 200
 
 /** One line for each value that changed: `12  changed  notes/7  by 3f2a91c0  body: at 5 inserted " you"`. */
-export function newsLines(news: ObservedEvent): string {
-  const head = `${news.revision}  ${news.type}  ${escapeText(news.key)}`
-  if (news.type !== 'changed') return `${head}\n`
-  const by = news.writers.length === 0 ? '' : `  by ${news.writers.map(writerName).join(', ')}`
-  const changes = news.patches.flatMap((patch) => {
+export function documentEventLines(event: ObservedEvent): string {
+  const head = `${event.revision}  ${event.type}  ${escapeText(event.key)}`
+  if (event.type !== 'changed') return `${head}\n`
+  const by = event.writers.length === 0 ? '' : `  by ${event.writers.map(writerName).join(', ')}`
+  const changes = event.patches.flatMap((patch) => {
     const path = patch.path.map(({ name }) => escapeText(name)).join('/')
-    return tellingOf(patch).map((what) => `${head}${by}  ${path}: ${what}\n`)
+    return describePatch(patch).map((what) => `${head}${by}  ${path}: ${what}\n`)
   })
   return changes.length === 0 ? `${head}${by}\n` : changes.join('')
 }
 
 /** Returns the event as a JSON value. */
-export function newsJson(news: ObservedEvent): Record<string, unknown> {
-  const { revision, type, key } = news
-  if (news.type !== 'changed') return { revision, type, key }
-  return { revision, type, key, writers: news.writers.map(writerName), changes: news.patches.map(patchJson) }
+export function documentEventJson(event: ObservedEvent): Record<string, unknown> {
+  const { revision, type, key } = event
+  if (event.type !== 'changed') return { revision, type, key }
+  return { revision, type, key, writers: event.writers.map(writerName), changes: event.patches.map(patchJson) }
 }
 
 /** A writer is a random number of 32 bits. */
@@ -33,7 +33,7 @@ function writerName(writer: number): string {
   return writer.toString(16).padStart(8, '0')
 }
 
-function tellingOf(patch: Patch): string[] {
+function describePatch(patch: Patch): string[] {
   switch (patch.type) {
     case 'value':
       return [`${brief(patch.before)} -> ${brief(patch.after)}`]

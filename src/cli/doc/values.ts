@@ -21,16 +21,16 @@ export function jsonValue(value: Value): unknown {
  * text is indented, so a text cannot imitate another field. The caller must escape control characters for a terminal.
  */
 export function outline(value: Value, indent = ''): string {
-  if (Array.isArray(value)) return value.map((one: Value) => `${indent}-${below(one, indent)}`).join('')
+  if (Array.isArray(value)) return value.map((one: Value) => `${indent}-${nestedText(one, indent)}`).join('')
   if (isMap(value)) {
     return Object.entries(value)
-      .map(([name, one]) => `${indent}${escapeText(name)}:${below(one, indent)}`)
+      .map(([name, one]) => `${indent}${escapeText(name)}:${nestedText(one, indent)}`)
       .join('')
   }
   return `${indent}${scalar(value)}\n`
 }
 
-function below(value: Value, indent: string): string {
+function nestedText(value: Value, indent: string): string {
   const deeper = `${indent}  `
   if (typeof value === 'string' && /[\n\r\u2028\u2029]/.test(value)) {
     const lines = value.split(/\r\n|[\n\r\u2028\u2029]/)

@@ -12,7 +12,7 @@ import type { CliContext } from '../context.ts'
  * no file is given. Throws `InvalidArgument` if the first read fails; after a later failure the last valid certificate
  * stays in use.
  */
-export async function keepCertificate(
+export async function watchCertificate(
   { clock, scheduler }: CliContext,
   logger: Logger,
   { certFile, keyFile }: { readonly certFile?: string; readonly keyFile?: string },

@@ -6,14 +6,15 @@ import type { Client } from '../../client/index.ts'
 import type { Gateway, GatewayOptions } from '../../platform/gateway/http/index.ts'
 import { ReadinessNotifier, nextStop, processHost, stopWithin, version } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
-import { reach } from '../runner/reaching.ts'
-import type { ReachFlags, Reached } from '../runner/reaching.ts'
+import { connectToCluster } from '../runner/reaching.ts'
+import type { ConnectFlags, ClusterConnection } from '../runner/reaching.ts'
 import { processLogger } from '../../server/logger.ts'
 import type { LogFlags } from '../../server/logger.ts'
 import { takeSystemd } from '../systemd.ts'
-import { keepCertificate } from './certificate.ts'
+import { watchCertificate } from './certificate.ts'
 
-export interface ProcessFlags extends Pick<GatewayOptions, 'listen' | 'ifInUse' | 'allowOrigin'>, ReachFlags, LogFlags {
+export interface ProcessFlags
+  extends Pick<GatewayOptions, 'listen' | 'ifInUse' | 'allowOrigin'>, ConnectFlags, LogFlags {
   readonly serverName?: readonly string[]
   readonly certFile?: string
   readonly keyFile?: string
@@ -24,7 +25,7 @@ export interface ProcessFlags extends Pick<GatewayOptions, 'listen' | 'ifInUse' 
 
 type Start = (
   options: Omit<GatewayOptions, 'limits'>,
-  reached: Reached,
+  connection: ClusterConnection,
 ) => Promise<Pick<Gateway, 'address' | 'close'> & Partial<Gateway>>
 
 /** Extra time after the grace period for connections to close. */
@@ -45,9 +46,9 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
   void stop.reason.then(() => supervisor.reportStopping())
   let client: Client | undefined
   try {
-    const certificate = await keepCertificate(context, logger, flags, stop.reason)
-    const reached = await reach(context, flags, { who: 'gateway', logger, signal })
-    client = reached.client
+    const certificate = await watchCertificate(context, logger, flags, stop.reason)
+    const connection = await connectToCluster(context, flags, { who: 'gateway', logger, signal })
+    client = connection.client
     const options = {
       ...flags,
       client,
@@ -61,7 +62,7 @@ export async function runProcess(context: CliContext, flags: ProcessFlags, start
       names: flags.serverName,
       isBehindProxy: flags.insecure,
     }
-    const gateway = await start(options, reached)
+    const gateway = await start(options, connection)
     const { address, metricsAddress: metrics, dashboardAddress: dashboard } = gateway
     logger.info({ address, metrics, dashboard, version }, 'listening')
     supervisor.reportReady(`listening on ${gateway.address}`)

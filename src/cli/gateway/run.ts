@@ -5,7 +5,7 @@ import { NitroError } from '../../../base/index.ts'
 import { startGateway } from '../../platform/gateway/http/index.ts'
 import type { GatewayOptions } from '../../platform/gateway/http/index.ts'
 import type { CliContext } from '../context.ts'
-import type { Reached } from '../runner/reaching.ts'
+import type { ClusterConnection } from '../runner/reaching.ts'
 import { runProcess } from './process.ts'
 import type { ProcessFlags } from './process.ts'
 
@@ -23,14 +23,14 @@ export async function runGateway(context: CliContext, flags: GatewayFlags): Prom
       '--dashboard-read-only is for the dashboard, which is off; it does not limit --listen',
     )
   }
-  await runProcess(context, flags, (options, reached) =>
-    startGateway({ ...flags, ...options, dashboard: dashboardOf(flags, reached) }),
+  await runProcess(context, flags, (options, connection) =>
+    startGateway({ ...flags, ...options, dashboard: dashboardOf(flags, connection) }),
   )
 }
 
 function dashboardOf(
   { dashboardListen, ifInUse, dashboardReadOnly }: GatewayFlags,
-  { identity }: Reached,
+  { identity }: ClusterConnection,
 ): GatewayOptions['dashboard'] {
   if (dashboardListen === 'off') return undefined
   return {

@@ -6,23 +6,23 @@ import { shellLine } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { brief } from '../doc/values.ts'
 import { exitCodes } from '../exit-codes.ts'
-import { failed, withHint } from '../failure.ts'
+import { reportFailure, withHint } from '../failure.ts'
 
 const seeList = 'see "nitrostate program list"; "nitrostate program deploy FILE" adds a program'
-const mend = 'fix the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
+const fixHint = 'fix the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
 
 /** Hints by the code with which the WebAssembly host aborted a call. */
-const afterFailure: ReadonlyMap<unknown, string> = new Map([
+const abortHints: ReadonlyMap<unknown, string> = new Map([
   ['BadArguments', `give each argument as NAME=VALUE; a text of digits needs --json '{"key":"7"}'`],
-  ['OutOfFuel', `a call may do only so much: spread the work over several calls, ${mend}`],
-  ['TooDeep', `its functions call each other too deeply: ${mend}`],
-  ['Trap', `the module has crashed, as by a panic; a test with openNode({ print }) can show why: ${mend}`],
-  ['OutOfBounds', `the module has reached beyond its memory or its stack: ${mend}`],
+  ['OutOfFuel', `a call may do only so much: spread the work over several calls, ${fixHint}`],
+  ['TooDeep', `its functions call each other too deeply: ${fixHint}`],
+  ['Trap', `the module has crashed, as by a panic; a test with openNode({ print }) can show why: ${fixHint}`],
+  ['OutOfBounds', `the module has reached beyond its memory or its stack: ${fixHint}`],
   ['ReadOnly', 'this method changes something: leave --query out'],
 ])
 
 /** The program method that was called. */
-export interface Called {
+export interface ProgramCall {
   readonly name: string
   readonly method: string
   readonly isQuery: boolean
@@ -32,21 +32,31 @@ export interface Called {
  * Returns the error to throw for a failed call. A program's own error code is untrusted text, so it is never searched
  * for a suggested command.
  */
-export async function callFailure(context: CliContext, admin: Admin, called: Called, error: unknown): Promise<unknown> {
+export async function callFailure(
+  context: CliContext,
+  admin: Admin,
+  call: ProgramCall,
+  error: unknown,
+): Promise<unknown> {
   if (!isNitroError(error)) return error
-  const { name, method, isQuery } = called
+  const { name, method, isQuery } = call
   const { code, details = null, last } = error.details
   if (error.code === 'ProgramError') {
     const what = `${name}.${method}: ${String(code)}${remarkOn(code, details)}`
-    return failed(context, exitCodes.error, `ProgramError: ${what}`, afterFailure.get(code) ?? 'nothing was changed')
+    return reportFailure(
+      context,
+      exitCodes.error,
+      `ProgramError: ${what}`,
+      abortHints.get(code) ?? 'nothing was changed',
+    )
   }
   if (error.code === 'UnknownProgram')
-    return failed(context, exitCodes.notFound, `UnknownProgram: there is no program ${name}`, seeList)
+    return reportFailure(context, exitCodes.notFound, `UnknownProgram: there is no program ${name}`, seeList)
   if (error.code === 'UnknownMethod') {
     const found = (await admin.listPrograms().catch(() => [])).find((one) => one.name === name)
     const inCode = isQuery ? 'a method is called without --query' : 'a query of a program in code needs --query'
     const hint = found === undefined ? inCode : `it has ${found.methods.join(', ')}`
-    return failed(
+    return reportFailure(
       context,
       exitCodes.notFound,
       `UnknownMethod: ${name} has no ${isQuery ? 'query' : 'method'} ${method}`,
@@ -75,7 +85,7 @@ export async function changeFailure(context: CliContext, name: string, error: un
   if (!isNitroError(error)) return error
   const { code, details, executed, message } = error
   if (code === 'UnknownProgram' && details['program'] === name)
-    return failed(context, exitCodes.notFound, `${code}: ${message}`, seeList)
+    return reportFailure(context, exitCodes.notFound, `${code}: ${message}`, seeList)
   if (details['isInCode'] === true) return withHint(error, '"nitrostate program deploy FILE --name NAME" takes another')
   if (details['name'] === 'deployedPrograms') return withHint(error, '"nitrostate program remove NAME" makes room')
   if (code === 'Timeout' && executed !== 'no')

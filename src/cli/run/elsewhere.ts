@@ -3,7 +3,7 @@ import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { defaultNamespace, namespacesPrefix, wantedKey, wantedPrefix } from '../../platform/runner/codec.ts'
 
-interface Place {
+interface SearchScope {
   readonly client: Client
   readonly timeoutMs: number
 }
@@ -12,7 +12,7 @@ interface Place {
  * Returns the namespaces in which the service `name` is deployed, or any service if `name` is omitted. Namespaces that
  * the user may not read are skipped.
  */
-export async function namespacesWith({ client: { store }, timeoutMs }: Place, name?: string): Promise<string[]> {
+export async function namespacesWith({ client: { store }, timeoutMs }: SearchScope, name?: string): Promise<string[]> {
   const options = { consistency: 'committed', timeoutMs } as const
   const unlessRefused = (error: unknown): undefined => {
     if (!isNitroError(error)) throw error

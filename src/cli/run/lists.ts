@@ -17,7 +17,7 @@ import {
 import type { ServiceState } from '../../platform/runner/deploy/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { decodeEntry, servicesPrefix } from '../../platform/service/codec.ts'
-import { restoredBackup } from '../advice.ts'
+import { restoredBackupHint } from '../advice.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { hintLine, lastLines } from '../failure.ts'
@@ -26,15 +26,15 @@ import { Measure, mebibyte, shortTime } from '../measures.ts'
 import { printRows } from '../output.ts'
 import type { Row } from '../output.ts'
 import { namespacesWith } from './elsewhere.ts'
-import type { Site } from './site.ts'
+import type { DeployScope } from './site.ts'
 
 /** Local reads, because these lists are needed most while the cluster has no leader. */
-const reading = { consistency: 'committed' } as const
+const readOptions = { consistency: 'committed' } as const
 
 /** Lists the deployed services, and the registered apps that were started without a runner. */
-export async function printServices(context: CliContext, site: Site): Promise<void> {
-  const { client, namespace, output } = site
-  const [services, registered] = await Promise.all([readServices(client.store, namespace, reading), appsOf(site)])
+export async function printServices(context: CliContext, scope: DeployScope): Promise<void> {
+  const { client, namespace, output } = scope
+  const [services, registered] = await Promise.all([readServices(client.store, namespace, readOptions), appsOf(scope)])
   const isTable = output === 'table'
   const rowOf = (name: string, state: string, ready: number, service?: ServiceState): Row => {
     const { wanted, progress } = service ?? {}
@@ -62,8 +62,8 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
     ...services.map((one) => rowOf(one.name, conditionOf(one), readyOf(one), one)),
     ...[...registered].filter(([name]) => !run.has(name)).map(([name, all]) => rowOf(name, 'registered', all.length)),
   ].sort((a, b) => (String(a['name']) < String(b['name']) ? -1 : 1))
-  if (isTable) await noteStandstill(context, site, services)
-  const others = isTable ? (await namespacesWith(site)).filter((one) => one !== namespace) : []
+  if (isTable) await hintIfRestored(context, scope, services)
+  const others = isTable ? (await namespacesWith(scope)).filter((one) => one !== namespace) : []
   const first = others.length === 0 ? { hint: '"nitrostate run" starts one' } : {}
   await printList(context, output, rows, { main: 'name', what: 'services', ...first })
   if (others.length === 0) return
@@ -72,13 +72,17 @@ export async function printServices(context: CliContext, site: Site): Promise<vo
 }
 
 /** Prints a hint if services are paused because the cluster is a restored backup. No runner reports that reason. */
-async function noteStandstill(context: CliContext, { client }: Site, services: readonly ServiceState[]): Promise<void> {
+async function hintIfRestored(
+  context: CliContext,
+  { client }: DeployScope,
+  services: readonly ServiceState[],
+): Promise<void> {
   if (!services.some(({ wanted, instances }) => wanted?.running === true && instances.length === 0)) return
-  const runsIn = await client.store.get(runsInKey, reading).catch((error: unknown) => {
+  const runsIn = await client.store.get(runsInKey, readOptions).catch((error: unknown) => {
     if (!isNitroError(error, 'PermissionDenied')) throw error
   })
   if (runsIn === undefined || mayRunIn((await client.admin.status()).clusterId, runsIn.text())) return
-  await context.stderr.write(hintLine(restoredBackup, context.invocation))
+  await context.stderr.write(hintLine(restoredBackupHint, context.invocation))
 }
 
 function settingsRow(wanted: DesiredState | undefined): Row {
@@ -101,11 +105,11 @@ function problemOf({ progress, revision, instances, wanted }: ServiceState, regi
 }
 
 /** Lists the instances of a service. Throws `NotFound`. */
-export async function printInstances(context: CliContext, site: Site, name: string): Promise<void> {
-  const { client, namespace, output } = site
-  const service = await readService(client.store, { namespace, name }, reading)
+export async function printInstances(context: CliContext, scope: DeployScope, name: string): Promise<void> {
+  const { client, namespace, output } = scope
+  const service = await readService(client.store, { namespace, name }, readOptions)
   if (service.revision === 0 && service.instances.length === 0) {
-    const apps = (await appsOf(site, `${name}/`)).get(name)
+    const apps = (await appsOf(scope, `${name}/`)).get(name)
     if (apps === undefined) throw noSuchService(service)
     return printRows(context, output, apps, 'instance')
   }
@@ -127,20 +131,20 @@ export async function printInstances(context: CliContext, site: Site, name: stri
   )
   await printRows(context, output, rows, 'instance')
   if (output !== 'table' || service.revision === 0) return
-  await noteStandstill(context, site, [service])
-  const problem = problemOf(service, rows.length > 0 ? 0 : (await appsOf(site, `${name}/`)).get(name)?.length)
+  await hintIfRestored(context, scope, [service])
+  const problem = problemOf(service, rows.length > 0 ? 0 : (await appsOf(scope, `${name}/`)).get(name)?.length)
   if (problem === undefined && rows.length === 0) await note(context, `${name} is ${conditionOf(service)}.`)
   const lines = service.progress?.failure?.lines ?? service.instances.find((one) => one.lines !== undefined)?.lines
   if (problem !== undefined) await context.stderr.write(`${name}: ${escapeText(problem)}\n${lastLines(lines)}`)
 }
 
 /** Lists the retained releases of a service. Throws `NotFound`. */
-export async function printReleases(context: CliContext, site: Site, name: string): Promise<void> {
-  const { client, namespace, output } = site
-  const service = await readService(client.store, { namespace, name }, reading)
+export async function printReleases(context: CliContext, scope: DeployScope, name: string): Promise<void> {
+  const { client, namespace, output } = scope
+  const service = await readService(client.store, { namespace, name }, readOptions)
   if (service.revision === 0) throw noSuchService(service)
   const nowMs = context.clock.wallMs()
-  const rows = [...(await readReleases(client.store, service, reading))].flatMap(([release, value]): Row[] => {
+  const rows = [...(await readReleases(client.store, service, readOptions))].flatMap(([release, value]): Row[] => {
     if (value === undefined) return []
     const { kind, source, by, at, health, command } = value
     const env = Object.entries(value.env).map((pair) => pair.join('='))
@@ -161,10 +165,10 @@ export async function printReleases(context: CliContext, site: Site, name: strin
 }
 
 /** Returns the registry's entries grouped by service. Entries for topics are skipped. */
-async function appsOf({ client, namespace }: Site, part = ''): Promise<ReadonlyMap<string, readonly Row[]>> {
+async function appsOf({ client, namespace }: DeployScope, part = ''): Promise<ReadonlyMap<string, readonly Row[]>> {
   const prefix = servicesPrefix(namespace)
   const apps = new Map<string, Row[]>()
-  for await (const entry of client.store.entries({ prefix: prefix + part, ...reading })) {
+  for await (const entry of client.store.entries({ prefix: prefix + part, ...readOptions })) {
     const [service = '', id = ''] = entry.keyText().slice(prefix.length).split('/')
     if (service === 'topics') continue
     try {

@@ -10,12 +10,12 @@ import { errorText } from '../failure.ts'
 import { showProgress } from '../progress.ts'
 import { readSettings, settingsOf } from './settings.ts'
 import type { SettingFlags, Settings } from './settings.ts'
-import type { Site } from './site.ts'
-import { tell } from './telling.ts'
+import type { DeployScope } from './site.ts'
+import { reportRollout } from './telling.ts'
 
-export interface RunWish {
+export interface RunRequest {
   /** A folder, a repository or a package. */
-  readonly typed: string
+  readonly source: string
   readonly flags: SettingFlags
   /** The start command. Empty to use the code's own default; undefined if the command line does not specify one. */
   readonly command: readonly string[] | undefined
@@ -23,21 +23,24 @@ export interface RunWish {
 }
 
 /** The debounce delay. Editors save a file in several steps. */
-const quietMs = 200
+const debounceMs = 200
 
 /** Deploys a release and reports its rollout. */
-export async function runOnce(context: CliContext, site: Site, wish: RunWish): Promise<void> {
-  await release(context, site, wish, await read(wish, site))
+export async function runOnce(context: CliContext, scope: DeployScope, request: RunRequest): Promise<void> {
+  await release(context, scope, request, await prepareRelease(request, scope))
 }
 
 /** The packed code and its settings. Fetched sources have already been removed from the disk. */
-interface Read extends Pick<Code, 'packed' | 'summary'> {
+interface PreparedRelease extends Pick<Code, 'packed' | 'summary'> {
   readonly settings: Settings & { readonly name: string }
   /** The inferred kind, used only if the service is new. */
   readonly guess: 'app' | 'port' | undefined
 }
 
-async function read({ typed, flags, command }: RunWish, { signal }: Site): Promise<Read> {
+async function prepareRelease(
+  { source: typed, flags, command }: RunRequest,
+  { signal }: DeployScope,
+): Promise<PreparedRelease> {
   const code = await openCode(typed, signal)
   try {
     const given = settingsOf(flags, await readSettings(code.directory))
@@ -59,14 +62,14 @@ async function read({ typed, flags, command }: RunWish, { signal }: Site): Promi
 
 async function release(
   context: CliContext,
-  site: Site,
-  { waits }: RunWish,
-  { packed, summary, settings, guess }: Read,
+  scope: DeployScope,
+  { waits }: RunRequest,
+  { packed, summary, settings, guess }: PreparedRelease,
 ): Promise<void> {
-  const { namespace, by } = site
+  const { namespace, by } = scope
   const service = { namespace, name: settings.name }
   checkServiceId(service)
-  const isNew = guess !== undefined && (await readService(site.client.store, service)).revision === 0
+  const isNew = guess !== undefined && (await readService(scope.client.store, service)).revision === 0
   if (isNew && guess === 'port')
     await note(context, `${service.name} is assumed to be a program that listens on PORT; use --kind to change that.`)
   let sentKb = 0
@@ -75,11 +78,11 @@ async function release(
   }
   const progress = showProgress(context, 'uploads kB', () => sentKb, Math.ceil((packed?.bytes.length ?? 0) / 1000))
   const change = isNew ? { ...settings, kind: guess } : settings
-  const written = deploy(site, service, change, { by, packed, sent })
+  const written = deploy(scope, service, change, { by, packed, sent })
   await Promise.allSettled([written])
   await progress.stop()
   const deployed = await written
-  await tell(context, site, deployed, { summary, waits })
+  await reportRollout(context, scope, deployed, { summary, waits })
 }
 
 /**
@@ -88,48 +91,51 @@ async function release(
  */
 export async function runAtEachSave(
   context: CliContext,
-  site: Site & { readonly signal: AbortSignal },
-  wish: RunWish,
+  scope: DeployScope & { readonly signal: AbortSignal },
+  request: RunRequest,
 ): Promise<void> {
-  if (!(await isFolder(wish.typed)))
-    throw new NitroError('InvalidArgument', `--watch needs a folder, and ${wish.typed} is none`)
-  const saves = new Saves(context, wish.typed, site.signal)
-  const say = async (error: unknown): Promise<void> => {
+  if (!(await isFolder(request.source)))
+    throw new NitroError('InvalidArgument', `--watch needs a folder, and ${request.source} is none`)
+  const saves = new SaveWatcher(context, request.source, scope.signal)
+  const report = async (error: unknown): Promise<void> => {
     if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation, { words: ['run'] }))
     else if (!(error instanceof DOMException)) throw error
   }
   let last = ''
-  let over = new AbortController()
-  let underWay = Promise.resolve()
+  let cancel = new AbortController()
+  let inFlight = Promise.resolve()
   try {
     do {
       try {
-        await saves.follow()
-        const found = await read(wish, site)
+        await saves.rescan()
+        const found = await prepareRelease(request, scope)
         if (JSON.stringify(found.settings) === last) continue
         if (last === '')
-          await note(context, `Each save in ${wish.typed} makes a release. Ctrl-C ends this, and the service goes on.`)
+          await note(
+            context,
+            `Each save in ${request.source} makes a release. Ctrl-C ends this, and the service goes on.`,
+          )
         last = JSON.stringify(found.settings)
-        over.abort()
-        await underWay
-        over = new AbortController()
-        underWay = release(context, { ...site, signal: over.signal }, wish, found).catch(say)
+        cancel.abort()
+        await inFlight
+        cancel = new AbortController()
+        inFlight = release(context, { ...scope, signal: cancel.signal }, request, found).catch(report)
       } catch (error) {
         // A failure on the first pass ends the command, because a mistake in the command line would recur on every
         // save.
         if (last === '') throw error
-        await say(error)
+        await report(error)
       }
     } while (await saves.next())
   } finally {
     saves.close()
-    over.abort()
-    await underWay
+    cancel.abort()
+    await inFlight
   }
 }
 
 /** Watches the directories that are packed. A recursive watch would also go through all of `node_modules`. */
-class Saves {
+class SaveWatcher {
   private readonly context: CliContext
   private readonly folder: string
   private readonly signal: AbortSignal
@@ -145,7 +151,7 @@ class Saves {
   }
 
   /** Updates the watchers to cover the directories that exist now. */
-  async follow(): Promise<void> {
+  async rescan(): Promise<void> {
     const { root, entries } = await listFolder(this.folder)
     const before = this.watchers
     const changed = (): void => {
@@ -168,7 +174,8 @@ class Saves {
   /** Resolves with true shortly after the next change, or with false when the signal aborts. */
   async next(): Promise<boolean> {
     if (!this.hasChanged && !this.signal.aborted) await new Promise<void>((resolve) => (this.wake = resolve))
-    if (!this.signal.aborted) await new Promise<void>((resolve) => void this.context.scheduler.after(quietMs, resolve))
+    if (!this.signal.aborted)
+      await new Promise<void>((resolve) => void this.context.scheduler.after(debounceMs, resolve))
     this.hasChanged = false
     return !this.signal.aborted
   }

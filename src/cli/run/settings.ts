@@ -35,7 +35,7 @@ const fileName = 'nitrostate.json'
 const memoryMbMin = 32
 
 /** Adds the flags that `run` and `service update` share. */
-export function usesSettings(command: Command): Command {
+export function addSettingOptions(command: Command): Command {
   return command
     .option('--instances <count>', 'how many run, or "each" for one on each host (default: 1)', instances)
     .option(

@@ -12,7 +12,7 @@ import type { OutputFormat } from '../output.ts'
 import { withClient } from '../shared.ts'
 import type { SharedOptions } from '../shared.ts'
 
-export interface Site extends DeployPorts {
+export interface DeployScope extends DeployPorts {
   readonly client: Client
   readonly namespace: string
   readonly output: OutputFormat
@@ -22,7 +22,11 @@ export interface Site extends DeployPorts {
 }
 
 /** Connects and calls `run`. A `PermissionDenied` is reworded to name the role that the user lacks. */
-export async function withSite<T>(context: CliContext, command: Command, run: (site: Site) => Promise<T>): Promise<T> {
+export async function withDeployScope<T>(
+  context: CliContext,
+  command: Command,
+  run: (scope: DeployScope) => Promise<T>,
+): Promise<T> {
   const { clock, scheduler } = context
   const namespace = namespaceOf(context, command)
   return withClient(context, command, async (client, shared) => {
@@ -40,9 +44,9 @@ export async function withSite<T>(context: CliContext, command: Command, run: (s
     } catch (error) {
       const { user, access } = isNitroError(error, 'PermissionDenied') ? error.details : {}
       const group = command.parent?.name()
-      const isRoots = group === 'namespace' || (group === 'host' && command.name() !== 'list')
+      const needsRoot = group === 'namespace' || (group === 'host' && command.name() !== 'list')
       if (typeof user !== 'string' || access === undefined) throw error
-      if (isRoots) throw new NitroError('PermissionDenied', 'only root may do this', { cause: error })
+      if (needsRoot) throw new NitroError('PermissionDenied', 'only root may do this', { cause: error })
       const steps = [
         ['service', 'namespace', 'add', namespace],
         ['user', 'grant-role', user, developerRole(namespace)],

@@ -9,31 +9,31 @@ import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
-import type { Site } from './site.ts'
+import type { DeployScope } from './site.ts'
 
-export interface Telling {
+export interface RolloutOptions {
   /** A summary of the uploaded code, if the change includes code. */
   readonly summary?: string | undefined
   readonly waits: boolean
 }
 
 /** Prints the progress and, if `waits` is set, waits until the change has taken effect. Throws if the rollout fails. */
-export async function tell(
+export async function reportRollout(
   context: CliContext,
-  site: Site,
+  scope: DeployScope,
   deployed: DeployResult,
-  { summary, waits }: Telling,
+  { summary, waits }: RolloutOptions,
 ): Promise<void> {
   const { name, wanted, earlier, isNewRelease } = deployed
-  const line = new Line(context, site.output === 'table')
+  const line = new ProgressLine(context, scope.output === 'table')
   const startMs = context.clock.monotonicMs()
   await line.begin(wanted.running ? `release ${wanted.release}` : name)
   if (summary !== undefined) await line.add(isNewRelease ? summary : `${summary}, as before`)
   let ready: number | undefined
   try {
     if (waits) {
-      const steps = summary === undefined ? undefined : new Steps(context, line, wanted.release)
-      const { instances } = await waitForRollout(site, deployed, (state) => steps?.see(state) ?? Promise.resolve())
+      const steps = summary === undefined ? undefined : new HostProgress(context, line, wanted.release)
+      const { instances } = await waitForRollout(scope, deployed, (state) => steps?.update(state) ?? Promise.resolve())
       ready = instances.filter(({ state }) => state === 'ready').length
       const count = wanted.instances === 'each host' ? ready : wanted.instances
       const ended = `${earlier.length === 1 ? 'release' : 'releases'} ${earlier.join(' and ')} ended`
@@ -48,14 +48,14 @@ export async function tell(
     throw withHint(error, hint)
   }
   await line.end()
-  if (site.output !== 'table')
-    await printRecord(context, site.output, { name, release: wanted.release, ready }, 'release')
+  if (scope.output !== 'table')
+    await printRecord(context, scope.output, { name, release: wanted.release, ready }, 'release')
 }
 
-class Line {
+class ProgressLine {
   private readonly context: CliContext
   private readonly isShown: boolean
-  private before = ': '
+  private separator = ': '
 
   constructor(context: CliContext, isShown: boolean) {
     this.context = context
@@ -67,8 +67,8 @@ class Line {
   }
 
   async add(part: string): Promise<void> {
-    await this.write(this.before + part)
-    this.before = '; '
+    await this.write(this.separator + part)
+    this.separator = '; '
   }
 
   /** Appends text to the current part, without a separator. */
@@ -83,21 +83,21 @@ class Line {
 }
 
 /** Reports the progress of each host with its first instance of a release. */
-class Steps {
+class HostProgress {
   private readonly context: CliContext
-  private readonly line: Line
+  private readonly line: ProgressLine
   private readonly release: number
   /** The time at which each host began to install; undefined once its instance has started. */
   private readonly hosts = new Map<string, number | undefined>()
   private last = ''
 
-  constructor(context: CliContext, line: Line, release: number) {
+  constructor(context: CliContext, line: ProgressLine, release: number) {
     this.context = context
     this.line = line
     this.release = release
   }
 
-  async see({ instances }: ServiceState): Promise<void> {
+  async update({ instances }: ServiceState): Promise<void> {
     const nowMs = this.context.clock.monotonicMs()
     for (const { host, state } of instances.filter(({ release }) => release === this.release)) {
       const sinceMs = this.hosts.get(host)

@@ -10,7 +10,7 @@ export async function withRunners<T>(
   { clock, scheduler, random }: CliContext,
   client: Client,
   timeoutMs: number,
-  run: (asker: RunnerClient) => Promise<T>,
+  run: (runners: RunnerClient) => Promise<T>,
 ): Promise<T> {
   const { createApp } = await import('../../platform/service/index.ts')
   // The environment is empty because any app variables in this shell are meant for other programs.

@@ -19,13 +19,13 @@ import { homePath } from '../../server/index.ts'
 import { defaultEndpoints, environmentEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 
-export interface ReachFlags {
+export interface ConnectFlags {
   readonly endpoints?: readonly string[]
   readonly identity?: string
   readonly invite?: string | undefined
 }
 
-interface Reaching {
+interface ConnectContext {
   readonly who: 'runner' | 'gateway'
   /** Where the identity is stored if no file is specified. With neither, it is kept only in memory. */
   readonly directory?: string
@@ -33,14 +33,14 @@ interface Reaching {
   readonly signal: AbortSignal
 }
 
-export interface Reached {
+export interface ClusterConnection {
   readonly client: Client
   readonly endpoints: readonly string[]
   /** The identity that the client uses. */
   readonly identity: Identity | undefined
 }
 
-const remedy = (who: string): string =>
+const inviteHint = (who: string): string =>
   `give --invite what "nitrostate invite --service nitro/${who}" prints on a member`
 const retryMs = 250
 const connectTimeoutMs = 2_000
@@ -49,17 +49,21 @@ const connectTimeoutMs = 2_000
  * Retries while the cluster is unavailable, so that the start order after a reboot does not matter. Throws if the
  * cluster refuses the connection.
  */
-export async function reach(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
-  const { who, logger, signal } = reaching
-  for (let isTold = false; ; isTold = true) {
+export async function connectToCluster(
+  context: CliContext,
+  flags: ConnectFlags,
+  options: ConnectContext,
+): Promise<ClusterConnection> {
+  const { who, logger, signal } = options
+  for (let hasWarned = false; ; hasWarned = true) {
     try {
-      return await reachOnce(context, flags, reaching)
+      return await connectOnce(context, flags, options)
     } catch (error) {
       if (isNitroError(error, 'EncryptionRequired')) {
-        throw new NitroError('InvalidArgument', `the cluster is encrypted: ${remedy(who)}`, { cause: error })
+        throw new NitroError('InvalidArgument', `the cluster is encrypted: ${inviteHint(who)}`, { cause: error })
       }
       if (!isNitroError(error) || !error.retryable) throw error
-      if (!isTold) logger.warn({ reason: error.message }, `the ${who} waits for its cluster`)
+      if (!hasWarned) logger.warn({ reason: error.message }, `the ${who} waits for its cluster`)
       await delay(retryMs, undefined, { signal })
     }
   }
@@ -69,27 +73,28 @@ export async function reach(context: CliContext, flags: ReachFlags, reaching: Re
  * Makes one attempt. If the stored identity is rejected, for example because it expired while the machine was off for a
  * week, the invite is redeemed again.
  */
-async function reachOnce(context: CliContext, flags: ReachFlags, reaching: Reaching): Promise<Reached> {
+async function connectOnce(
+  context: CliContext,
+  flags: ConnectFlags,
+  options: ConnectContext,
+): Promise<ClusterConnection> {
   const invite = flags.invite ?? (context.environment['NITROSTATE_INVITE'] || undefined)
   try {
-    return await reachAs(context, { ...flags, invite }, reaching, 'kept')
+    return await connectAs(context, { ...flags, invite }, options, 'kept')
   } catch (error) {
-    const isVoid = isNitroError(error, 'CertificateInvalid') || isNitroError(error, 'CertificateRevoked')
-    if (!isVoid || invite === undefined) throw error
-    reaching.logger.warn(
-      { reason: messageOf(error) },
-      `the identity is refused, so the ${reaching.who} uses its invite`,
-    )
-    return reachAs(context, { ...flags, invite }, reaching, 'new')
+    const isRejected = isNitroError(error, 'CertificateInvalid') || isNitroError(error, 'CertificateRevoked')
+    if (!isRejected || invite === undefined) throw error
+    options.logger.warn({ reason: messageOf(error) }, `the identity is refused, so the ${options.who} uses its invite`)
+    return connectAs(context, { ...flags, invite }, options, 'new')
   }
 }
 
-async function reachAs(
+async function connectAs(
   context: CliContext,
-  { invite, ...flags }: ReachFlags,
-  { who, directory, logger, signal }: Reaching,
+  { invite, ...flags }: ConnectFlags,
+  { who, directory, logger, signal }: ConnectContext,
   which: 'kept' | 'new',
-): Promise<Reached> {
+): Promise<ClusterConnection> {
   const named = flags.identity ?? (context.environment['NITROSTATE_IDENTITY'] || undefined)
   const path = named === undefined ? directory && join(directory, 'identity.json') : homePath(named)
   let content = path === undefined || which === 'new' ? undefined : await readIdentityFile(path)
@@ -98,7 +103,7 @@ async function reachAs(
     if (path !== undefined) await writeIdentityFile(path, content)
   }
   if (content === undefined && named !== undefined) {
-    throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${remedy(who)}`)
+    throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${inviteHint(who)}`)
   }
   const endpoints = flags.endpoints ?? environmentEndpoints(context) ?? content?.endpoints ?? defaultEndpoints
   const save = path === undefined ? undefined : (next: IdentityFile) => writeIdentityFile(path, next)
@@ -110,7 +115,7 @@ async function reachAs(
   await client.close()
   throw new NitroError(
     'InvalidArgument',
-    `${path ?? 'that'} is the identity of ${user}, and a ${who} is nitro/${who}: ${remedy(who)}` +
+    `${path ?? 'that'} is the identity of ${user}, and a ${who} is nitro/${who}: ${inviteHint(who)}` +
       (path === undefined ? '' : ', and --identity a file that is not there yet'),
   )
 }
@@ -129,7 +134,7 @@ async function textOf(invite: string): Promise<string> {
  * Returns the local address that routes to `endpoint`, with port 0. Connecting a UDP socket finds the route without
  * sending a packet.
  */
-export async function addressTowards(endpoint: string): Promise<string> {
+export async function localAddressFor(endpoint: string): Promise<string> {
   const { host, port } = parseAddress(endpoint)
   if (isLoopback(host)) return '127.0.0.1:0'
   const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4')

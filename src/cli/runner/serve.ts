@@ -7,13 +7,13 @@ import { openMachine, startRunner } from '../../platform/runner/index.ts'
 import { ReadinessNotifier, homePath, processHost } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 import { takeSystemd } from '../systemd.ts'
-import { addressTowards, reach } from './reaching.ts'
-import type { ReachFlags } from './reaching.ts'
+import { localAddressFor, connectToCluster } from './reaching.ts'
+import type { ConnectFlags } from './reaching.ts'
 import { serveMetrics } from '../metrics-server.ts'
 import { processLogger } from '../../server/logger.ts'
 import type { LogFlags } from '../../server/logger.ts'
 
-export interface RunnerFlags extends ReachFlags, LogFlags {
+export interface RunnerFlags extends ConnectFlags, LogFlags {
   readonly dataDir: string
   readonly name?: string
   readonly label?: Readonly<Record<string, string>>
@@ -52,14 +52,14 @@ export async function serveRunner(context: CliContext, flags: RunnerFlags): Prom
   try {
     const metrics = flags.metricsListen === undefined ? undefined : await serveMetrics(flags.metricsListen, 'runner')
     undo.push(() => metrics?.close())
-    const { client, endpoints } = await reach(context, flags, {
+    const { client, endpoints } = await connectToCluster(context, flags, {
       who: 'runner',
       directory: machine.directory,
       logger,
       signal,
     })
     undo.push(() => client.close())
-    const listen = flags.listen ?? (await addressTowards(client.endpoint || (endpoints[0] ?? '')))
+    const listen = flags.listen ?? (await localAddressFor(client.endpoint || (endpoints[0] ?? '')))
     const runner = await startRunner({
       client,
       machine,

@@ -24,7 +24,7 @@ const numberTests = new Set(['version', 'create', 'mod', 'lease'])
  *
  * Bytes that are not text are in base64, in a member whose name has 64 added at its end.
  */
-export function fill<T extends Txn>(empty: T, document: unknown, where = 'the transaction'): T {
+export function buildTxn<T extends Txn>(empty: T, document: unknown, where = 'the transaction'): T {
   const members = new Reader(document, where)
   const conditions = members.list('if').map((one, at) => conditionOf(one, `${where}: condition ${at + 1}`))
   const thenOps = members.list('then').map((one, at) => operationOf(one, `${where}: then ${at + 1}`))
@@ -88,7 +88,7 @@ function operationOf(document: unknown, where: string): Op {
       return members.finished(range({ ...where1, ...query }))
     }
     case 'txn':
-      return fill(txn(), members.rest(), where)
+      return buildTxn(txn(), members.rest(), where)
     default:
       throw members.wrong(`"op" is "${op}"; it must be put, get, del, range or txn`)
   }

@@ -26,14 +26,14 @@ export async function printResult(
 }
 
 /** An operation's result, tagged with its kind. The kind is inferred from the properties that only it has. */
-type Known =
+type TaggedResult =
   | { readonly kind: 'get'; readonly entry: Entry | undefined }
   | { readonly kind: 'put'; readonly result: PutOpResult }
   | { readonly kind: 'del'; readonly result: DeleteOpResult }
   | { readonly kind: 'range'; readonly result: RangeOpResult }
   | { readonly kind: 'txn'; readonly result: Outcome }
 
-function known(result: unknown): Known {
+function classify(result: unknown): TaggedResult {
   if (result === undefined) return { kind: 'get', entry: undefined }
   const members = result as object
   if ('modRevision' in members) return { kind: 'get', entry: members as Entry }
@@ -44,7 +44,7 @@ function known(result: unknown): Known {
 }
 
 function documentOf(result: unknown): unknown {
-  const one = known(result)
+  const one = classify(result)
   switch (one.kind) {
     case 'get':
       return { op: 'get', entry: one.entry === undefined ? null : entryOf(one.entry) }
@@ -70,7 +70,7 @@ function entryOf({ key, value, createRevision, modRevision, version, lease }: En
 function linesOf(results: readonly unknown[], indent: string): readonly string[] {
   const record = (entry: Entry): string => `${indent}  ${displayBytes(entry.key)}  ${displayBytes(entry.value)}\n`
   return results.flatMap((result) => {
-    const one = known(result)
+    const one = classify(result)
     switch (one.kind) {
       case 'get':
         return one.entry === undefined ? [`${indent}get: no such key\n`] : [`${indent}get\n`, record(one.entry)]

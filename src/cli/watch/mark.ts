@@ -7,7 +7,7 @@ import { note, type CliContext } from '../context.ts'
  * Reads the revision in the file. Undefined if there is no file. Also undefined, with a note, if the file is empty, which a power loss can
  * cause. Throws `InvalidArgument` if the file holds something else.
  */
-export async function readMark(context: CliContext, file: string): Promise<number | undefined> {
+export async function readCheckpoint(context: CliContext, file: string): Promise<number | undefined> {
   let text: string
   try {
     text = await readFile(file, 'utf8')
@@ -29,7 +29,7 @@ export async function readMark(context: CliContext, file: string): Promise<numbe
  * Replaces the file atomically, so that it holds either an old position or the new one, even after a power loss. Throws
  * `InvalidArgument` if the file can't be written.
  */
-export async function writeMark(file: string, revision: number): Promise<void> {
+export async function writeCheckpoint(file: string, revision: number): Promise<void> {
   const next = `${file}.next`
   try {
     const written = await open(next, 'w')

@@ -3,7 +3,15 @@
  * servers of this build.
  */
 import { join } from 'node:path'
-import { Cluster, Load, Promises, expect, nitrostate, until, writeCounterProgram } from '../../e2e/harness/index.ts'
+import {
+  Cluster,
+  Load,
+  ExpectedState,
+  expect,
+  nitrostate,
+  until,
+  writeCounterProgram,
+} from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Build, Builds } from '../builds.ts'
 
@@ -15,19 +23,19 @@ const timeoutMs = 60_000
 export async function bftServers(report: Report, { released, current }: Builds, directory: string): Promise<void> {
   report.section('BFT servers of both builds')
   const key = join(directory, 'operator.key')
-  const operator = (await typed(released, ['trust', 'operator-key', key])).trim()
+  const operator = (await runCommand(released, ['trust', 'operator-key', key])).trim()
   const programs = writeCounterProgram(join(directory, 'counter.mjs'))
   const args = ['--consensus', 'bft', '--operator', operator, '--programs', programs]
   const cluster = await Cluster.make({ directory, founders, others: ['n5'], args })
   const signed = ['--operator-key', key, '--endpoints', cluster.at('n2').address]
-  const promises = new Promises()
+  const promises = new ExpectedState()
   let load: Load | undefined
   try {
     start(cluster, released, founders)
     cluster.start('n5', { join: founders })
     await ready(cluster, founders)
     await cluster.server('n5').wrote(/n5 is no member yet/, timeoutMs)
-    await typed(released, ['member', 'add', 'n5', cluster.at('n5').address, ...signed])
+    await runCommand(released, ['member', 'add', 'n5', cluster.at('n5').address, ...signed])
     await ready(cluster, members)
     const writers = new Load([await cluster.client(['n2']), await cluster.client(['n3'])], promises)
     load = writers
@@ -41,7 +49,7 @@ export async function bftServers(report: Report, { released, current }: Builds, 
       start(cluster, released, ['n3', 'n4'])
       await ready(cluster, founders)
       await writers.progress(writes, timeoutMs)
-      await expectNoLiar(cluster, founders)
+      await expectNoEvidence(cluster, founders)
     })
     await report.check('the member that was away catches up, and the others are upgraded', async () => {
       start(cluster, current, ['n5'])
@@ -52,10 +60,10 @@ export async function bftServers(report: Report, { released, current }: Builds, 
         await ready(cluster, [name])
       }
       await writers.progress(writes, timeoutMs)
-      await expectNoLiar(cluster, members)
+      await expectNoEvidence(cluster, members)
     })
     await report.check("the operator's key still changes the members, and every write is there once", async () => {
-      await typed(current, ['member', 'remove', 'n1', ...signed])
+      await runCommand(current, ['member', 'remove', 'n1', ...signed])
       await writers.progress(writes, timeoutMs)
       await writers.stop()
       const left = members.slice(1)
@@ -89,7 +97,7 @@ async function ready(cluster: Cluster, names: readonly string[]): Promise<void> 
 }
 
 /** A member that misreads its stored votes would contradict them, or send them with invalid signatures. */
-async function expectNoLiar(cluster: Cluster, names: readonly string[]): Promise<void> {
+async function expectNoEvidence(cluster: Cluster, names: readonly string[]): Promise<void> {
   for (const name of names) {
     const { evidence } = await (await cluster.only(name)).admin.status()
     expect(evidence?.length === 0, `${name} has the evidence ${JSON.stringify(evidence)}`)
@@ -99,7 +107,7 @@ async function expectNoLiar(cluster: Cluster, names: readonly string[]): Promise
   }
 }
 
-async function typed({ main }: Build, args: readonly string[]): Promise<string> {
+async function runCommand({ main }: Build, args: readonly string[]): Promise<string> {
   const { code, out, err } = await nitrostate(args, '', main)
   expect(code === 0, `nitrostate ${args.join(' ')}: exit code ${code}\n${out}${err}`)
   return out

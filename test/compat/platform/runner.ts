@@ -8,15 +8,15 @@ import { Cluster, expect, until } from '../../e2e/harness/index.ts'
 import type { Report } from '../../e2e/harness/index.ts'
 import type { Daemon } from '../../e2e/run/daemon.ts'
 import { expectOnlyReported } from '../../e2e/run/programs.ts'
-import { onStage, signal } from '../../e2e/run/stage.ts'
-import type { RunStage } from '../../e2e/run/stage.ts'
+import { withFixture, signal } from '../../e2e/run/stage.ts'
+import type { RunnerFixture } from '../../e2e/run/stage.ts'
 import { Machine } from '../../e2e/trust/machine.ts'
 import type { Build, Builds } from '../builds.ts'
 import { compile, expectSameLines, scriptOf } from '../frozen.ts'
 
-interface Scene {
+interface Context {
   readonly report: Report
-  readonly stage: RunStage
+  readonly stage: RunnerFixture
   readonly current: Build
   /** Calls an endpoint of the app `greeter`. */
   readonly call: (endpoint: string, input?: string) => Promise<string>
@@ -37,14 +37,14 @@ export async function runner(report: Report, builds: Builds, directory: string):
     cluster.main = builds.released.main
     cluster.start('n1', { entry: [] })
     await cluster.whole(['n1'])
-    await onStage(cluster, directory, 'stage', async (stage) => {
-      const old = await runServices(stage, builds)
-      await using client = await connect({ identity: join(stage.directory, 'admin.json') })
+    await withFixture(cluster, directory, 'stage', async (fixture) => {
+      const old = await runServices(fixture, builds)
+      await using client = await connect({ identity: join(fixture.directory, 'admin.json') })
       await using app = createApp({ cluster: client })
-      const call: Scene['call'] = (endpoint, input) => app.call('greeter', endpoint, input, { timeoutMs: 60_000 })
-      const scene = { report, stage, current: builds.current, call }
-      await takeOver(scene, old)
-      await startAgain(scene)
+      const call: Context['call'] = (endpoint, input) => app.call('greeter', endpoint, input, { timeoutMs: 60_000 })
+      const context = { report, stage: fixture, current: builds.current, call }
+      await takeOver(context, old)
+      await startAgain(context)
     })
   } finally {
     await cluster.close()
@@ -52,22 +52,22 @@ export async function runner(report: Report, builds: Builds, directory: string):
 }
 
 /** Deploys a service of each kind with the release, upgrades the server, and resolves with the release's runner. */
-async function runServices(stage: RunStage, { released, current }: Builds): Promise<Daemon> {
-  const { cluster } = stage
-  const owner = new Machine(stage.directory, 'owner', released.main)
+async function runServices(fixture: RunnerFixture, { released, current }: Builds): Promise<Daemon> {
+  const { cluster } = fixture
+  const owner = new Machine(fixture.directory, 'owner', released.main)
   const invite = (flags: string): Promise<string> =>
     owner.invite(`invite ${flags} --data-dir ${cluster.at('n1').dataDir}`)
   const deploy = async (name: string, flags: string, files = {}): Promise<void> => {
     const code = readFileSync(scriptOf(released, `runner/${name}`), 'utf8')
-    const folder = stage.folder(name, { 'service.mjs': code, ...files })
-    await stage.ok(`run ${name} ${flags}`)
+    const folder = fixture.folder(name, { 'service.mjs': code, ...files })
+    await fixture.ok(`run ${name} ${flags}`)
     rmSync(folder, { recursive: true })
   }
-  stage.main = released.main
-  const old = await stage.runner('m1', ['--invite', await invite('--service nitro/runner')])
-  stage.environment['NITROSTATE_IDENTITY'] = join(stage.directory, 'admin.json')
-  await stage.ok(`login ${await invite('--user admin --role root')}`)
-  await stage.ok('service config set greeter password lovelace --secret')
+  fixture.main = released.main
+  const old = await fixture.runner('m1', ['--invite', await invite('--service nitro/runner')])
+  fixture.environment['NITROSTATE_IDENTITY'] = join(fixture.directory, 'admin.json')
+  await fixture.ok(`login ${await invite('--user admin --role root')}`)
+  await fixture.ok('service config set greeter password lovelace --secret')
   await deploy('greeter', '--env LEVEL=info --env PASSWORD=config:password', { 'edition.txt': 'first' })
   await deploy('greeter', '--env LEVEL=debug', { 'edition.txt': 'second' })
   await deploy('site', '--kind port --health /')
@@ -80,7 +80,7 @@ async function runServices(stage: RunStage, { released, current }: Builds): Prom
   return old
 }
 
-async function takeOver({ report, stage, current, call }: Scene, old: Daemon): Promise<void> {
+async function takeOver({ report, stage: fixture, current, call }: Context, old: Daemon): Promise<void> {
   const written: string[] = []
   const write = async (): Promise<void> => {
     written.push(`call ${written.length}`)
@@ -88,32 +88,40 @@ async function takeOver({ report, stage, current, call }: Scene, old: Daemon): P
   }
   const readLog = (): Promise<string[]> =>
     until('the log has the last call', async () => {
-      const lines = await rowsOf(stage, 'logs greeter --tail all', ['time', 'host', 'instance', 'stream', 'text'])
+      const lines = await rowsOf(fixture, 'logs greeter --tail all', ['time', 'host', 'instance', 'stream', 'text'])
       return lines.some((line) => line.endsWith(` out ${written.at(-1)}`)) && lines
     })
   const readHistory = (): Promise<string[]> =>
-    rowsOf(stage, 'services greeter --releases', ['release', 'wanted', 'kind', 'source', 'by', 'at', 'env'])
-  const instances = await instancesOf(stage)
+    rowsOf(fixture, 'services greeter --releases', ['release', 'wanted', 'kind', 'source', 'by', 'at', 'env'])
+  const instances = await instancesOf(fixture)
   await write()
   const [log, history] = [await readLog(), await readHistory()]
 
   await report.check('after kill -9 of the runner, the next one adopts all processes, and no call fails', async () => {
     await old.kill()
     await write()
-    stage.main = current.main
+    fixture.main = current.main
     // The runner gets neither an invite nor an identity, so it has to use the identity in its directory.
-    const line = ['service', 'runner', '--name', 'm1', '--data-dir', join(stage.directory, 'm1'), '--exit-with-parent']
-    const next = stage.start('m1', line, { environment: { NITROSTATE_IDENTITY: '' } })
+    const line = [
+      'service',
+      'runner',
+      '--name',
+      'm1',
+      '--data-dir',
+      join(fixture.directory, 'm1'),
+      '--exit-with-parent',
+    ]
+    const next = fixture.start('m1', line, { environment: { NITROSTATE_IDENTITY: '' } })
     const failures: unknown[] = []
     const hasAdopted = async (): Promise<boolean> => {
       await write().catch((error: unknown) => failures.push(error))
-      const adopted = (await stage.reports()).filter((one) => one.adopted)
+      const adopted = (await fixture.reports()).filter((one) => one.adopted)
       return adopted.length === services.length || failures.length > 0
     }
     await until('all processes are adopted', hasAdopted, { why: () => next.tail() })
     expect(failures.length === 0, `a call has failed: ${String(failures[0])}\n${next.tail()}`)
-    expectSameLines('this build', await instancesOf(stage), instances)
-    await expectOnlyReported(stage)
+    expectSameLines('this build', await instancesOf(fixture), instances)
+    await expectOnlyReported(fixture)
     return `${written.length} calls`
   })
   await report.check('the log has the lines of both releases, and goes on without a gap or a duplicate', async () => {
@@ -136,22 +144,23 @@ async function takeOver({ report, stage, current, call }: Scene, old: Daemon): P
   })
 }
 
-async function startAgain({ report, stage, current, call }: Scene): Promise<void> {
+async function startAgain({ report, stage: fixture, current, call }: Context): Promise<void> {
   const expectAnswer = async (endpoint: string, expected: string): Promise<void> => {
     const answer = await until('the app answers', () => call(endpoint))
     expect(answer === expected, `the app answers ${answer} instead of ${expected}`)
   }
   const fencingToken = (): Promise<number> =>
     until('the worker stores its token', async () =>
-      (await stage.client.store.get('default/mailer/token'))?.json<number>(),
+      (await fixture.client.store.get('default/mailer/token'))?.json<number>(),
     )
 
   await report.check('killed instances start again from the stored code, with variables and secret', async () => {
     const [folder, token] = [await call('folder'), await fencingToken()]
     // Spare the process that holds the lock of the `--single` service, to avoid waiting for its lease to expire.
-    for (const { pid, group, name } of stage.processes()) if (name !== 'mailer' || pid !== group) signal(pid, 'SIGKILL')
-    await until('all are restarted', async () => (await stage.reports()).every(({ restarts }) => restarts > 0))
-    for (const name of services) await stage.ready(name)
+    for (const { pid, group, name } of fixture.processes())
+      if (name !== 'mailer' || pid !== group) signal(pid, 'SIGKILL')
+    await until('all are restarted', async () => (await fixture.reports()).every(({ restarts }) => restarts > 0))
+    for (const name of services) await fixture.ready(name)
     await until('the worker has a higher fencing token', async () => (await fencingToken()) > token)
     await expectAnswer('describe', 'second, debug, lovelace')
     await expectAnswer('folder', folder)
@@ -159,23 +168,23 @@ async function startAgain({ report, stage, current, call }: Scene): Promise<void
     expect(library.startsWith(realpathSync(current.path)), `the app still imports ${library}`)
   })
   await report.check('a rollback brings back the code and the variables of the first release', async () => {
-    await stage.ok('service update greeter --to 1')
-    await stage.ready('greeter')
+    await fixture.ok('service update greeter --to 1')
+    await fixture.ready('greeter')
     await expectAnswer('describe', 'first, info, lovelace')
-    await expectOnlyReported(stage)
+    await expectOnlyReported(fixture)
   })
 }
 
 /** Waits until all services are ready, and describes their processes. */
-async function instancesOf(stage: RunStage): Promise<string[]> {
-  const reports = (await Promise.all(services.map((name) => stage.ready(name)))).flat()
+async function instancesOf(fixture: RunnerFixture): Promise<string[]> {
+  const reports = (await Promise.all(services.map((name) => fixture.ready(name)))).flat()
   return reports.map(({ name, release, pid, address, restarts }) =>
     JSON.stringify({ name, release, pid, address, restarts }),
   )
 }
 
 /** Returns only the given columns of a command's output, since later builds may add others. */
-async function rowsOf(stage: RunStage, command: string, columns: readonly string[]): Promise<string[]> {
-  const rows = (await stage.ok(`${command} -o jsonl`)).split('\n').map((line) => JSON.parse(line))
+async function rowsOf(fixture: RunnerFixture, command: string, columns: readonly string[]): Promise<string[]> {
+  const rows = (await fixture.ok(`${command} -o jsonl`)).split('\n').map((line) => JSON.parse(line))
   return rows.map((row) => columns.map((column) => String(row[column])).join(' '))
 }

@@ -7,7 +7,7 @@ import { modelCase } from './model.ts'
 import { rowCases } from './rows.ts'
 import type { RecordCase } from './scene.ts'
 
-export { RecordScene } from './scene.ts'
-export type { RecordPlace } from './scene.ts'
+export { RecordFixture } from './scene.ts'
+export type { RecordBackend } from './scene.ts'
 
 export const recordCases: readonly RecordCase[] = [...rowCases, ...indexCases, modelCase]

@@ -4,7 +4,7 @@ import { isNitroError } from '../../../base/index.ts'
 import type { RecordStore, Records } from '../../../src/platform/service/index.ts'
 import type { Change } from '../../../src/platform/service/records/store.ts'
 import { all, ids } from './scene.ts'
-import type { Loose, RecordCase, RecordScene } from './scene.ts'
+import type { UntypedRecord, RecordCase, RecordFixture } from './scene.ts'
 
 /** Values in the order of an index. */
 export const rising: readonly unknown[] = [
@@ -36,7 +36,7 @@ function upTo(count: number): number[] {
 }
 
 /** Wraps the fixture's record store so that `before` runs before each change. */
-function meddled({ place }: RecordScene, before: (change: Change) => unknown): RecordStore {
+function interceptChanges({ place }: RecordFixture, before: (change: Change) => unknown): RecordStore {
   return {
     table(namespace, name) {
       const table = place.store.table(namespace, name)
@@ -50,12 +50,12 @@ function meddled({ place }: RecordScene, before: (change: Change) => unknown): R
   }
 }
 
-async function fill(things: Records<Loose>, count: number): Promise<string[]> {
+async function fill(things: Records<UntypedRecord>, count: number): Promise<string[]> {
   await Promise.all(upTo(count).map((n) => things.put(`t${n}`, { n: -n })))
   return upTo(count).map((n) => `t${count - 1 - n}`)
 }
 
-async function increment(counters: Records<Loose>): Promise<void> {
+async function increment(counters: Records<UntypedRecord>): Promise<void> {
   for (;;) {
     const { value, version } = (await counters.get('c')) ?? { value: { n: 0 }, version: null }
     try {
@@ -69,8 +69,8 @@ async function increment(counters: Records<Loose>): Promise<void> {
 export const indexCases: readonly RecordCase[] = [
   {
     name: 'missing fields, booleans, numbers, dates, texts and bytes each sort as they should, and equal only themselves',
-    async run(scene) {
-      const things = scene.app().records<Loose>('things', { indexes: ['v'] })
+    async run(fixture) {
+      const things = fixture.app().records<UntypedRecord>('things', { indexes: ['v'] })
       // Ids fall while values rise.
       const expected = rising.map((_, at) => String(999 - at))
       await Promise.all([things.put('0', { v: [1] }), ...expected.map((id, at) => things.put(id, { v: rising[at] }))])
@@ -86,8 +86,8 @@ export const indexCases: readonly RecordCase[] = [
   },
   {
     name: 'long texts are equal only as a whole, and sort by their first 256 bytes',
-    async run(scene) {
-      const things = scene.app().records<Loose>('things', { indexes: ['v'] })
+    async run(fixture) {
+      const things = fixture.app().records<UntypedRecord>('things', { indexes: ['v'] })
       const long = 'x'.repeat(256)
       const values = { a: 'y', b: `${long}2`, c: `${long}1`, d: long }
       await Promise.all(Object.entries(values).map(([id, v]) => things.put(id, { v })))
@@ -97,8 +97,8 @@ export const indexCases: readonly RecordCase[] = [
   },
   {
     name: 'a cursor goes on where its record stood, also among equals and when the record is gone',
-    async run(scene) {
-      const things = scene.app().records<Loose>('things', { indexes: ['n'] })
+    async run(fixture) {
+      const things = fixture.app().records<UntypedRecord>('things', { indexes: ['n'] })
       await Promise.all(upTo(9).map((at) => things.put(`t${at}`, { n: at % 2 })))
       const seen: string[] = []
       for (let after: string | undefined; seen.length < 9;) {
@@ -112,80 +112,81 @@ export const indexCases: readonly RecordCase[] = [
   },
   {
     name: 'of apps that count by versions none loses a step',
-    async run(scene) {
-      const tables = upTo(3).map(() => scene.app().records<Loose>('counters', { indexes: ['n'] }))
+    async run(fixture) {
+      const tables = upTo(3).map(() => fixture.app().records<UntypedRecord>('counters', { indexes: ['n'] }))
       await Promise.all(tables.flatMap((counters) => upTo(4).map(() => increment(counters))))
       same((await tables[0]?.get('c'))?.value, { n: 12 })
-      same(await scene.stored('counters'), { rows: 1, entries: 1 })
+      same(await fixture.stored('counters'), { rows: 1, entries: 1 })
     },
   },
   {
     name: 'apps that write and delete the same records at once leave exactly the entries of what stays',
-    async run(scene) {
-      const open = (): Records<Loose> => scene.app().records<Loose>('things', { indexes: ['app', 'n'] })
-      const write = (things: Records<Loose>, app: number): Promise<unknown>[] =>
+    async run(fixture) {
+      const open = (): Records<UntypedRecord> =>
+        fixture.app().records<UntypedRecord>('things', { indexes: ['app', 'n'] })
+      const write = (things: Records<UntypedRecord>, app: number): Promise<unknown>[] =>
         upTo(12).map((n) =>
           n < 8 && (n + app) % 3 === 0 ? things.delete(`t${n % 4}`) : things.put(`t${n % 4}`, { app, n }),
         )
       await Promise.all(upTo(3).flatMap((app) => write(open(), app)))
-      same(await scene.stored('things'), { rows: 4, entries: 8 })
+      same(await fixture.stored('things'), { rows: 4, entries: 8 })
       same(await ids(open().find({ order: 'n' })), ['t0', 't1', 't2', 't3'])
       same((await ids(open().find({ order: 'app' }))).length, 4)
     },
   },
   {
     name: 'an index that is declared later has all records, whose versions and times stay',
-    async run(scene) {
-      const old = scene.app().records<Loose>('things')
+    async run(fixture) {
+      const old = fixture.app().records<UntypedRecord>('things')
       const expected = await fill(old, 8)
       await old.put('t0', { n: 0 }, { ttlMs: 500 })
       const before = await old.get('t0')
-      const young = scene.app().records<Loose>('things', { indexes: ['n'] })
+      const young = fixture.app().records<UntypedRecord>('things', { indexes: ['n'] })
       same(await ids(young.find({ order: 'n' })), expected)
       same(await young.get('t0'), before)
     },
   },
   {
     name: 'an app that has never heard of an index keeps it, even in a write that was under way',
-    async run(scene) {
-      const young = scene.app().records<Loose>('things', { indexes: ['n'] })
+    async run(fixture) {
+      const young = fixture.app().records<UntypedRecord>('things', { indexes: ['n'] })
       const declare = (change: Change): unknown => change.id === 'late' && all(young.find({ order: 'n' }))
-      const old = scene.through(meddled(scene, declare)).records<Loose>('things')
+      const old = fixture.through(interceptChanges(fixture, declare)).records<UntypedRecord>('things')
       await fill(old, 3)
       await old.put('late', { n: 5 })
       await Promise.all([old.put('t2', { n: 9 }), old.delete('t1')])
       same(await ids(young.find({ order: 'n' })), ['t0', 'late', 't2'])
-      same(await scene.stored('things'), { rows: 3, entries: 3 })
+      same(await fixture.stored('things'), { rows: 3, entries: 3 })
     },
   },
   {
     name: 'indexes that several apps declare while others write have all records',
-    async run(scene) {
-      const old = scene.app().records<Loose>('things')
+    async run(fixture) {
+      const old = fixture.app().records<UntypedRecord>('things')
       await fill(old, 12)
       const writes = upTo(24).map((n) => old.put(`t${n}`, { n, m: -n }))
       const tables = ['n', 'm', 'n'].map(
-        (field) => [field, scene.app().records<Loose>('things', { indexes: [field] })] as const,
+        (field) => [field, fixture.app().records<UntypedRecord>('things', { indexes: [field] })] as const,
       )
       const read = (): Promise<string[][]> => Promise.all(tables.map(([order, things]) => ids(things.find({ order }))))
       await Promise.all([...writes, read()])
       const expected = upTo(24).map((n) => `t${n}`)
       same(await read(), [expected, expected.toReversed(), expected])
-      same(await scene.stored('things'), { rows: 24, entries: 48 })
+      same(await fixture.stored('things'), { rows: 24, entries: 48 })
     },
   },
   {
     name: 'an index that was left half made is finished by the next who needs it',
-    async run(scene) {
-      const expected = await fill(scene.app().records('things'), 8)
+    async run(fixture) {
+      const expected = await fill(fixture.app().records('things'), 8)
       const die = (change: Change): unknown => change.id === 't5' && Promise.reject(new Error('the app dies'))
-      const dying = scene.through(meddled(scene, die)).records<Loose>('things', { indexes: ['n'] })
+      const dying = fixture.through(interceptChanges(fixture, die)).records<UntypedRecord>('things', { indexes: ['n'] })
       await rejects(all(dying.find({ order: 'n' })), /the app dies/)
       same(
         await ids(
-          scene
+          fixture
             .app()
-            .records<Loose>('things', { indexes: ['n'] })
+            .records<UntypedRecord>('things', { indexes: ['n'] })
             .find({ order: 'n' }),
         ),
         expected,
@@ -194,11 +195,11 @@ export const indexCases: readonly RecordCase[] = [
   },
   {
     name: 'a table takes 16 indexes, and goes on when one more is refused',
-    async run(scene) {
-      const app = scene.app()
-      const full = app.records<Loose>('things', { indexes: upTo(16).map((n) => `f${n}`) })
+    async run(fixture) {
+      const app = fixture.app()
+      const full = app.records<UntypedRecord>('things', { indexes: upTo(16).map((n) => `f${n}`) })
       await full.put('a', { f15: 1 }, { ttlMs: 100 })
-      await rejects(app.records<Loose>('things', { indexes: ['more'] }).put('b', {}), { code: 'LimitExceeded' })
+      await rejects(app.records<UntypedRecord>('things', { indexes: ['more'] }).put('b', {}), { code: 'LimitExceeded' })
       await full.put('a', Object.fromEntries(upTo(16).map((n) => [`f${n}`, 2])), { ttlMs: 200 })
       same(await ids(full.find({ where: { f15: 2 } })), ['a'])
     },

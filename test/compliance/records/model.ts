@@ -4,7 +4,7 @@ import type { RecordQuery } from '../../../src/platform/service/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { rising } from './indexes.ts'
 import { all } from './scene.ts'
-import type { Loose, RecordCase } from './scene.ts'
+import type { UntypedRecord, RecordCase } from './scene.ts'
 
 const seed = 11
 const rounds = 6
@@ -16,17 +16,21 @@ const idsOfRecords = ['a', 'ab', 'b', 'c'].flatMap((start) =>
 )
 
 /** A record, with the positions of its values in {@link rising}. */
-interface Plain {
+interface ModelRecord {
   readonly id: string
   readonly ranks: Readonly<Record<string, number>>
   readonly untilMs: number
 }
 
-function valueOf(ranks: Plain['ranks']): Loose {
+function valueOf(ranks: ModelRecord['ranks']): UntypedRecord {
   return Object.fromEntries(Object.entries(ranks).map(([field, rank]) => [field, rising[rank]]))
 }
 
-function expected(records: readonly Plain[], where: Plain['ranks'], query: RecordQuery<Loose>): readonly string[] {
+function expected(
+  records: readonly ModelRecord[],
+  where: ModelRecord['ranks'],
+  query: RecordQuery<UntypedRecord>,
+): readonly string[] {
   const { order = '', prefix = '', reverse } = query
   const found = records
     .filter(
@@ -39,20 +43,20 @@ function expected(records: readonly Plain[], where: Plain['ranks'], query: Recor
 
 export const modelCase: RecordCase = {
   name: `random queries, read in two parts, give what a sorted list gives (seed ${seed})`,
-  async run(scene) {
+  async run(fixture) {
     const random = seededRandom(seed)
     const draw = (bound: number): number => (random.u32() >>> 8) % bound
-    const ranksOf = (some: readonly (typeof fields)[number][]): Plain['ranks'] =>
+    const ranksOf = (some: readonly (typeof fields)[number][]): ModelRecord['ranks'] =>
       Object.fromEntries(some.map((field) => [field, draw(spread[field])]))
-    const things = scene.app().records<Loose>('things', { indexes: fields })
-    const plain = new Map<string, Plain>()
+    const things = fixture.app().records<UntypedRecord>('things', { indexes: fields })
+    const plain = new Map<string, ModelRecord>()
 
     const write = (): Promise<unknown> => {
       const id = idsOfRecords[draw(idsOfRecords.length)] ?? ''
       plain.delete(id)
       if (draw(6) === 0) return things.delete(id)
       const [ranks, ttlMs] = [ranksOf(fields), draw(4) === 0 ? 1 + draw(2_000) : undefined]
-      plain.set(id, { id, ranks, untilMs: scene.nowMs + (ttlMs ?? Infinity) })
+      plain.set(id, { id, ranks, untilMs: fixture.nowMs + (ttlMs ?? Infinity) })
       return things.put(id, valueOf(ranks), { ttlMs })
     }
     const ask = async (): Promise<unknown> => {
@@ -63,7 +67,7 @@ export const modelCase: RecordCase = {
         prefix: ['a', 'ab', 'b1'][draw(8)],
         reverse: draw(2) === 0,
       }
-      const living = [...plain.values()].filter(({ untilMs }) => untilMs > scene.nowMs)
+      const living = [...plain.values()].filter(({ untilMs }) => untilMs > fixture.nowMs)
       const limit = draw(5)
       const first = await all(things.find({ ...query, limit }))
       const found = [...first, ...(await all(things.find({ ...query, after: first.at(-1)?.cursor })))]
@@ -75,7 +79,7 @@ export const modelCase: RecordCase = {
     const answers: unknown[] = []
     for (let round = 0; round < rounds; round++) {
       await Promise.all(Array.from({ length: 20 }, write))
-      scene.nowMs += 1_000
+      fixture.nowMs += 1_000
       answers.push(await Promise.all(Array.from({ length: 30 }, ask)))
     }
     return answers

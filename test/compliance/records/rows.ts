@@ -2,30 +2,30 @@
 import { deepStrictEqual as same, notStrictEqual, rejects, throws } from 'node:assert'
 import { z } from 'zod'
 import { all, ids } from './scene.ts'
-import type { Loose, RecordCase } from './scene.ts'
+import type { UntypedRecord, RecordCase } from './scene.ts'
 
 const conflict = { code: 'Conflict', retryable: false }
 
 export const rowCases: readonly RecordCase[] = [
   {
     name: 'a record is read as it was put, until it is deleted',
-    async run(scene) {
-      const things = scene.app().records<Loose>('things')
+    async run(fixture) {
+      const things = fixture.app().records<UntypedRecord>('things')
       const value = { text: 'a\0ü😀', at: new Date(5), big: 2n ** 70n, bytes: Uint8Array.of(0, 255), list: [1, null] }
       same(await things.get('a'), undefined)
       const { version } = await things.put('a', value)
-      same(await scene.app().records('things').get('a'), { id: 'a', value, version, expiresAt: undefined })
+      same(await fixture.app().records('things').get('a'), { id: 'a', value, version, expiresAt: undefined })
       same([await things.delete('a'), await things.delete('a'), await things.get('a')], [true, false, undefined])
-      const files = scene.app().records('files')
+      const files = fixture.app().records('files')
       await files.put('empty', new Uint8Array())
       same((await files.get('empty'))?.value, new Uint8Array())
     },
   },
   {
     name: 'ids and fields stay texts, whatever they say, and sort by their bytes',
-    async run(scene) {
+    async run(fixture) {
       const field = `"; DROP TABLE nitrostate_records; --`
-      const things = scene.app().records<Loose>('things', { indexes: [field] })
+      const things = fixture.app().records<UntypedRecord>('things', { indexes: [field] })
       const sorted = [
         '\0',
         '$1',
@@ -49,17 +49,17 @@ export const rowCases: readonly RecordCase[] = [
   },
   {
     name: 'tables and namespaces do not see each other',
-    async run(scene) {
-      await scene.app().records<number>('a').put('x', 1)
-      await scene.app().records<number>('a-b').put('y', 2)
-      await scene.app(`${scene.namespace}-b`).records<number>('a').put('z', 3)
-      same(await ids(scene.app().records('a').find()), ['x'])
+    async run(fixture) {
+      await fixture.app().records<number>('a').put('x', 1)
+      await fixture.app().records<number>('a-b').put('y', 2)
+      await fixture.app(`${fixture.namespace}-b`).records<number>('a').put('z', 3)
+      same(await ids(fixture.app().records('a').find()), ['x'])
     },
   },
   {
     name: 'a version holds until the next put, and never again',
-    async run(scene) {
-      const numbers = scene.app().records<number>('numbers')
+    async run(fixture) {
+      const numbers = fixture.app().records<number>('numbers')
       const first = await numbers.put('a', 1, { ifVersion: null })
       await rejects(numbers.put('a', 2, { ifVersion: null }), { ...conflict, message: /"a" of numbers exists/ })
       const second = await numbers.put('a', 1, { ifVersion: first.version })
@@ -75,8 +75,8 @@ export const rowCases: readonly RecordCase[] = [
   },
   {
     name: 'writes of one app to one id keep their order, and the values that they were called with',
-    async run(scene) {
-      const things = scene.app().records<{ n: number }>('things')
+    async run(fixture) {
+      const things = fixture.app().records<{ n: number }>('things')
       const value = { n: 0 }
       const writes: Promise<unknown>[] = []
       for (; value.n < 10; value.n++) writes.push(things.delete('a'), things.put('a', value))
@@ -86,43 +86,43 @@ export const rowCases: readonly RecordCase[] = [
   },
   {
     name: 'a record is gone when its time is over, unless it was put again without one',
-    async run(scene) {
-      const things = scene.app().records<Loose>('things', { indexes: ['n'] })
+    async run(fixture) {
+      const things = fixture.app().records<UntypedRecord>('things', { indexes: ['n'] })
       const { version } = await things.put('short', { n: 1 }, { ttlMs: 50 })
       await things.put('kept', { n: 2 }, { ttlMs: 50 })
       await things.put('kept', { n: 2 })
       await things.put('long', { n: 3 }, { ttlMs: 51 })
-      scene.nowMs += 49
-      same((await things.get('short'))?.expiresAt, new Date(scene.nowMs + 1))
-      scene.nowMs += 1
+      fixture.nowMs += 49
+      same((await things.get('short'))?.expiresAt, new Date(fixture.nowMs + 1))
+      fixture.nowMs += 1
       same(await things.get('short'), undefined)
       same([await ids(things.find()), await ids(things.find({ order: 'n', limit: 1 }))], [['kept', 'long'], ['kept']])
       await rejects(things.put('short', {}, { ifVersion: version }), conflict)
       await things.put('short', {}, { ifVersion: null })
-      scene.nowMs += 1
+      fixture.nowMs += 1
       same(await things.delete('long'), false)
     },
   },
   {
     name: 'later writes take away such records with all their entries, also those of programs that end at once',
-    async run(scene) {
-      const first = scene.app()
-      const things = first.records<Loose>('things', { indexes: ['a', 'b'] })
+    async run(fixture) {
+      const first = fixture.app()
+      const things = first.records<UntypedRecord>('things', { indexes: ['a', 'b'] })
       await Promise.all([1, 2, 3].map((n) => things.put(`t${n}`, { a: n }, { ttlMs: 1_000 * n })))
       await first.close()
-      same(await scene.stored('things'), { rows: 3, entries: 9 })
-      scene.nowMs += 2_000
-      const second = scene.app()
-      await second.records<Loose>('things').put('later', {})
+      same(await fixture.stored('things'), { rows: 3, entries: 9 })
+      fixture.nowMs += 2_000
+      const second = fixture.app()
+      await second.records<UntypedRecord>('things').put('later', {})
       await second.close()
-      same(await scene.stored('things'), { rows: 2, entries: 5 })
+      same(await fixture.stored('things'), { rows: 2, entries: 5 })
     },
   },
   {
     name: 'what the schema makes of a value is stored, and what it refuses is not',
-    async run(scene) {
+    async run(fixture) {
       const schema = z.object({ email: z.string().toLowerCase(), age: z.number().default(0) })
-      const users = scene.app().records('users', { schema, indexes: ['email'] })
+      const users = fixture.app().records('users', { schema, indexes: ['email'] })
       await users.put('ada', { email: 'Ada@Example.org' })
       await rejects(users.put('bob', { email: 7 as never }), {
         code: 'InvalidArgument',
@@ -137,9 +137,9 @@ export const rowCases: readonly RecordCase[] = [
   },
   {
     name: 'bad input is refused by its name, and nothing is stored',
-    async run(scene) {
-      const app = scene.app()
-      const things = app.records<Loose>('things', { indexes: ['a'] })
+    async run(fixture) {
+      const app = fixture.app()
+      const things = app.records<UntypedRecord>('things', { indexes: ['a'] })
       const wrong = (message: RegExp): object => ({ code: 'InvalidArgument', message })
       throws(() => app.records('a/b'), wrong(/the table is "a\/b"/))
       throws(() => app.records('a', { indexes: 'a' as never }), wrong(/^indexes is "a"/))
@@ -156,13 +156,13 @@ export const rowCases: readonly RecordCase[] = [
       await rejects(all(things.find({ where: { a: [1] } })), wrong(/^where\.a is an object/))
       await rejects(all(things.find({ order: 'a', after: 'ada' })), wrong(/^after is "ada"; it must be the cursor/))
       await rejects(all(things.find({ limit: -1 })), wrong(/^limit is -1/))
-      same(await scene.stored('things'), { rows: 0, entries: 0 })
+      same(await fixture.stored('things'), { rows: 0, entries: 0 })
     },
   },
   {
     name: 'the longest records, ids and values of fields fit',
-    async run(scene) {
-      const things = scene.app().records<Loose>('things', { indexes: ['a'] })
+    async run(fixture) {
+      const things = fixture.app().records<UntypedRecord>('things', { indexes: ['a'] })
       const value = { a: '\0'.repeat(512 * 1024 - 16) }
       await things.put('x'.repeat(512), value)
       const [found] = await all(things.find({ where: value, order: 'a' }))

@@ -15,7 +15,7 @@ export interface AppParts {
 }
 
 /** The storage backend under test. */
-export interface RecordPlace {
+export interface RecordBackend {
   readonly store: RecordStore
   /** Creates an app that stores its records in this backend. Default: only the tables, with pages of three rows. */
   readonly app?: (parts: AppParts) => RecordsApp
@@ -24,18 +24,18 @@ export interface RecordPlace {
 export interface RecordCase {
   readonly name: string
   /** The result must be the same for all backends. */
-  readonly run: (scene: RecordScene) => Promise<unknown>
+  readonly run: (fixture: RecordFixture) => Promise<unknown>
 }
 
-export class RecordScene {
+export class RecordFixture {
   nowMs: number = Date.UTC(2030, 0, 1)
   readonly namespace: string
-  readonly place: RecordPlace
+  readonly place: RecordBackend
   private readonly apps: RecordsApp[] = []
   private readonly warnings: string[] = []
 
   /** The namespace must be empty. */
-  constructor(place: RecordPlace, namespace: string) {
+  constructor(place: RecordBackend, namespace: string) {
     this.place = place
     this.namespace = namespace
   }
@@ -103,4 +103,4 @@ export async function ids(found: AsyncIterable<{ readonly id: string }>): Promis
 }
 
 /** Records without a schema. */
-export type Loose = Readonly<Record<string, unknown>>
+export type UntypedRecord = Readonly<Record<string, unknown>>

@@ -21,7 +21,7 @@ const blockOf = (view: number, parentView: number, parentHash: string): Block =>
 }
 
 /** Views 5 and 6 have a block with a certificate. */
-function scene(lost: readonly string[] = []) {
+function setUp(lost: readonly string[] = []) {
   const ballots = new Ballots(base, [1, 2, 3, 4], { verify: () => true, suspect: () => undefined })
   const chain = new Chain(base, undefined, () => undefined)
   chain.add('five', blockOf(5, 4, 'base'))
@@ -33,15 +33,15 @@ function scene(lost: readonly string[] = []) {
 }
 
 test('the view of a block is given up if its batches are lost, and so is one of which nothing is known', () => {
-  expect(scene().losses.missingViewsBefore(8)).toEqual([7])
-  const { ballots, losses } = scene(['batch 5'])
+  expect(setUp().losses.missingViewsBefore(8)).toEqual([7])
+  const { ballots, losses } = setUp(['batch 5'])
   expect(losses.missingViewsBefore(8)).toEqual([7, 5])
   ballots.of(5).certify(certificateOf('nullify', 5))
   expect(losses.missingViewsBefore(8)).toEqual([7])
 })
 
 test('nobody builds on a block whose view was given up', () => {
-  const { ballots, chain } = scene()
+  const { ballots, chain } = setUp()
   const succession = new ChainRules(ballots, chain, new LeaderRotation([1, 2, 3, 4], ballots, chain))
   expect(succession.parentFor(7)?.tip.hash).toBe('six')
   ballots.of(6).certify(certificateOf('nullify', 6))
@@ -49,7 +49,7 @@ test('nobody builds on a block whose view was given up', () => {
 })
 
 test('with its vote for a block, a member notes those before it that it has not voted for', () => {
-  const { losses } = scene()
+  const { losses } = setUp()
   const proposalOf = (view: number, hash: string, parentView: number, parentHash: string): Proposal => {
     return { block: blockOf(view, parentView, parentHash), proof: [], vote: voteOf('notarize', view, hash, 1) }
   }
@@ -60,7 +60,7 @@ test('with its vote for a block, a member notes those before it that it has not 
 })
 
 test('a certified block is noted although this member has voted for its twin', () => {
-  const { losses } = scene()
+  const { losses } = setUp()
   losses.notesFor({ block: blockOf(5, 4, 'base'), proof: [], vote: voteOf('notarize', 5, 'twin', 1) })
   expect(losses.notesUpTo('five')).toMatchObject([{ proposal: { vote: { hash: 'five' } } }])
 })

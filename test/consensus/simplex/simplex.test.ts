@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { World } from './world.ts'
-import type { Climate } from './world.ts'
+import type { RunOptions } from './world.ts'
 
-const climates: readonly (readonly [string, Climate])[] = [
+const climates: readonly (readonly [string, RunOptions])[] = [
   ['a bad network', {}],
   ['crashes', { crashes: true }],
   ['power that fails for all', { blackouts: true }],
@@ -20,7 +20,7 @@ const growth: readonly (readonly number[])[] = [
   [2, 3, 4, 5, 6, 7, 8],
 ]
 
-const changing: readonly (readonly [string, Climate])[] = [
+const changing: readonly (readonly [string, RunOptions])[] = [
   ['a bad network', {}],
   ['crashes', { crashes: true }],
   ['power that fails for all', { blackouts: true }],

@@ -12,9 +12,9 @@ test('a member that waits tells how it came into its view, whatever others have 
   ballots.of(5).certify(nullified)
   for (const view of [6, 7, 8]) ballots.of(view)
   const told: Message[] = []
-  const teller = new Retransmitter([2, 3, 4], 50, new Chain(base, undefined, () => undefined), (_to, message) =>
+  const retransmitter = new Retransmitter([2, 3, 4], 50, new Chain(base, undefined, () => undefined), (_to, message) =>
     told.push(message),
   )
-  teller.rebroadcastRecent(6, ballots)
+  retransmitter.rebroadcastRecent(6, ballots)
   expect(told).toEqual([{ type: 'certificate', certificate: nullified }])
 })

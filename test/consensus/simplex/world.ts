@@ -19,7 +19,7 @@ export const delayMs = 50
 const sha256 = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest()
 
 /** The size and the faults of a run. */
-export interface Climate {
+export interface RunOptions {
   readonly members?: number
   /** Until this time a third of all messages is lost and the others take long. */
   readonly calmFromMs?: number
@@ -110,7 +110,7 @@ export class World {
   /** Members for which some member holds two conflicting votes. */
   readonly accused = new Set<number>()
   nowMs = 0
-  private readonly climate: Climate
+  private readonly options: RunOptions
   private readonly random: Random
   private readonly count: number
   private readonly signed = new Set<string>()
@@ -121,27 +121,27 @@ export class World {
   /** The members of each epoch. */
   private readonly sets: readonly (readonly number[])[]
 
-  constructor(seed: number, climate: Climate) {
-    this.climate = climate
+  constructor(seed: number, options: RunOptions) {
+    this.options = options
     this.random = seededRandom(seed)
-    this.count = climate.members ?? 4
-    this.calmFromMs = climate.calmFromMs ?? 2_000
-    this.sets = [Array.from({ length: this.count }, (_, at) => at + 1), ...(climate.epochs ?? [])]
+    this.count = options.members ?? 4
+    this.calmFromMs = options.calmFromMs ?? 2_000
+    this.sets = [Array.from({ length: this.count }, (_, at) => at + 1), ...(options.epochs ?? [])]
     const faulty = Math.floor((this.count - 1) / 3)
     for (let id = 1; id <= this.count; id++) {
-      const isLiar = climate.liar !== undefined && id > this.count - faulty
-      if (isLiar && climate.liar === 'silent') continue
-      for (let side = 0; side < (isLiar && climate.liar === 'twins' ? 2 : 1); side++) this.add(id, isLiar, side)
+      const isLiar = options.liar !== undefined && id > this.count - faulty
+      if (isLiar && options.liar === 'silent') continue
+      for (let side = 0; side < (isLiar && options.liar === 'twins' ? 2 : 1); side++) this.add(id, isLiar, side)
     }
-    for (let at = 0; at < (climate.batches ?? 20); at++)
+    for (let at = 0; at < (options.batches ?? 20); at++)
       this.plan(at * 60, () => this.bring(latin1(sha256(utf8(`batch ${at}`)))))
-    for (const [at, ids] of (climate.epochs ?? []).entries())
+    for (const [at, ids] of (options.epochs ?? []).entries())
       this.plan(400 + at * 500, () => this.change(at, Uint8Array.from(ids)))
     for (const id of new Set(this.sets.flat())) if (id > this.count) this.add(id, false, 0)
     const until = this.calmFromMs + 1_000
-    if (climate.crashes === true)
+    if (options.crashes === true)
       for (let at = 200; at < until; at += 300) this.plan(at, () => this.crash(this.pick(this.honest)))
-    if (climate.blackouts === true)
+    if (options.blackouts === true)
       for (const at of [700, 1_500, until]) this.plan(at, () => this.honest.forEach((one) => this.crash(one)))
   }
 
@@ -204,7 +204,7 @@ export class World {
     const text = (vote: Omit<Vote, 'signer' | 'signature'>, signer: number): string =>
       JSON.stringify([vote.kind, vote.epoch, vote.view, vote.hash, vote.clock, vote.wall, signer])
     const times = (): Pick<Vote, 'clock' | 'wall'> => {
-      const clock = isLiar && this.climate.liar === 'clock' ? this.below(1_000_000) : Math.floor(this.nowMs * rate)
+      const clock = isLiar && this.options.liar === 'clock' ? this.below(1_000_000) : Math.floor(this.nowMs * rate)
       return { clock, wall: clock }
     }
     const ports = {
@@ -238,7 +238,7 @@ export class World {
   }
 
   /** Starts the next epoch as soon as the last block of the current one is persisted. */
-  private turn(member: Member, end: FinalBlock): void {
+  private nextEpoch(member: Member, end: FinalBlock): void {
     const { life, simplex } = member
     this.plan(1 + this.below(3), () => {
       if (member.life !== life || member.simplex !== simplex) return
@@ -294,7 +294,7 @@ export class World {
         this.settle(member)
       })
     }
-    if (simplex.end !== undefined) this.turn(member, simplex.end)
+    if (simplex.end !== undefined) this.nextEpoch(member, simplex.end)
   }
 
   private send(from: Member, to: number, message: Message): void {
@@ -305,7 +305,7 @@ export class World {
     for (const other of this.members) {
       if (other.id === from.id || (to !== 0 && other.id !== to)) continue
       const isUnseen =
-        this.climate.liar === 'twins' &&
+        this.options.liar === 'twins' &&
         (from.isLiar || other.isLiar) &&
         (from.id + other.id + from.side + other.side) % 2 === 0
       if (!isUnseen) this.deliver(from, other, bytes)
@@ -340,8 +340,8 @@ export class World {
   }
 
   private lie(liar: Member, message: Message): void {
-    if (this.climate.liar === 'replayer') this.send(liar, 0, this.pick(this.heard))
-    if (this.climate.liar !== 'signer' || message.type !== 'vote') return
+    if (this.options.liar === 'replayer') this.send(liar, 0, this.pick(this.heard))
+    if (this.options.liar !== 'signer' || message.type !== 'vote') return
     const { epoch, view, hash } = message.vote
     for (const kind of ['notarize', 'nullify', 'finalize'] as const) {
       if (this.below(3) > 0) continue
@@ -390,7 +390,7 @@ export class World {
           isUp &&
           simplex.epoch === this.sets.length - 1 &&
           !content.isWaiting &&
-          content.done.size === (this.climate.batches ?? 20),
+          content.done.size === (this.options.batches ?? 20),
       )
       if (isDone && this.nowMs > this.calmFromMs + 2_000) return this.agree()
     }

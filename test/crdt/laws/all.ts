@@ -1,11 +1,11 @@
 /** The list of all CRDT laws (property tests). */
 import { decoderLaws } from './decoder-laws.ts'
 import { docLaws } from './doc-laws.ts'
-import { groundLaws } from './ground-laws.ts'
+import { snapshotLaws } from './ground-laws.ts'
 import type { Law } from './law.ts'
 import { ledgerLaws } from './ledger-laws.ts'
 import { operationLaws } from './operation-laws.ts'
-import { partLaws, redoLaws } from './redo-laws.ts'
+import { partialRebaseLaws, rebaseLaws } from './redo-laws.ts'
 import { sequenceLaws } from './sequence-laws.ts'
 import { storeLaws } from './store-laws.ts'
 import { undoLaws } from './undo-laws.ts'
@@ -19,7 +19,7 @@ export const laws: readonly Law[] = [
   ...sequenceLaws,
   ...undoLaws,
   ...ledgerLaws,
-  ...redoLaws,
-  ...partLaws,
-  ...groundLaws,
+  ...rebaseLaws,
+  ...partialRebaseLaws,
+  ...snapshotLaws,
 ]

@@ -29,7 +29,7 @@ export function docMoves(lengthMax = 20): fc.Arbitrary<DocMove[]> {
 }
 
 /** A bundle as it was sent. */
-export interface Sent {
+export interface SentBundle {
   readonly writer: number
   readonly bytes: Uint8Array
   /** The writer's version before the bundle. */
@@ -43,7 +43,7 @@ export interface Sent {
 /** The result of playing a history. */
 export interface DocHistory {
   readonly docs: readonly Doc[]
-  readonly bundles: readonly Sent[]
+  readonly bundles: readonly SentBundle[]
 }
 
 /** Hooks that receive all documents before the first step, and the acting document after each step. */
@@ -73,7 +73,7 @@ export function writerOptions(writer: number, wallMs: () => number): DocOptions 
 export function playDocs(kind: DocKind, moves: readonly DocMove[], watch?: DocWatch): DocHistory {
   let wall = 0
   const docs = Array.from({ length: writers }, (_none, at) => new Doc(writerOptions(at, () => wall)))
-  const bundles: Sent[] = []
+  const bundles: SentBundle[] = []
   watch?.opened(docs)
   for (const { replica, what, seed } of moves) {
     const doc = docs[replica] as Doc
@@ -104,7 +104,7 @@ export function mergeOf(docs: readonly Doc[], replica = 99): Doc {
 }
 
 /** Counts the pairs of concurrent bundles. */
-export function concurrentBundles(bundles: readonly Sent[]): number {
+export function concurrentBundles(bundles: readonly SentBundle[]): number {
   let pairs = 0
   bundles.forEach((a, at) => {
     for (const b of bundles.slice(at + 1)) if (a.writer !== b.writer && !has(b.before, a) && !has(a.before, b)) pairs++
@@ -112,6 +112,6 @@ export function concurrentBundles(bundles: readonly Sent[]): number {
   return pairs
 }
 
-function has(version: Version, { writer, after }: Sent): boolean {
+function has(version: Version, { writer, after }: SentBundle): boolean {
   return (version.get(writer + 1) ?? 0) >= (after.get(writer + 1) ?? 0)
 }

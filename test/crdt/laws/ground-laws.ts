@@ -19,7 +19,7 @@ import { sequenceKinds, undoneKinds } from './sequence-kinds.ts'
 import type { Dice } from './subjects.ts'
 
 /** A writer's document and its unsent updates. */
-interface Opening {
+interface Writer {
   doc: Doc
   open: Uint8Array[]
   /** The version before the first unsent update. */
@@ -29,13 +29,13 @@ interface Opening {
 const writers = 3
 
 /** The log's document and all its writers. */
-class Workshop {
+class CompactingLog {
   readonly kind: DocKind
   /** Has dropped the history below its compaction frontier. */
   log = new Doc(optionsOf(50))
   /** Keeps the whole history. */
   readonly whole = new Doc(optionsOf(55))
-  readonly openings: Opening[]
+  readonly openings: Writer[]
   /** Every update that the log accepted. */
   readonly taken: Uint8Array[] = []
   /** The log's version after each accepted update. */
@@ -53,23 +53,23 @@ class Workshop {
   }
 
   step(dice: Dice): void {
-    const opening = this.openings[dice(writers)] as Opening
+    const writer = this.openings[dice(writers)] as Writer
     const what = dice(17)
     this.wall += dice(3)
     if (what < 8) {
-      if (opening.open.length === 0) opening.before = opening.doc.version()
+      if (writer.open.length === 0) writer.before = writer.doc.version()
       if (dice(40) === 0) {
-        opening.doc.fence(this.kind.root, 'it')
+        writer.doc.fence(this.kind.root, 'it')
         this.fenced = true
       }
-      this.kind.edit(opening.doc, dice)
-      const bytes = opening.doc.commit()
-      if (bytes !== undefined) opening.open.push(bytes)
-    } else if (what < 10) this.send(opening)
-    else if (what < 12) opening.doc.merge(this.log)
+      this.kind.edit(writer.doc, dice)
+      const bytes = writer.doc.commit()
+      if (bytes !== undefined) writer.open.push(bytes)
+    } else if (what < 10) this.send(writer)
+    else if (what < 12) writer.doc.merge(this.log)
     else if (what === 12) {
-      this.send(opening)
-      Object.assign(opening, this.opened())
+      this.send(writer)
+      Object.assign(writer, this.opened())
     } else if (what === 13) this.repeat(dice)
     else if (what === 14) this.lookBack(dice)
     else {
@@ -77,13 +77,13 @@ class Workshop {
         if (dice(4) > 0) this.send(each)
         if (dice(4) > 0) each.doc.merge(this.log)
       }
-      this.raise(opening, dice)
+      this.raise(writer, dice)
     }
   }
 
   /** Delivers all pending updates everywhere. */
   finish(): void {
-    for (const opening of this.openings) this.send(opening)
+    for (const writer of this.openings) this.send(writer)
     for (const { doc } of this.openings) {
       doc.merge(this.log)
       same(seen(this.kind, doc), seen(this.kind, this.log), `what writer ${doc.replica} sees at the end`)
@@ -102,7 +102,7 @@ class Workshop {
       same(here.positionOf(there.anchorAt(at, 'before')), at, `an anchor ${what}`)
   }
 
-  private opened(): Opening {
+  private opened(): Writer {
     const { capacity } = optionsOf(++this.ids)
     const options = { replica: this.ids, wallMs: () => this.wall, ...(capacity === undefined ? {} : { capacity }) }
     const doc = Doc.decode(this.log.encode(), options)
@@ -113,16 +113,16 @@ class Workshop {
    * Sends the pending updates. An undo of a compacted edit is rejected; the writer then reopens the document, as a user
    * would.
    */
-  private send(opening: Opening): void {
-    const { before } = opening
-    const sent = opening.open.splice(0)
+  private send(writer: Writer): void {
+    const { before } = writer
+    const sent = writer.open.splice(0)
     if (sent.length > 0 && isAbove(this.log.version(), before)) this.concurrent++
     for (const bytes of sent) {
       try {
         this.log.apply(bytes)
       } catch (error) {
         if (!isNitroError(error, 'HistoryCompacted') || !error.message.includes('takes back')) throw error
-        Object.assign(opening, this.opened())
+        Object.assign(writer, this.opened())
         return
       }
       this.whole.apply(bytes)
@@ -153,7 +153,7 @@ class Workshop {
     }
   }
 
-  private raise(opening: Opening, dice: Dice): void {
+  private raise(writer: Writer, dice: Dice): void {
     const had = this.openings.map(({ doc, open, before }) => (open.length > 0 ? before : doc.version()))
     const stable = this.log.stableVersion(had)
     if (dice(4) === 0) this.log.compact(stable)
@@ -162,8 +162,8 @@ class Workshop {
     if (this.log.events < before) this.raised++
     // A writer that compacts further than the log would reject updates that the log accepts. A writer that opened a
     // compacted log may have no history.
-    const hasHistory = !isAbove(opening.doc.compactedAt, this.log.settledAt)
-    if (dice(2) === 0 && hasHistory) opening.doc.settle(this.log.settledAt)
+    const hasHistory = !isAbove(writer.doc.compactedAt, this.log.settledAt)
+    if (dice(2) === 0 && hasHistory) writer.doc.settle(this.log.settledAt)
     this.compare('after the floor has risen')
     const copy = Doc.decode(this.log.encode(), optionsOf(60 + dice(5)))
     sameBytes(copy.encode(), this.log.encode(), 'the bytes of a copy')
@@ -191,7 +191,7 @@ function forgetsEverything(kind: DocKind, type: string): Law {
     concurrentPerRun: 0.5,
     property: (count) =>
       fc.property(fc.array(fc.nat(0x7fff_ffff), { minLength: 20, maxLength: 60, size: 'max' }), (steps) => {
-        const workshop = new Workshop(kind)
+        const workshop = new CompactingLog(kind)
         for (const seed of steps) workshop.step(diceOf(seed))
         workshop.finish()
         workshop.compare('at the end')
@@ -208,7 +208,7 @@ function refusesDamage(kind: DocKind): Law {
     concurrentPerRun: 0,
     property: () =>
       fc.property(fc.array(fc.nat(0x7fff_ffff), { minLength: 20, maxLength: 30, size: 'max' }), damage, (steps, by) => {
-        const workshop = new Workshop(kind)
+        const workshop = new CompactingLog(kind)
         for (const seed of steps) workshop.step(diceOf(seed))
         const { log, taken } = workshop
         log.settle(log.stableVersion([log.version()]))
@@ -242,7 +242,7 @@ const crowdedList: DocKind = {
 }
 
 /** The snapshot laws for every value type. */
-export const groundLaws: readonly Law[] = [
+export const snapshotLaws: readonly Law[] = [
   ...[...cellKinds, ...sequenceKinds, crowdedList].map((kind) =>
     forgetsEverything(kind, `document with a ${kind.name}`),
   ),

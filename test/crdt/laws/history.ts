@@ -32,7 +32,7 @@ export function movesOf({
 }
 
 /** An operation, with the epoch it was made under. */
-export interface Made extends Event {
+export interface EpochEvent extends Event {
   readonly epoch: number
 }
 
@@ -46,7 +46,7 @@ export interface Peer {
 /** The result of playing a history. */
 export interface History {
   readonly peers: readonly Peer[]
-  readonly events: readonly Made[]
+  readonly events: readonly EpochEvent[]
   /** The delta of each event and fence, in order. */
   readonly deltas: readonly Store[]
 }
@@ -70,7 +70,7 @@ export function joined(a: Store, b: Store): Store {
 export function play(subject: Subject, path: readonly Step[], moves: readonly Move[], watch?: Watch): History {
   const peers = Array.from({ length: replicas }, (): Peer => ({ store: new Store(cellTypes), seen: new Set() }))
   const next = peers.map(() => 0)
-  const events: Made[] = []
+  const events: EpochEvent[] = []
   const deltas: Store[] = []
   for (const { replica, what, seed } of moves) {
     const dice = diceOf(seed)
@@ -119,7 +119,7 @@ export function play(subject: Subject, path: readonly Step[], moves: readonly Mo
  */
 function timeOf(
   { name }: Subject,
-  events: readonly Made[],
+  events: readonly EpochEvent[],
   seen: ReadonlySet<number>,
   dice: Dice,
 ): { readonly high: number; readonly low: number } {
@@ -127,7 +127,7 @@ function timeOf(
   if (name !== 'tree') return random
   let last = { high: 0, low: 0 }
   for (const index of seen) {
-    const event = events[index] as Made
+    const event = events[index] as EpochEvent
     if (event.high > last.high || (event.high === last.high && event.low > last.low)) last = event
   }
   return random.high > last.high ? random : { high: last.high, low: last.low + 1 }
@@ -139,7 +139,7 @@ export function epochOf(store: Store, root: Step): number {
 }
 
 /** Returns the events that determine the value: the seen events of the highest epoch. */
-export function counting(history: History, { store, seen }: Peer, root: Step): Made[] {
+export function effectiveEvents(history: History, { store, seen }: Peer, root: Step): EpochEvent[] {
   const epoch = epochOf(store, root)
   return history.events.filter((event) => seen.has(event.index) && event.epoch === epoch)
 }

@@ -21,7 +21,7 @@ const kinds = [...cellKinds, ...sequenceKinds, ...undoneKinds]
 const latestMsMax = 2 ** 40
 
 /** Stores updates as the log does, applies them to documents in different ways, and compares the documents. */
-class Keeper {
+class UpdateLog {
   readonly ledger: Ledger
   readonly doc: Doc
   private readonly first: Uint8Array
@@ -99,9 +99,9 @@ export const ledgerLaws: readonly Law[] = [
     property: () =>
       fc.property(fc.nat(0x7fff_ffff), (seed) => {
         const dice = diceOf(seed)
-        const keeper = new Keeper()
-        for (let i = 0; i < 8; i++) keeper.offer(forge(dice, keeper.doc.version()))
-        keeper.finish()
+        const log = new UpdateLog()
+        for (let i = 0; i < 8; i++) log.offer(forge(dice, log.doc.version()))
+        log.finish()
       }),
   },
   {
@@ -114,19 +114,19 @@ export const ledgerLaws: readonly Law[] = [
         const kind = kinds[number] as (typeof kinds)[number]
         const { docs, bundles } = playDocs(kind, moves)
         const dice = diceOf(seed)
-        const honest = new Keeper()
+        const honest = new UpdateLog()
         for (const { bytes } of bundles) same(honest.offer(bytes), undefined, 'the verdict on an honest update')
         honest.finish()
-        const keeper = new Keeper()
+        const log = new UpdateLog()
         const differences = docs.map((doc) => doc.since((bundles[dice(bundles.length)] ?? { after: new Map() }).after))
         for (const bytes of [...bundles.map((sent) => sent.bytes), ...differences]) {
-          if (dice(3) === 0) keeper.offer(damaged(bytes, by))
+          if (dice(3) === 0) log.offer(damaged(bytes, by))
           const other = differences[dice(differences.length)] as Uint8Array
           if (dice(6) === 0)
-            keeper.offer(Uint8Array.of(...bytes.subarray(0, dice(bytes.length)), ...other.subarray(dice(other.length))))
-          keeper.offer(bytes)
+            log.offer(Uint8Array.of(...bytes.subarray(0, dice(bytes.length)), ...other.subarray(dice(other.length))))
+          log.offer(bytes)
         }
-        keeper.finish()
+        log.finish()
       }),
   },
   {
@@ -142,13 +142,13 @@ export const ledgerLaws: readonly Law[] = [
         for (const { bytes } of bundles.slice(0, dice(bundles.length + 1))) all.apply(bytes)
         const stable = dice(3) === 0 ? all.version() : all.stableVersion(docs.map((doc) => doc.version()))
         codeOf(() => (dice(2) === 0 ? all.settle(stable) : all.compact(stable)))
-        const keeper = new Keeper(all.encode())
+        const log = new UpdateLog(all.encode())
         for (const { bytes } of bundles) {
-          if (dice(3) === 0) keeper.offer(damaged(bytes, by))
-          keeper.offer(bytes)
+          if (dice(3) === 0) log.offer(damaged(bytes, by))
+          log.offer(bytes)
         }
-        for (let i = 0; i < 3; i++) keeper.offer(forge(dice, keeper.doc.version()))
-        keeper.finish()
+        for (let i = 0; i < 3; i++) log.offer(forge(dice, log.doc.version()))
+        log.finish()
       }),
   },
 ]

@@ -11,9 +11,9 @@ type Step = Patch['path'][number]
 type SequenceEdits = Extract<Patch, { readonly type: 'sequence' }>['edits']
 
 /** The mirrored state at one path of the document. */
-interface Known {
+interface MirrorNode {
   readonly step: Step
-  readonly children: Map<string, Known>
+  readonly children: Map<string, MirrorNode>
   /** The value of a register, counter or flag; undefined as long as no patch has come. */
   value: Value | undefined
   readonly keys: Map<string, Value>
@@ -28,7 +28,7 @@ const tags = { map: 1, addWinsSet: 8, removeWinsSet: 9, tree: 10, movableList: 1
 
 /** A plain copy of a document, updated only by patches. */
 export class Mirror {
-  readonly #root = known({ tag: 0, name: '' })
+  readonly #root = newNode({ tag: 0, name: '' })
 
   /** Follows a document, which must still be empty. */
   constructor(doc: Doc) {
@@ -85,19 +85,19 @@ export class Mirror {
   }
 }
 
-function known(step: Step): Known {
+function newNode(step: Step): MirrorNode {
   const maps = { children: new Map(), keys: new Map(), elements: new Map(), nodes: new Map() }
   return { step, ...maps, value: undefined, sequence: undefined, marks: [] }
 }
 
-function child(place: Known, step: Step): Known {
+function child(place: MirrorNode, step: Step): MirrorNode {
   const key = `${step.tag}/${step.name}`
   let found = place.children.get(key)
-  if (found === undefined) place.children.set(key, (found = known(step)))
+  if (found === undefined) place.children.set(key, (found = newNode(step)))
   return found
 }
 
-function clear(place: Known): void {
+function clear(place: MirrorNode): void {
   for (const map of [place.children, place.keys, place.elements, place.nodes]) map.clear()
   place.value = undefined
   place.sequence = undefined
@@ -105,7 +105,7 @@ function clear(place: Known): void {
 }
 
 /** A place as a plain value; undefined when a document would not show it. */
-function valueOf(place: Known): Value | undefined {
+function valueOf(place: MirrorNode): Value | undefined {
   const { tag } = place.step
   if (tag === tags.map) {
     const inner = shown(place)
@@ -127,14 +127,14 @@ function valueOf(place: Known): Value | undefined {
   return place.value
 }
 
-function below(place: Known, parent: string): Value[] {
+function below(place: MirrorNode, parent: string): Value[] {
   return [...place.nodes]
     .filter(([, node]) => node.parent === parent)
     .sort(([a, x], [b, y]) => (x.position === y.position ? (a < b ? -1 : 1) : x.position < y.position ? -1 : 1))
     .map(([id, node]) => [id, node.value, below(place, id)])
 }
 
-function shown(place: Known): Value {
+function shown(place: MirrorNode): Value {
   const values = new Map<string, Value>(place.keys)
   for (const inner of [...place.children.values()].sort((a, b) => a.step.tag - b.step.tag)) {
     const value = valueOf(inner)

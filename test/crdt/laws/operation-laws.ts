@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter } from '../../../base/index.ts'
 import type { Cell, CellType, Op, Past, Step } from '../../../crdt/index.ts'
 import { Context, Store, cellTypes } from '../../../crdt/index.ts'
 import { concurrentPairs, diceOf, joined, movesOf, play, replicas } from './history.ts'
-import type { Made, Move } from './history.ts'
+import type { EpochEvent, Move } from './history.ts'
 import type { Law } from './law.ts'
 import { same } from './law.ts'
 import { subjects } from './subjects.ts'
@@ -21,16 +21,16 @@ interface Listener {
   readonly known: Set<number>[]
 }
 
-function opOf({ rid, seq, kind, high, low, key, value }: Made, type: CellType): Op {
+function opOf({ rid, seq, kind, high, low, key, value }: EpochEvent, type: CellType): Op {
   const shape = type.ops[kind]
   const timed = shape?.time === true
   return { rid, seq, kind, high: timed ? high : 0, low: timed ? low : 0, key, value }
 }
 
-function contextOf(indexes: Iterable<number>, events: readonly Made[]): Context {
+function contextOf(indexes: Iterable<number>, events: readonly EpochEvent[]): Context {
   const context = new Context()
   for (const index of indexes) {
-    const event = events[index] as Made
+    const event = events[index] as EpochEvent
     context.add(event.rid, event.seq)
   }
   return context
@@ -61,7 +61,7 @@ function listen(
   subject: Subject,
   moves: readonly Move[],
   forgets: boolean,
-): { readonly values: unknown[]; readonly events: Made[] } {
+): { readonly values: unknown[]; readonly events: EpochEvent[] } {
   const path: Step[] = [{ tag: subject.tag, name: 'it' }]
   const type = cellTypes.get(subject.tag) as CellType
   const listeners = Array.from({ length: replicas }, (): Listener => ({
@@ -77,7 +77,7 @@ function listen(
   const take = (listener: Listener, indexes: Iterable<number>): void => {
     for (const index of [...indexes].sort((a, b) => a - b)) {
       if (listener.seen.has(index)) continue
-      const event = events[index] as Made
+      const event = events[index] as EpochEvent
       listener.cell.apply(opOf(event, type), contextOf(event.past, events))
       listener.seen.add(index)
       for (const past of [...event.past, index]) listener.known[event.rid]?.add(past)
@@ -126,7 +126,7 @@ function pulledFrom(replica: number, seed: number): number {
   return (replica + 1 + diceOf(seed)(replicas - 1)) % replicas
 }
 
-function stableOf({ known }: Listener, events: readonly Made[]): Past {
+function stableOf({ known }: Listener, events: readonly EpochEvent[]): Past {
   const [first, ...others] = known as [Set<number>, ...Set<number>[]]
   return contextOf(
     [...first].filter((index) => others.every((one) => one.has(index))),

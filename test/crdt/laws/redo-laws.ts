@@ -16,7 +16,7 @@ import type { Dice } from './subjects.ts'
  * Three documents: the common base, one with a writer's pending changes, and one with the changes of others since the
  * base.
  */
-interface Scene {
+interface Fixture {
   readonly common: Doc
   readonly own: Doc
   readonly log: Doc
@@ -36,7 +36,7 @@ function edited(kind: DocKind, doc: Doc, dice: Dice, edits: number): number[] {
   return ends
 }
 
-export function sceneOf(kind: DocKind, seed: number, others: boolean): Scene {
+export function fixtureOf(kind: DocKind, seed: number, others: boolean): Fixture {
   const dice = diceOf(seed)
   let wall = 1000
   const open = (replica: number): Doc => new Doc({ ...optionsOf(replica), wallMs: () => (wall += dice(3)) })
@@ -80,15 +80,15 @@ function marksOf(doc: Doc): unknown {
 }
 
 /** Delivers a prefix of the pending changes to the log before the rebase. */
-export function arrive({ common, own, log, dice, ends }: Scene): void {
+export function arrive({ common, own, log, dice, ends }: Fixture): void {
   log.merge(own.at(new Map([...common.version(), [own.replica, ends[dice(ends.length)] ?? 0]])))
 }
 
 const aloneIsExact = (kind: DocKind, seed: number): void => {
-  const scene = sceneOf(kind, seed, false)
-  const { common, own, log, dice } = scene
+  const fixture = fixtureOf(kind, seed, false)
+  const { common, own, log, dice } = fixture
   // Text that is restored as a copy loses its marks.
-  if (dice(3) === 0 && !(undoneKinds.includes(kind) && kind.name === 'marked text')) arrive(scene)
+  if (dice(3) === 0 && !(undoneKinds.includes(kind) && kind.name === 'marked text')) arrive(fixture)
   redo(own, common.version(), log)
   same(shown(kind, log), shown(kind, own), 'changes made again where nothing else has changed')
 }
@@ -120,12 +120,12 @@ export function loose(kind: DocKind, doc: Doc): unknown {
 const needsPast = /counter|disable-wins|remove-wins|nested map|tree|movable/
 
 const likeAMerge = (kind: DocKind, seed: number): void => {
-  const scene = sceneOf(kind, seed, true)
-  const { common, own, log, dice } = scene
+  const fixture = fixtureOf(kind, seed, true)
+  const { common, own, log, dice } = fixture
   const merge = log.fork(9)
   merge.merge(own)
   // A writer that restores deleted content cannot know whether others have deleted it too.
-  if (dice(3) === 0 && !undoneKinds.includes(kind)) arrive(scene)
+  if (dice(3) === 0 && !undoneKinds.includes(kind)) arrive(fixture)
   // This is the reason for rebasing: the log may have compacted all events that the changes depend on.
   if (!needsPast.test(kind.name) && dice(2) === 0) log.settle(log.version())
   const before = show(loose(kind, log))
@@ -203,13 +203,13 @@ function withoutOne(root: 'list' | 'movableList', seed: number): void {
 /** The rights of a bounded counter belong to a writer, so not all of its changes can be rebased. */
 const kinds = [...cellKinds.filter(({ root }) => root !== 'boundedCounter'), ...sequenceKinds, ...undoneKinds]
 
-export const redoLaws: readonly Law[] = kinds.flatMap((kind) => [
+export const rebaseLaws: readonly Law[] = kinds.flatMap((kind) => [
   law('alone they give the same', kind, aloneIsExact),
   law('beside those of others they give what a merge gives', kind, likeAMerge),
 ])
 
 /** Laws for rebasing a subset of a writer's changes, one at a time. */
-export const partLaws: readonly Law[] = (['list', 'movableList'] as const).map((root) => ({
+export const partialRebaseLaws: readonly Law[] = (['list', 'movableList'] as const).map((root) => ({
   id: 'R2',
   says: 'one can be left out, and no own element of the others is lost or doubled',
   type: `changes of a ${root} made again`,

@@ -52,9 +52,9 @@ function concurrentTransactions({ txns }: Trace): number {
 }
 
 /** How a run is typed: all at once, by appending characters, or by prepending them. */
-type Manner = 'at once' | 'forwards' | 'backwards'
+type TypingOrder = 'at once' | 'forwards' | 'backwards'
 
-function write(doc: Doc, position: number, run: string, manner: Manner): void {
+function write(doc: Doc, position: number, run: string, manner: TypingOrder): void {
   const text = doc.text('it')
   if (manner === 'at once') text.insert(position, run)
   else if (manner === 'forwards') Array.from(run).forEach((letter, at) => text.insert(position + at, letter))
@@ -62,7 +62,7 @@ function write(doc: Doc, position: number, run: string, manner: Manner): void {
   doc.commit()
 }
 
-const manner = fc.constantFrom<Manner>('at once', 'forwards', 'backwards')
+const manner = fc.constantFrom<TypingOrder>('at once', 'forwards', 'backwards')
 const runOf = (letters: string): fc.Arbitrary<string> =>
   fc.integer({ min: 1, max: 8 }).map((length) => letters.slice(0, length))
 

@@ -6,7 +6,17 @@ import fc from 'fast-check'
 import { Store, cellTypes } from '../../../crdt/index.ts'
 import type { Step } from '../../../crdt/index.ts'
 import type { BoundedCounter } from '../../../crdt/types/bounded-counter.ts'
-import { concurrentPairs, copyOf, counting, diceOf, epochOf, joined, movesOf, play, replicas } from './history.ts'
+import {
+  concurrentPairs,
+  copyOf,
+  effectiveEvents,
+  diceOf,
+  epochOf,
+  joined,
+  movesOf,
+  play,
+  replicas,
+} from './history.ts'
 import type { History, Move, Watch } from './history.ts'
 import type { Law } from './law.ts'
 import { same, sameBytes } from './law.ts'
@@ -91,7 +101,7 @@ const comesBackFromBytes: Check = ({ peers, deltas }, path) => {
 /** Every replica, not only the final join, has the value specified by the events that it has seen. */
 const hasTheValueOfItsHistory: Check = (history, path, _seed, subject) => {
   for (const peer of history.peers) {
-    const events = counting(history, peer, path[0] as Step)
+    const events = effectiveEvents(history, peer, path[0] as Step)
     const cell = peer.store.cell(path)
     same(cell.value(), subject.spec(events), `the value after ${events.length} operations`)
     if (subject.name !== 'bounded counter') continue

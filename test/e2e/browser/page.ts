@@ -5,7 +5,7 @@ declare const location: { readonly search: string; reload(): void }
 declare const sessionStorage: { getItem(name: string): string | null; setItem(name: string, value: string): void }
 
 /** The results that the page reports to the test. */
-export interface Findings {
+export interface PageResults {
   readonly seen?: string | undefined
   readonly token?: number
   readonly leader?: string
@@ -14,10 +14,10 @@ export interface Findings {
   readonly error?: string
 }
 
-const asked = new URLSearchParams(location.search)
-const endpoints = [asked.get('endpoint') ?? '']
+const parameters = new URLSearchParams(location.search)
+const endpoints = [parameters.get('endpoint') ?? '']
 
-async function everything(): Promise<Findings> {
+async function everything(): Promise<PageResults> {
   await using client = await connect({ endpoints })
   const watch = client.store.watch({ key: 'page/mode' })
   await watch.opened
@@ -36,9 +36,9 @@ async function everything(): Promise<Findings> {
 }
 
 /** Logs in with an invite, then again without it after a reload. */
-async function device(): Promise<Findings | undefined> {
+async function device(): Promise<PageResults | undefined> {
   const before = sessionStorage.getItem('writes')
-  const invite = before === null ? (asked.get('invite') ?? undefined) : undefined
+  const invite = before === null ? (parameters.get('invite') ?? undefined) : undefined
   await using client = await connect({ endpoints, device: 'notes', invite })
   const write = (key: string): Promise<string> =>
     client.store.put(key, '1').then(
@@ -52,7 +52,7 @@ async function device(): Promise<Findings | undefined> {
   return undefined
 }
 
-const found = await (asked.has('invite') ? device() : everything()).catch((error: unknown) => ({
+const found = await (parameters.has('invite') ? device() : everything()).catch((error: unknown) => ({
   error: String(error),
 }))
 if (found !== undefined) await fetch('/result', { method: 'POST', body: JSON.stringify(found) })

@@ -6,12 +6,12 @@ import { text } from 'node:stream/consumers'
 import { build } from 'esbuild'
 import { root, until } from '../harness/index.ts'
 import { open } from '../pages/browser.ts'
-import type { Findings } from './page.ts'
+import type { PageResults } from './page.ts'
 
 /**
  * Bundles a page with the built package and no special configuration, as users do. Resolves with the scripts by name.
  */
-export async function bundled(page: string): Promise<ReadonlyMap<string, string>> {
+export async function bundlePage(page: string): Promise<ReadonlyMap<string, string>> {
   const { outputFiles } = await build({
     entryPoints: [join(root, page)],
     bundle: true,
@@ -28,13 +28,13 @@ export async function bundled(page: string): Promise<ReadonlyMap<string, string>
 
 export class Site {
   private readonly files: ReadonlyMap<string, string>
-  private found: Findings | undefined
+  private found: PageResults | undefined
   private readonly server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? '', 'http://page')
     if (pathname === '/result') {
       return void text(request).then((body) => {
         response.end()
-        this.found = JSON.parse(body) as Findings
+        this.found = JSON.parse(body) as PageResults
       })
     }
     const script = this.files.get(basename(pathname))
@@ -50,7 +50,7 @@ export class Site {
   }
 
   static async serve(page = 'test/e2e/browser/page.ts'): Promise<Site> {
-    const site = new Site(await bundled(page))
+    const site = new Site(await bundlePage(page))
     await new Promise<void>((resolve) => site.server.listen(0, '127.0.0.1', resolve))
     return site
   }
@@ -60,7 +60,7 @@ export class Site {
   }
 
   /** Opens the page, and resolves with the results that it reports. */
-  async visit(asked: Readonly<Record<string, string>>, directory: string): Promise<Findings> {
+  async visit(asked: Readonly<Record<string, string>>, directory: string): Promise<PageResults> {
     this.found = undefined
     const end = open(`${this.origin}/?${new URLSearchParams(asked).toString()}`, directory)
     await until('the page to be done', () => this.found !== undefined)

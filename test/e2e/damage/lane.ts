@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { Cluster, Promises, expect, nitrostate, sleep } from '../harness/index.ts'
+import { Cluster, ExpectedState, expect, nitrostate, sleep } from '../harness/index.ts'
 
 /** The member names, which are the same in every lane. */
 export const names = ['n1', 'n2', 'n3'] as const
@@ -16,7 +16,7 @@ const smallBytes = 60
 /** A cluster with data, and a record of the writes that it acknowledged. */
 export class Lane {
   readonly cluster: Cluster
-  readonly promises = new Promises()
+  readonly promises = new ExpectedState()
   private round = 0
 
   /** Forms the cluster and fills it. */

@@ -8,7 +8,7 @@ import { cpSync, mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { Failed, expect, root } from '../harness/index.ts'
+import { CheckFailed, expect, root } from '../harness/index.ts'
 import { damageFile, flipByte, offset } from './files.ts'
 import type { Damage } from './files.ts'
 
@@ -27,7 +27,7 @@ export async function damageTable(path: string, damage: Damage): Promise<string>
   for (let at = offset(path, size, damage); at < size; at += stepBytes) {
     if ((await digestOfRecords(path, at)) !== intact) return flipByte(path, at)
   }
-  throw new Failed(`no flipped byte of ${path} changes a record`)
+  throw new CheckFailed(`no flipped byte of ${path} changes a record`)
 }
 
 /**

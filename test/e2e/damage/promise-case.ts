@@ -10,7 +10,7 @@ import type { Case } from './table.ts'
 const watchMs = 10_000
 
 /** Runs one case against `victim` and leaves the cluster healthy. */
-export async function runPromiseCase(lane: Lane, { target, damage, outcome }: Case, victim: string): Promise<string> {
+export async function runLogCase(lane: Lane, { target, damage, outcome }: Case, victim: string): Promise<string> {
   const { cluster } = lane
   const [away, stale] = lane.others(victim)
   await cluster.server(stale).kill()
@@ -29,10 +29,10 @@ export async function runPromiseCase(lane: Lane, { target, damage, outcome }: Ca
   const reading = lane.readAlong(stale)
   let remark = done
   if (outcome === 'replaced') {
-    await refuses(lane, victim)
+    await expectStartRefused(lane, victim)
     await cluster.nobodyLeads([victim, stale], watchMs)
     cluster.start(victim)
-    remark += `: ${await refuses(lane, victim)}, again when started again`
+    remark += `: ${await expectStartRefused(lane, victim)}, again when started again`
     cluster.start(away)
     await cluster.whole([away, stale])
     await lane.replace(victim)
@@ -48,7 +48,7 @@ export async function runPromiseCase(lane: Lane, { target, damage, outcome }: Ca
   return `${remark}; ${records} records read meanwhile`
 }
 
-async function refuses(lane: Lane, victim: string): Promise<string> {
+async function expectStartRefused(lane: Lane, victim: string): Promise<string> {
   const server = lane.cluster.server(victim)
   const { code } = await server.end()
   const said = /^error: (LogDamaged|IdentityLost): /m.exec(server.stderr)?.[1]

@@ -22,7 +22,7 @@ export async function runStateCase(lane: Lane, { target, damage, outcome }: Case
   const path = pathOf(target, cluster.at(victim).dataDir)
   const done = target === 'state .ldb' ? await damageTable(path, damage) : damageFile(path, damage)
   const reading = lane.readAlong(victim)
-  const starts = await startUntilItStays(lane, victim)
+  const starts = await startWithRetries(lane, victim)
   const records = await reading.stop()
   const found = outcomeOf(lane, victim)
   expect(found === outcome, () => `${done}: ${found} instead of ${outcome}\n${cluster.server(victim).tail()}`)
@@ -34,7 +34,7 @@ export async function runStateCase(lane: Lane, { target, damage, outcome }: Case
   return `${done}${starts > 1 ? `; LevelDB ended the process, ${starts} starts` : ''}; ${records} records read meanwhile`
 }
 
-async function startUntilItStays(lane: Lane, victim: string): Promise<number> {
+async function startWithRetries(lane: Lane, victim: string): Promise<number> {
   const { cluster } = lane
   for (let starts = 1; ; starts++) {
     const server = cluster.start(victim)

@@ -29,7 +29,7 @@ const rows = (
  * Damage to log, witness and identity. These cases run with one healthy node down, so that the damaged node has the
  * deciding vote.
  */
-export const promiseCases: readonly Case[] = [
+export const logCases: readonly Case[] = [
   ...rows('log segment', [
     ['flip first byte', 'replaced', 'a named segment always has a valid header'],
     ['flip middle of used', 'replaced', 'a record in the middle is not what was written; later ones say it was synced'],

@@ -1,9 +1,9 @@
 /** Tests the dashboard's Access page, logged in as root on an encrypted cluster. */
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { act, button, expectText, fillIn, hostile, link, openAs, paste, tabTo } from './acting.ts'
+import { submitDialog, button, expectText, fillIn, hostileMarkup, link, openAs, paste, tabTo } from './acting.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 async function ask(tab: Tab, user: string, wish: string, what: string): Promise<void> {
@@ -14,13 +14,13 @@ async function ask(tab: Tab, user: string, wish: string, what: string): Promise<
   await page.keyboard.press('Enter')
 }
 
-export async function access(report: Report, stage: Stage): Promise<void> {
+export async function access(report: Report, fixture: Fixture): Promise<void> {
   report.section('access')
-  const site = await stage.closed()
+  const site = await fixture.closed()
   const { auth, trust } = site.client
-  const tab = await openAs(stage, site, (await trust.invite({ user: 'chief', role: 'root' })).invite, '#/access')
+  const tab = await openAs(fixture, site, (await trust.invite({ user: 'chief', role: 'root' })).invite, '#/access')
   const { page } = tab
-  const audit = async (name: string): Promise<void> => (stage.isShort ? undefined : tab.audit(name))
+  const audit = async (name: string): Promise<void> => (fixture.isShort ? undefined : tab.audit(name))
 
   await report.check('a role is made by keyboard alone, gets permissions, and is given to a new user', async () => {
     await tabTo(tab, link(tab, 'Roles'))
@@ -31,12 +31,12 @@ export async function access(report: Report, stage: Stage): Promise<void> {
     await page.keyboard.press('Tab')
     await page.keyboard.type('books/\n')
     await tab.shows('read keys that begin with books/')
-    await act(tab, 'Add a permission', { For: 'Calls of a service', Service: 'default/billing/refund' })
+    await submitDialog(tab, 'Add a permission', { For: 'Calls of a service', Service: 'default/billing/refund' })
     await tab.shows('call the endpoint default/billing/refund')
     await audit('a role')
     await link(tab, 'Users').click()
-    await act(tab, 'New user', { Name: 'ida' })
-    await act(tab, 'Give a role', { Role: 'accountant' })
+    await submitDialog(tab, 'New user', { Name: 'ida' })
+    await submitDialog(tab, 'Give a role', { Role: 'accountant' })
     await page.getByRole('group', { name: 'Role accountant' }).waitFor()
     await audit('a user')
     expect(await auth.allows('ida', 'read', '\0ndefault/calls/billing/refund'), 'she may not call')
@@ -50,7 +50,7 @@ export async function access(report: Report, stage: Stage): Promise<void> {
     await ask(tab, 'ida', 'write', 'books/x')
     await tab.shows('No. None of the roles of ida may write books/x.')
     expect(!(await auth.allows('ida', 'write', 'books/x')), 'the cluster says yes')
-    if (stage.isShort) return
+    if (fixture.isShort) return
     await auth.roleGrantPermission('accountant', { access: 'write', key: 'books/x' })
     await tab.shows('Yes. ida may write books/x, by the role accountant, which may write the key books/x.')
     await ask(tab, 'nobody', 'read', 'a')
@@ -58,18 +58,18 @@ export async function access(report: Report, stage: Stage): Promise<void> {
   })
 
   await report.check('<img onerror> as the name of a user and of a role stays text', async () => {
-    await auth.roleAdd(hostile)
-    await auth.roleGrantPermission(hostile, { access: 'read', key: hostile })
-    await auth.userAdd(hostile, { noPassword: true })
-    await auth.userGrantRole(hostile, hostile)
-    await link(tab, hostile).click()
-    await tab.shows(`read the key ${hostile}`)
+    await auth.roleAdd(hostileMarkup)
+    await auth.roleGrantPermission(hostileMarkup, { access: 'read', key: hostileMarkup })
+    await auth.userAdd(hostileMarkup, { noPassword: true })
+    await auth.userGrantRole(hostileMarkup, hostileMarkup)
+    await link(tab, hostileMarkup).click()
+    await tab.shows(`read the key ${hostileMarkup}`)
     await expectText(tab)
   })
-  if (!stage.isShort) await more(report, site, stage, tab)
+  if (!fixture.isShort) await more(report, site, fixture, tab)
 }
 
-async function more(report: Report, site: Site, stage: Stage, tab: Tab): Promise<void> {
+async function more(report: Report, site: Site, fixture: Fixture, tab: Tab): Promise<void> {
   const { auth, trust } = site.client
   const { page } = tab
 
@@ -89,15 +89,15 @@ async function more(report: Report, site: Site, stage: Stage, tab: Tab): Promise
   })
 
   await report.check('a permission, a role and a user are taken away', async () => {
-    await act(tab, button(page.getByRole('row', { name: /^call the endpoint/ }), 'Revoke'))
+    await submitDialog(tab, button(page.getByRole('row', { name: /^call the endpoint/ }), 'Revoke'))
     const left = (await auth.roleGet('accountant')).permissions.map(({ key }) => Buffer.from(key).toString())
     expect(left.join() === 'books/,books/x', left.join())
     await tab.go('#/access?user=ida')
-    await act(tab, 'Take away')
+    await submitDialog(tab, 'Take away')
     await tab.shows('Without a role')
-    await act(tab, 'Delete')
+    await submitDialog(tab, 'Delete')
     await tab.go('#/access/roles?role=accountant')
-    await act(tab, 'Delete')
+    await submitDialog(tab, 'Delete')
     expect(
       ![...(await auth.userList()), ...(await auth.roleList())].some((name) => /^(?:ida|accountant)$/.test(name)),
       'one is left',
@@ -106,14 +106,14 @@ async function more(report: Report, site: Site, stage: Stage, tab: Tab): Promise
 
   await report.check('an invite that the page makes lets its user in; another is revoked', async () => {
     await tab.go('#/access/invites')
-    await act(tab, 'New invite', { User: 'joan', 'Single use, expires after': 'One day' })
+    await submitDialog(tab, 'New invite', { User: 'joan', 'Single use, expires after': 'One day' })
     const line = await page.getByRole('status').locator('code').innerText()
     await tab.audit('an invite')
-    await (await openAs(stage, site, line, '#/access')).shows('The roles of joan')
+    await (await openAs(fixture, site, line, '#/access')).shows('The roles of joan')
     await tab.shows(/joan\s+1 of 1\s+used up/)
-    await act(tab, 'New invite', { For: 'A service', Service: 'default/ledger' })
+    await submitDialog(tab, 'New invite', { For: 'A service', Service: 'default/ledger' })
     await tab.shows('NITROSTATE_INVITE=nsi1')
-    await act(tab, button(page.getByRole('row', { name: /default\/ledger/ }), 'Revoke'))
+    await submitDialog(tab, button(page.getByRole('row', { name: /default\/ledger/ }), 'Revoke'))
     expect((await trust.invites()).at(-1)?.state === 'revoked', 'it still counts')
   })
 

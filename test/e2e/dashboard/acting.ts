@@ -7,11 +7,11 @@ import { promisify } from 'node:util'
 import type { Locator } from 'playwright-core'
 import { expect, mainPath } from '../harness/index.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 /** Text that would run a script if it were rendered as HTML. */
-export const hostile = '<img src=x onerror=alert(1)>'
+export const hostileMarkup = '<img src=x onerror=alert(1)>'
 
 export const button = (within: Pick<Locator, 'getByRole'>, name: string | RegExp): Locator =>
   within.getByRole('button', { name, exact: true })
@@ -36,7 +36,7 @@ export async function fillIn(
 }
 
 /** Like `fillIn`, then confirms and waits for the dialog to close. */
-export async function act(
+export async function submitDialog(
   tab: Tab,
   opener: string | Locator,
   fields?: Readonly<Record<string, string>>,
@@ -59,7 +59,7 @@ export async function paste({ commands }: Site, within: Locator): Promise<void> 
 }
 
 export async function expectText(tab: Tab): Promise<void> {
-  await tab.shows(hostile)
+  await tab.shows(hostileMarkup)
   expect((await tab.page.locator('main img, dialog img').count()) === 0, 'text has become an image')
   tab.expectQuiet()
 }
@@ -76,8 +76,8 @@ export async function tabTo({ page }: Tab, target: Locator, key = 'Enter'): Prom
 }
 
 /** Opens a route of a dashboard with authentication enabled, and logs in with an invite. */
-export async function openAs(stage: Stage, site: Site, invite: string, hash: string): Promise<Tab> {
-  const tab = await stage.open(site, hash)
+export async function openAs(fixture: Fixture, site: Site, invite: string, hash: string): Promise<Tab> {
+  const tab = await fixture.open(site, hash)
   await button(tab.page, 'Invite').click()
   await tab.page.getByLabel('Invite', { exact: true }).fill(invite)
   await button(tab.page, 'Log in').click()
@@ -86,7 +86,7 @@ export async function openAs(stage: Stage, site: Site, invite: string, hash: str
 }
 
 /** Creates a key, a document and a lock with this prefix. */
-export async function furnish({ client: { store, sync } }: Site, prefix: string): Promise<void> {
+export async function createSampleData({ client: { store, sync } }: Site, prefix: string): Promise<void> {
   await store.put(`${prefix}/price`, `the price of ${prefix}`)
   await using doc = await store.doc(`${prefix}/plan`)
   await doc.change((changes) => changes.text('body').insert(0, prefix)).anchored()

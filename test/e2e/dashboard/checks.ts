@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 
 const pageOn = (port: number): string => `<!doctype html><html lang="en"><title>Faults</title>
 <link rel="icon" href="data:,"><meta name="viewport" content="width=device-width">
@@ -12,7 +12,7 @@ const pageOn = (port: number): string => `<!doctype html><html lang="en"><title>
 <main><h1>Faults</h1><p style="width: 400px">wide</p><img alt="" src="http://localhost:${port}/"></main>
 <script nonce="a">throw new Error('thrown')</script><script>console.log('never')</script>`
 
-export async function checks(report: Report, stage: Stage): Promise<void> {
+export async function checks(report: Report, fixture: Fixture): Promise<void> {
   report.section('the checks themselves')
   const server = createServer((_request, response) => {
     response.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': "script-src 'nonce-a'" })
@@ -20,7 +20,7 @@ export async function checks(report: Report, stage: Stage): Promise<void> {
   })
   await once(server.listen(0, '127.0.0.1').unref(), 'listening')
   const { port } = server.address() as AddressInfo
-  const tab = await stage.open({ url: `http://127.0.0.1:${port}` })
+  const tab = await fixture.open({ url: `http://127.0.0.1:${port}` })
 
   await report.check(
     'an uncaught error, a violation of the policy and a request to another origin are seen',

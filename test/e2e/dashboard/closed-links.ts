@@ -15,11 +15,11 @@ import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { dashboardOn, refusalOf } from './links.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 
-export async function closedLinks(report: Report, stage: Stage): Promise<void> {
+export async function closedLinks(report: Report, fixture: Fixture): Promise<void> {
   report.section('links with TLS and permissions')
-  const { client, commands } = await stage.closed()
+  const { client, commands } = await fixture.closed()
   const { certificate, key } = await (await TestAuthority.found()).issue({ hosts: ['localhost'] })
   const certFile = join(commands.directory, 'links.pem')
   writeFileSync(certFile, certificate + pkcs8(key))
@@ -57,7 +57,7 @@ export async function closedLinks(report: Report, stage: Stage): Promise<void> {
   })
   await port.daemon.stop()
 
-  if (stage.isShort) return
+  if (fixture.isShort) return
   await report.check("wrong passwords delay the page's address, not the gateway's", async () => {
     const content = await enter(decodeInvite(invite), nodeCertificates)
     const gateway = new Identity(content, { certificates: nodeCertificates, wallMs: Date.now })

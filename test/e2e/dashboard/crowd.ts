@@ -3,11 +3,11 @@ import { memory, reactions } from '../../../bench/budgets/limits.ts'
 import type { Store } from '../../../src/api/index.ts'
 import { put } from '../../../src/client/index.ts'
 import { bytesOf, namespacesPrefix, releaseKey, wantedKey } from '../../../src/platform/runner/codec.ts'
-import { expect, measured } from '../harness/index.ts'
+import { expect, recordFigure } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { link, tabTo } from './acting.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 const namespace = 'many'
@@ -64,17 +64,17 @@ async function heapMb({ page }: Tab): Promise<number> {
   return Math.round((usedSize + backingStorageSize) / 1e6)
 }
 
-export async function crowd(report: Report, stage: Stage): Promise<void> {
-  const [keys, services] = stage.isShort ? [5_000, 30] : [100_000, 1_000]
+export async function crowd(report: Report, fixture: Fixture): Promise<void> {
+  const [keys, services] = fixture.isShort ? [5_000, 30] : [100_000, 1_000]
   report.section(`${written(services)} services and ${written(keys)} keys`)
-  const site = await stage.dev()
+  const site = await fixture.dev()
   await fill(site, keys, services)
-  const tab = await stage.open(site, '#/data')
+  const tab = await fixture.open(site, '#/data')
   const { page } = tab
   await page.getByLabel('Namespace').selectOption(namespace)
 
-  if (!stage.isShort) await folders(report, tab, keys)
-  if (!stage.isShort) await flood(report, site, tab)
+  if (!fixture.isShort) await folders(report, tab, keys)
+  if (!fixture.isShort) await flood(report, site, tab)
 
   const pages = {
     Overview: `${written(services)} services`,
@@ -89,8 +89,8 @@ export async function crowd(report: Report, stage: Stage): Promise<void> {
         await page.locator('.brand').focus()
         await tabTo(tab, page.locator(`header nav a[href="#/${name.toLowerCase()}"]`))
         await tab.shows(wanted)
-        await tab.audit(name, !stage.isShort)
-        if (name !== 'Data' || stage.isShort) return
+        await tab.audit(name, !fixture.isShort)
+        if (name !== 'Data' || fixture.isShort) return
         for (const [folder, last] of Object.entries({ orders: '{"order":199,', people: '00199/' })) {
           await tab.go(`#/data?prefix=${folder}/`)
           await tab.shows(last)
@@ -131,6 +131,6 @@ async function flood(report: Report, { client: { store } }: Site, tab: Tab): Pro
     await store.put('orders/00199', 'the last word')
     const tookMs = await tab.shows('the last word')
     await store.put('orders/00199', '{"order":199,')
-    return `${written(rounds * 2000)} writes of 2 kB; ${before} MB before, ${measured(memory.floodedPage, most)} at most; the last one after ${measured(reactions.shownFlood, tookMs)}`
+    return `${written(rounds * 2000)} writes of 2 kB; ${before} MB before, ${recordFigure(memory.floodedPage, most)} at most; the last one after ${recordFigure(reactions.shownFlood, tookMs)}`
   })
 }

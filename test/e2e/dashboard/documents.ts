@@ -3,22 +3,22 @@ import { isDeepStrictEqual } from 'node:util'
 import type { WebSocketRoute } from 'playwright-core'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { act, button, expectText, hostile, link } from './acting.ts'
-import type { Stage } from './stage.ts'
+import { submitDialog, button, expectText, hostileMarkup, link } from './acting.ts'
+import type { Fixture } from './stage.ts'
 
-export async function documents(report: Report, stage: Stage): Promise<void> {
+export async function documents(report: Report, fixture: Fixture): Promise<void> {
   report.section('documents')
-  const site = await stage.dev()
+  const site = await fixture.dev()
   await using note = await site.client.store.doc('notes/7')
   const begun = note.change((doc) => {
     doc.text('body').insert(0, 'first\r\nlast')
     doc.counter('likes').add(2)
-    doc.map('about').set(hostile, hostile)
+    doc.map('about').set(hostileMarkup, hostileMarkup)
   })
   await begun.anchored()
   const [left, right] = await Promise.all([
-    stage.open(site, '#/data/documents'),
-    stage.open(site, '#/data/documents?key=notes/7'),
+    fixture.open(site, '#/data/documents'),
+    fixture.open(site, '#/data/documents?key=notes/7'),
   ])
   const [one, other] = [left.page.getByLabel('body'), right.page.getByLabel('body')]
 
@@ -39,12 +39,12 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
     await until('all have the same text', agree, { why: () => texts.join('\n') })
   })
 
-  await madeAgain(report, stage)
+  await checkRebase(report, fixture)
 
-  if (stage.isShort) return
+  if (fixture.isShort) return
   await report.check('other values are changed and added, and <img onerror> in them stays text', async () => {
-    await act(left, button(left.page.getByRole('group', { name: 'likes' }), 'Change'), { Value: '5' })
-    await act(right, 'Add a value', { Name: 'tags', Kind: 'list', Value: '["a", "b"]' })
+    await submitDialog(left, button(left.page.getByRole('group', { name: 'likes' }), 'Change'), { Value: '5' })
+    await submitDialog(right, 'Add a value', { Name: 'tags', Kind: 'list', Value: '["a", "b"]' })
     await Promise.all([right.shows(/likes\s+counter\s+Change\s+5/), left.shows('["a", "b"]')])
     await until('the program has both', () => note.counter('likes').value === 5n && note.list('tags').length === 2)
     await expectText(left)
@@ -60,12 +60,12 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
   })
 
   await report.check('the other page is told of a deletion; a new document begins with its first value', async () => {
-    await act(left, 'Delete')
+    await submitDialog(left, 'Delete')
     await right.shows('This document was deleted.')
-    await act(left, 'New document', { Name: hostile })
-    await act(left, 'Add a value', { Name: 'body', Value: 'hello' })
-    await link(right, hostile).waitFor()
-    expect((await site.commands.ok(['doc', 'get', hostile, 'body'])) === 'hello', 'it has another text')
+    await submitDialog(left, 'New document', { Name: hostileMarkup })
+    await submitDialog(left, 'Add a value', { Name: 'body', Value: 'hello' })
+    await link(right, hostileMarkup).waitFor()
+    expect((await site.commands.ok(['doc', 'get', hostileMarkup, 'body'])) === 'hello', 'it has another text')
     await Promise.all([expectText(left), expectText(right)])
   })
 }
@@ -74,8 +74,8 @@ export async function documents(report: Report, stage: Stage): Promise<void> {
  * Rebases each kind of value once, because the dashboard's bundle is tree-shaken and minified, unlike the library in
  * other tests.
  */
-async function madeAgain(report: Report, stage: Stage): Promise<void> {
-  const site = await stage.dev()
+async function checkRebase(report: Report, fixture: Fixture): Promise<void> {
+  const site = await fixture.dev()
   await using plan = await site.client.store.doc('plans/all')
   const begun = plan.change((doc) => {
     doc.text('body').insert(0, 'middle')
@@ -92,7 +92,7 @@ async function madeAgain(report: Report, stage: Stage): Promise<void> {
     doc.tree('outline').create(undefined, 0, 'root')
   })
   await begun.anchored()
-  const tab = await stage.open(site)
+  const tab = await fixture.open(site)
   const sockets: WebSocketRoute[] = []
   let isCut = false
   await tab.page.routeWebSocket(/v1\/link/, async (socket) => {
@@ -122,7 +122,7 @@ async function madeAgain(report: Report, stage: Stage): Promise<void> {
       done: 'false',
     }
     for (const [name, Value] of Object.entries({ ...edits, 'about › owner': '"bob"' }))
-      await act(tab, button(tab.page.getByRole('group', { name, exact: true }), 'Change'), { Value })
+      await submitDialog(tab, button(tab.page.getByRole('group', { name, exact: true }), 'Change'), { Value })
     await tab.shows('not saved yet')
     const meanwhile = plan.change((doc) => {
       doc.text('body').insert(0, 'start ')

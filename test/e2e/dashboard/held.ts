@@ -1,40 +1,40 @@
 /** Tests the views of locks, leases and watches on the dashboard's Data page. */
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { act, button, expectText, hostile } from './acting.ts'
-import type { Stage } from './stage.ts'
+import { submitDialog, button, expectText, hostileMarkup } from './acting.ts'
+import type { Fixture } from './stage.ts'
 
-export async function held(report: Report, stage: Stage): Promise<void> {
+export async function held(report: Report, fixture: Fixture): Promise<void> {
   report.section('locks, leases and watches')
-  const site = await stage.dev()
+  const site = await fixture.dev()
   const { sync, leases, store } = site.client
   const lock = await sync.lock('nightly', { label: 'worker-3' })
-  const next = sync.lock('nightly', { label: hostile })
+  const next = sync.lock('nightly', { label: hostileMarkup })
   await using _leader = await sync.leader('mailer', { namespace: 'shop', label: 'mailer-1', value: '10.0.0.7' })
-  const tab = await stage.open(site, '#/data/locks')
+  const tab = await fixture.open(site, '#/data/locks')
   const row = (text: string): ReturnType<typeof button> => tab.page.getByRole('row').filter({ hasText: text })
 
   await report.check('a lock says who holds it, since when and who waits, and follows a release', async () => {
     await tab.shows(/nightly\s+lock\s+worker-3\s+\d+ s\s+1/)
     await tab.shows(/shop\/mailer\s+election\s+mailer-1/)
-    if (!stage.isShort) await tab.audit('locks')
+    if (!fixture.isShort) await tab.audit('locks')
     await button(row('nightly'), 'Queue').click()
     await tab.shows(/worker-3\s+holds[^]*>\s+waits/)
     await expectText(tab)
     await lock.unlock()
-    if (!stage.isShort) await tab.shows(/>\s+holds/)
+    if (!fixture.isShort) await tab.shows(/>\s+holds/)
     await tab.page.keyboard.press('Escape')
   })
   await (await next).unlock()
 
-  if (stage.isShort) return
+  if (fixture.isShort) return
   await report.check('a lease is shown with its keys, and revoked', async () => {
     const { id } = await leases.grant({ ttl: 600_000 })
     await store.put('seen/host-a', 'yes', { lease: id })
     await tab.go('#/data/leases')
     await tab.shows(/of 10 min\s+seen\/host-a/)
     await tab.audit('leases')
-    await act(tab, button(row('seen/host-a'), 'Revoke'))
+    await submitDialog(tab, button(row('seen/host-a'), 'Revoke'))
     expect((await store.get('seen/host-a')) === undefined, 'its key is still there')
   })
 

@@ -5,15 +5,15 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, measured } from '../harness/index.ts'
+import { expect, recordFigure } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { logIn } from './logins.ts'
 import { mailer, markup } from './programs.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 
-export async function incident(report: Report, stage: Stage): Promise<void> {
+export async function incident(report: Report, fixture: Fixture): Promise<void> {
   report.section('an incident')
-  const site = await stage.servers('incident')
+  const site = await fixture.servers('incident')
   const { cluster, client, commands } = site
   const broken = join(commands.directory, 'broken')
   await commands.runner('m1')
@@ -28,14 +28,14 @@ export async function incident(report: Report, stage: Stage): Promise<void> {
   ])
   await client.store.put('kept', 'through the outage')
   await client.auth.userAdd('ada', { noPassword: true })
-  const tab = await stage.open(site)
-  const audit = async (name: string): Promise<void> => (stage.isShort ? tab.expectQuiet() : tab.audit(name, true))
+  const tab = await fixture.open(site)
+  const audit = async (name: string): Promise<void> => (fixture.isShort ? tab.expectQuiet() : tab.audit(name, true))
   const sentence = async (cause: () => unknown, wanted: RegExp): Promise<string> => {
     expect(!wanted.test(await tab.text()), 'the sentence is there before its cause')
     const beganMs = performance.now()
     await cause()
     await tab.shows(wanted)
-    return `after ${measured(reactions.shownProblem, performance.now() - beganMs)}`
+    return `after ${recordFigure(reactions.shownProblem, performance.now() - beganMs)}`
   }
 
   await report.check('the overview has the three members, and no problem but those of a busy machine', async () => {
@@ -101,7 +101,7 @@ export async function incident(report: Report, stage: Stage): Promise<void> {
     await tab.shows(new RegExp(String.raw`${second} is away since \d\d:\d\d or earlier`))
     await audit('overview without a majority')
   })
-  if (stage.isShort) return
+  if (fixture.isShort) return
 
   await report.check(
     'without any node the page says so, also after a reload, and comes back with the nodes',

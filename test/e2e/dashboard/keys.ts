@@ -1,21 +1,21 @@
 /** Tests browsing and editing keys on the dashboard's Data page. */
 import { readFileSync } from 'node:fs'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, measured, until } from '../harness/index.ts'
+import { expect, recordFigure, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { act, button, expectText, fillIn, hostile, link, paste, tabTo } from './acting.ts'
+import { submitDialog, button, expectText, fillIn, hostileMarkup, link, paste, tabTo } from './acting.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
-export async function keys(report: Report, stage: Stage): Promise<void> {
+export async function keys(report: Report, fixture: Fixture): Promise<void> {
   report.section('keys')
-  const site = await stage.dev()
-  const tab = await stage.open(site, '#/data?prefix=config/')
+  const site = await fixture.dev()
+  const tab = await fixture.open(site, '#/data?prefix=config/')
   await tab.shows('There are no keys here.')
-  await changes(report, site, tab, stage.isShort)
-  await odd(report, site, tab, stage.isShort)
-  if (!stage.isShort) await more(report, site, tab)
+  await changes(report, site, tab, fixture.isShort)
+  await odd(report, site, tab, fixture.isShort)
+  if (!fixture.isShort) await more(report, site, tab)
 }
 
 const stored = async ({ client }: Site, key: string | Uint8Array): Promise<string | undefined> =>
@@ -33,7 +33,7 @@ async function changes(report: Report, site: Site, tab: Tab, isShort: boolean): 
     await watch.next()
     const tookMs = await tab.shows(/mode\s+blue/)
     await put
-    return measured(reactions.shownKey, tookMs)
+    return recordFigure(reactions.shownKey, tookMs)
   })
 
   await report.check('an edit by keyboard alone arrives at a watch, and the key keeps its lease', async () => {
@@ -79,7 +79,7 @@ async function changes(report: Report, site: Site, tab: Tab, isShort: boolean): 
     await tab.shows('so it was not deleted')
     await page.keyboard.press('Escape')
     expect((await stored(site, 'config/mode')) === 'newer', 'it is gone')
-    await act(tab, 'Delete')
+    await submitDialog(tab, 'Delete')
     await tab.shows('This key was deleted.')
   })
 }
@@ -89,13 +89,13 @@ async function odd(report: Report, site: Site, tab: Tab, isShort: boolean): Prom
   const { store } = site.client
 
   await report.check('<img onerror> as folder, key and value stays text', async () => {
-    const key = `odd/${hostile}/${hostile}`
-    await act(tab, 'New key', { Key: key, Value: hostile })
-    await page.getByRole('region', { name: 'Value' }).getByText(hostile).waitFor()
+    const key = `odd/${hostileMarkup}/${hostileMarkup}`
+    await submitDialog(tab, 'New key', { Key: key, Value: hostileMarkup })
+    await page.getByRole('region', { name: 'Value' }).getByText(hostileMarkup).waitFor()
     await button(page, /^Revision/).click()
-    await tab.shows(`+ ${hostile}`)
+    await tab.shows(`+ ${hostileMarkup}`)
     await expectText(tab)
-    expect((await stored(site, key)) === hostile, 'something else was stored')
+    expect((await stored(site, key)) === hostileMarkup, 'something else was stored')
   })
 
   if (isShort) return
@@ -174,7 +174,7 @@ async function more(report: Report, site: Site, tab: Tab): Promise<void> {
     await store.put('config/flags/cart', 'on')
     await tab.shows('1 key in all')
     expect(!(await dialog.isVisible()), 'a dialog has come back by itself')
-    await act(tab, 'Delete all')
+    await submitDialog(tab, 'Delete all')
     await tab.shows('There are no keys here.')
     const { entries } = await store.range({ prefix: 'config/' })
     expect(entries.map((one) => one.keyText()).join() === 'config/motd,config/shop', 'other keys were deleted')

@@ -5,9 +5,9 @@
 import { bytesOf, wantedKey } from '../../../src/platform/runner/codec.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { act, furnish, openAs } from './acting.ts'
+import { submitDialog, createSampleData, openAs } from './acting.ts'
 import { gatewayOn } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 /** Buttons that change nothing in the cluster. */
@@ -28,11 +28,11 @@ async function visit(tab: Tab, places: Readonly<Record<string, string | RegExp>>
   tab.expectQuiet()
 }
 
-export async function limited(report: Report, stage: Stage): Promise<void> {
+export async function limited(report: Report, fixture: Fixture): Promise<void> {
   report.section('few rights')
-  const site = await stage.closed()
+  const site = await fixture.closed()
   const { auth, trust, store } = site.client
-  await Promise.all([furnish(site, 'shop'), furnish(site, 'secret')])
+  await Promise.all([createSampleData(site, 'shop'), createSampleData(site, 'secret')])
   await Promise.all([
     auth.roleAdd('shoppers'),
     auth.roleAdd('secret-role'),
@@ -43,7 +43,7 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
   await store.put(service, stopped)
   const shop = { key: 'shop/', rangeEnd: 'shop0' }
   await auth.roleGrantPermission('shoppers', { ...shop, access: 'read' })
-  const tab = await openAs(stage, site, (await trust.invite({ user: 'sam', role: 'shoppers' })).invite, '#/data')
+  const tab = await openAs(fixture, site, (await trust.invite({ user: 'sam', role: 'shoppers' })).invite, '#/data')
 
   await report.check(
     'who may read only shop/ sees that at once, on all four pages nothing else, and no button that writes',
@@ -74,7 +74,7 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
     tab.expectQuiet()
   })
   await store.delete(service)
-  if (stage.isShort) return
+  if (fixture.isShort) return
 
   await report.check('a link to what she may not read says so', async () => {
     await tab.audit('own roles')
@@ -90,7 +90,7 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
     async () => {
       await tab.go('#/data')
       await auth.roleGrantPermission('shoppers', { ...shop, access: 'readwrite' })
-      await act(tab, 'New key', { Key: 'shop/offer', Value: 'two for one' })
+      await submitDialog(tab, 'New key', { Key: 'shop/offer', Value: 'two for one' })
       expect((await store.get('shop/offer'))?.text() === 'two for one', 'it is not stored')
       await auth.userRevokeRole('sam', 'shoppers')
       return visit(tab, { '#/data': 'None of your roles allows you to read keys here' }, /two for one/)
@@ -98,12 +98,12 @@ export async function limited(report: Report, stage: Stage): Promise<void> {
   )
 
   await report.check('a read-only dashboard shows all, and has no button that writes', async () => {
-    const open = await stage.dev()
-    await furnish(open, 'fixed')
+    const open = await fixture.dev()
+    await createSampleData(open, 'fixed')
     await open.client.auth.roleAdd('fixed')
     await open.client.auth.roleGrantPermission('fixed', { access: 'read', key: 'fixed/price' })
     await open.client.trust.invite({ user: 'fixed', role: 'fixed' })
-    return visit(await stage.open(await gatewayOn(open.commands, ['--dashboard-read-only'])), {
+    return visit(await fixture.open(await gatewayOn(open.commands, ['--dashboard-read-only'])), {
       '#/data?key=fixed/price': /1 key in all[^]*nitrostate get/,
       '#/data/documents?key=fixed/plan': 'nitrostate doc get',
       '#/data/locks': 'fixed-worker',

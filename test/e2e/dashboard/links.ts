@@ -13,12 +13,12 @@ import type { Session } from '../../../net/node.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { encodeCall, frameKinds } from '../../../src/wire/index.ts'
-import { expect, measured, sleep, until } from '../harness/index.ts'
+import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { peakMemory } from '../run/daemon.ts'
 import type { Daemon } from '../run/daemon.ts'
-import type { RunStage } from '../run/stage.ts'
-import type { Stage } from './stage.ts'
+import type { RunnerFixture } from '../run/stage.ts'
+import type { Fixture } from './stage.ts'
 
 const linksMax = 1_000
 const megabyte = 1_000_000
@@ -33,7 +33,7 @@ export interface Port {
 }
 
 /** Starts a gateway on free ports. */
-export async function dashboardOn(commands: RunStage, args: readonly string[] = []): Promise<Port> {
+export async function dashboardOn(commands: RunnerFixture, args: readonly string[] = []): Promise<Port> {
   const free = ['--listen', '--dashboard-listen', '--metrics-listen'].flatMap((flag) => [flag, '127.0.0.1:0'])
   const daemon = commands.start('links', ['gateway', 'http', '--exit-with-parent', ...free, ...args])
   const [line] = await daemon.wrote(/^.*"msg":"listening".*$/m)
@@ -70,9 +70,9 @@ async function metric({ metrics }: Port, name: string): Promise<number> {
 const openLinks = (port: Port, count: number): Promise<unknown> =>
   until(`${count} links are open`, async () => (await metric(port, 'nitrostate_gateway_links')) === count)
 
-export async function links(report: Report, stage: Stage): Promise<void> {
+export async function links(report: Report, fixture: Fixture): Promise<void> {
   report.section('links that are passed on')
-  const site = await stage.dev()
+  const site = await fixture.dev()
   const port = await dashboardOn(site.commands, ['--dashboard-read-only'])
 
   await report.check('a link goes to the member that it names, and an unknown member is 404', async () => {
@@ -110,8 +110,8 @@ export async function links(report: Report, stage: Stage): Promise<void> {
       socket.onopen = () => resolve(true)
       socket.onclose = () => resolve(false)
     })`
-      const own = await stage.open({ url: `http://${port.address}` })
-      const foreign = await stage.open({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` })
+      const own = await fixture.open({ url: `http://${port.address}` })
+      const foreign = await fixture.open({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` })
       server.close()
       expect(await own.page.evaluate<boolean>(opens), () => own.problems.join('\n'))
       expect(!(await foreign.page.evaluate<boolean>(opens)), 'the foreign page gets a link')
@@ -128,14 +128,14 @@ export async function links(report: Report, stage: Stage): Promise<void> {
     const tookMs = Math.round(performance.now() - beganMs)
     expect(code === 0, `exit code ${code}`)
     await until('the link has ended', () => page.endpoint === '')
-    return measured(reactions.gatewayStop, tookMs)
+    return recordFigure(reactions.gatewayStop, tookMs)
   })
 
-  if (!stage.isShort) await underStrain(report, stage)
+  if (!fixture.isShort) await underStrain(report, fixture)
 }
 
-async function underStrain(report: Report, stage: Stage): Promise<void> {
-  const { cluster, client, commands } = await stage.servers('links')
+async function underStrain(report: Report, fixture: Fixture): Promise<void> {
+  const { cluster, client, commands } = await fixture.servers('links')
   const port = await dashboardOn(commands)
 
   await report.check('1,000 links work, the next one is Overloaded, and one that ends makes room', async () => {

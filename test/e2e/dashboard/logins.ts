@@ -5,9 +5,9 @@ import { startIssuer } from '../../support/issuer.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { helloworld } from './programs.ts'
-import { startClosed } from './sites.ts'
+import { startSecure } from './sites.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 export async function logIn(
@@ -27,18 +27,18 @@ const stored = ({ page }: Tab): Promise<string> =>
   page.evaluate('JSON.stringify([sessionStorage, localStorage, document.cookie])')
 const nothing = '[{},{},""]'
 
-export async function logins(report: Report, stage: Stage): Promise<void> {
+export async function logins(report: Report, fixture: Fixture): Promise<void> {
   report.section('logins')
-  const site = await stage.closed()
+  const site = await fixture.closed()
   const { auth, trust } = site.client
   await auth.userAdd('grace', { password: 'a first password' })
-  const tab = await stage.open(site, '#/services')
+  const tab = await fixture.open(site, '#/services')
   const { page } = tab
 
   await report.check('a wrong password is told, and the right one leads to the page that was asked for', async () => {
     await logIn(tab, 'Password', 'a wrong one', 'grace')
     await tab.shows('AuthFailed')
-    await tab.audit('login', !stage.isShort)
+    await tab.audit('login', !fixture.isShort)
     await logIn(tab, 'Password', 'a first password', 'grace')
     await tab.shows(/grace\s+Log out[^]*none that you may see/)
   })
@@ -49,7 +49,7 @@ export async function logins(report: Report, stage: Stage): Promise<void> {
     await page.reload()
     await isIn(tab, 'grace')
   })
-  if (!stage.isShort) await rights(report, site, tab)
+  if (!fixture.isShort) await rights(report, site, tab)
 
   await report.check('a login that has ended is told, and forgotten', async () => {
     await auth.userChangePassword('grace', 'a second password')
@@ -76,7 +76,7 @@ export async function logins(report: Report, stage: Stage): Promise<void> {
       tab.expectQuiet()
     },
   )
-  if (!stage.isShort) await company(report, stage)
+  if (!fixture.isShort) await checkOidc(report, fixture)
 }
 
 async function rights(report: Report, { client: { auth }, commands, url, servicesUrl }: Site, tab: Tab): Promise<void> {
@@ -125,14 +125,17 @@ async function rights(report: Report, { client: { auth }, commands, url, service
   })
 }
 
-async function company(report: Report, stage: Stage): Promise<void> {
+async function checkOidc(report: Report, fixture: Fixture): Promise<void> {
   await using issuer = await startIssuer()
-  const site = await startClosed(join(stage.directory, 'company'), `--oidc-issuer ${issuer.url} --oidc-audience nitro`)
+  const site = await startSecure(
+    join(fixture.directory, 'company'),
+    `--oidc-issuer ${issuer.url} --oidc-audience nitro`,
+  )
   await report.check(
     "a token of the company's login service counts until it ends, and a stranger's does not",
     async () => {
       await site.client.auth.userAdd('ada', { noPassword: true })
-      const tab = await stage.open(site)
+      const tab = await fixture.open(site)
       await logIn(tab, 'Token', await issuer.token('ada', { by: 'a stranger' }))
       await tab.shows('InvalidAuthToken')
       await logIn(tab, 'Token', `Bearer ${await issuer.token('ada', { endsIn: 8 })}`)
@@ -142,6 +145,6 @@ async function company(report: Report, stage: Stage): Promise<void> {
       await tab.audit('an ended login', true)
     },
   )
-  await stage.endPart()
+  await fixture.endPart()
   await site.close()
 }

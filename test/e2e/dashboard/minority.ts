@@ -1,8 +1,8 @@
 /** Tests the dashboard's Data and Access pages while the cluster has no majority and cannot write. */
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { furnish } from './acting.ts'
-import type { Stage } from './stage.ts'
+import { createSampleData } from './acting.ts'
+import type { Fixture } from './stage.ts'
 
 const places = {
   '#/data?key=kept/price': /1 key in all[^]*the price of kept[^]*Versions/,
@@ -14,18 +14,18 @@ const places = {
   '#/data/documents?key=kept/plan': /Revision\s+kept\/plan[^]*nitrostate doc get/,
 }
 
-export async function minority(report: Report, stage: Stage): Promise<void> {
-  if (stage.isShort) return
+export async function minority(report: Report, fixture: Fixture): Promise<void> {
+  if (fixture.isShort) return
   report.section('data without a majority')
-  const site = await stage.servers('minority')
+  const site = await fixture.servers('minority')
   const { cluster, client } = site
-  await furnish(site, 'kept')
+  await createSampleData(site, 'kept')
   await client.auth.roleAdd('kept')
   await client.auth.roleGrantPermission('kept', { access: 'read', key: 'kept' })
   await cluster.hashesAgree(cluster.running)
   const stopped = ['n2', 'n3']
   await Promise.all(stopped.map((name) => cluster.server(name).kill()))
-  const tab = await stage.open(site)
+  const tab = await fixture.open(site)
 
   await report.check('every part of Data and Access opens while two of three nodes are stopped', async () => {
     for (const [hash, wanted] of Object.entries(places)) {

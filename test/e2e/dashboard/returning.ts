@@ -5,11 +5,11 @@
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Daemon } from '../run/daemon.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 
-export async function returning(report: Report, stage: Stage): Promise<void> {
+export async function returning(report: Report, fixture: Fixture): Promise<void> {
   report.section('a gateway that comes back')
-  const { commands } = await stage.dev()
+  const { commands } = await fixture.dev()
   const [services = 0, dashboard = 0] = await freePorts(2)
   const url = `http://127.0.0.1:${dashboard}`
   const start = async (): Promise<Daemon> => {
@@ -19,7 +19,7 @@ export async function returning(report: Report, stage: Stage): Promise<void> {
     return gateway
   }
   let gateway = await start()
-  const tab = await stage.open({ url })
+  const tab = await fixture.open({ url })
   await tab.shows('leader')
 
   await report.check('the page opens few WebSockets meanwhile, so that the browser lets it back in', async () => {

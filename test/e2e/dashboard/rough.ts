@@ -7,9 +7,9 @@ import type { Schema } from '../../../src/platform/service/index.ts'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Daemon } from '../run/daemon.ts'
-import { button, hostile, openAs } from './acting.ts'
+import { button, hostileMarkup, openAs } from './acting.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
 const names = ['n1', 'n2', 'n3']
@@ -18,10 +18,10 @@ const listed = /Search[^]*junk5[^]*vast/
 /** The browser's console messages when the gateway is down or refuses a request. */
 const unreached = /^console: (?:WebSocket connection|Failed to load resource)/
 
-export async function rough(report: Report, stage: Stage): Promise<void> {
-  if (stage.isShort) return
+export async function rough(report: Report, fixture: Fixture): Promise<void> {
+  if (fixture.isShort) return
   report.section('junk and crashes')
-  const site = await stage.servers('rough')
+  const site = await fixture.servers('rough')
   const [port] = await freePorts(1)
   const start = async (): Promise<Daemon> => {
     const line = `gateway http --listen 127.0.0.1:0 --dashboard-listen 127.0.0.1:${port} --exit-with-parent`
@@ -30,7 +30,7 @@ export async function rough(report: Report, stage: Stage): Promise<void> {
     return daemon
   }
   const gateway = await start()
-  const tab = await stage.open({ url: `http://127.0.0.1:${port}` })
+  const tab = await fixture.open({ url: `http://127.0.0.1:${port}` })
   await junk(report, site, tab)
   await schemas(report, site, tab)
   await crashes(report, site, tab, async () => {
@@ -40,10 +40,10 @@ export async function rough(report: Report, stage: Stage): Promise<void> {
   })
 }
 
-export async function revoked(report: Report, stage: Stage): Promise<void> {
-  if (stage.isShort) return
+export async function revoked(report: Report, fixture: Fixture): Promise<void> {
+  if (fixture.isShort) return
   report.section('logins that are taken away')
-  const site = await stage.closed()
+  const site = await fixture.closed()
   const { auth, store, trust } = site.client
   const ways = {
     revoked: (user: string) => trust.revoke(user),
@@ -53,7 +53,7 @@ export async function revoked(report: Report, stage: Stage): Promise<void> {
     await report.check(`a user who is ${user} during an edit is told, and a reload does not let her in`, async () => {
       const { invite } = await trust.invite({ user, role: 'root' })
       await store.put('revoked/key', 'a secret')
-      const tab = await openAs(stage, site, invite, '#/data?key=revoked/key')
+      const tab = await openAs(fixture, site, invite, '#/data?key=revoked/key')
       await button(tab.page, 'Edit').click()
       await end(user)
       const tookMs = await tab.shows('Your login has ended')
@@ -76,12 +76,19 @@ async function visit(tab: Tab, hash: string, wanted: string | RegExp): Promise<v
 
 async function junk(report: Report, { client: { store } }: Site, tab: Tab): Promise<void> {
   const huge = Number.MAX_SAFE_INTEGER
-  const wanted = { release: huge, instances: 5_000, running: true, single: false, on: { '': hostile }, memoryMb: huge }
+  const wanted = {
+    release: huge,
+    instances: 5_000,
+    running: true,
+    single: false,
+    on: { '': hostileMarkup },
+    memoryMb: huge,
+  }
   const told = { state: 'crashing', since: 1e308, release: 0, pid: 0, address: '', restarts: huge, adopted: false }
   const last = { code: null, signal: null, at: -1e308 }
   const release = {
     kind: 'app',
-    source: { git: hostile, commit: '0'.repeat(40), path: '' },
+    source: { git: hostileMarkup, commit: '0'.repeat(40), path: '' },
     env: {},
     by: '',
     at: 1e308,

@@ -12,24 +12,24 @@ import type { Report } from '../harness/index.ts'
 import { helloworld, markup } from './programs.ts'
 import { gatewayOn } from './sites.ts'
 import type { Site } from './sites.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 import type { Tab } from './tab.ts'
 
-export async function services(report: Report, stage: Stage): Promise<void> {
+export async function services(report: Report, fixture: Fixture): Promise<void> {
   report.section('services')
-  const site = await stage.dev()
+  const site = await fixture.dev()
   await site.commands.ok(['run', site.commands.folder('helloworld', helloworld)])
-  const tab = await stage.open(site)
-  await trying(report, site, tab, stage.isShort)
-  await changing(report, site, tab, stage.isShort)
-  if (!stage.isShort) await readOnly(report, site, stage)
-  await many(report, site, tab, stage.isShort)
+  const tab = await fixture.open(site)
+  await checkCalls(report, site, tab, fixture.isShort)
+  await checkChanges(report, site, tab, fixture.isShort)
+  if (!fixture.isShort) await readOnly(report, site, fixture)
+  await many(report, site, tab, fixture.isShort)
 }
 
 const button = (tab: Tab, name: string): ReturnType<Tab['page']['locator']> =>
   tab.page.getByRole('button', { name, exact: true })
 
-async function trying(report: Report, site: Site, tab: Tab, isShort: boolean): Promise<void> {
+async function checkCalls(report: Report, site: Site, tab: Tab, isShort: boolean): Promise<void> {
   const { page } = tab
   const name = `Jane's $(echo no) ${markup}`
   await report.check('the key / finds a service by a part of its name', async () => {
@@ -86,7 +86,7 @@ async function trying(report: Report, site: Site, tab: Tab, isShort: boolean): P
   )
 }
 
-async function changing(report: Report, site: Site, tab: Tab, isShort: boolean): Promise<void> {
+async function checkChanges(report: Report, site: Site, tab: Tab, isShort: boolean): Promise<void> {
   const { page } = tab
   const greets = (msg: string): Promise<unknown> =>
     until(msg, async () => (await (await fetch(`${site.servicesUrl}/helloworld/call?name=A`)).text()).includes(msg))
@@ -140,9 +140,9 @@ async function changing(report: Report, site: Site, tab: Tab, isShort: boolean):
   })
 }
 
-async function readOnly(report: Report, site: Site, stage: Stage): Promise<void> {
+async function readOnly(report: Report, site: Site, fixture: Fixture): Promise<void> {
   await report.check('a read-only dashboard says so, has no actions, and offers only endpoints that read', async () => {
-    const tab = await stage.open(
+    const tab = await fixture.open(
       await gatewayOn(site.commands, ['--dashboard-read-only']),
       '#/services/helloworld?tab=try',
     )

@@ -4,7 +4,7 @@ import type { Client } from '../../../src/client/index.ts'
 import { ownerOf } from '../../../src/index.ts'
 import { Cluster, freePorts, freePortsInRow, until } from '../harness/index.ts'
 import { Daemon } from '../run/daemon.ts'
-import { RunStage } from '../run/stage.ts'
+import { RunnerFixture } from '../run/stage.ts'
 
 export interface Site {
   /** The dashboard's URL: `http://127.0.0.1:PORT`. */
@@ -16,7 +16,7 @@ export interface Site {
   /** A client with all permissions. */
   readonly client: Client
   /** Runs the CLI with all permissions (`commands.ok('put a b')`), writes folders of code, and starts runners. */
-  readonly commands: RunStage
+  readonly commands: RunnerFixture
   close(): Promise<void>
 }
 
@@ -34,7 +34,7 @@ export async function startDev(directory: string): Promise<Site> {
   return siteOf(await commandsOn(cluster, directory), { services, dashboard }, dev)
 }
 
-export async function startClosed(directory: string, flags = ''): Promise<Site> {
+export async function startSecure(directory: string, flags = ''): Promise<Site> {
   const dataDir = join(directory, 'n1')
   const entering = async (): Promise<{ owner: Awaited<ReturnType<typeof ownerOf>> }> => ({
     owner: await ownerOf(dataDir),
@@ -63,14 +63,14 @@ export async function startServers(directory: string, gatewayArgs: readonly stri
  * Starts another gateway for a cluster without authentication, with `args` such as `['--dashboard-read-only']`. It
  * stops when `commands` is closed.
  */
-export async function gatewayOn(commands: RunStage, args: readonly string[]): Promise<Site> {
+export async function gatewayOn(commands: RunnerFixture, args: readonly string[]): Promise<Site> {
   const [services = 0, dashboard = 0] = await freePorts(2)
   const line = `gateway http --listen 127.0.0.1:${services} --dashboard-listen 127.0.0.1:${dashboard} --exit-with-parent`
   return siteOf(commands, { services, dashboard }, commands.start('gateway', [...line.split(' '), ...args]))
 }
 
-const commandsOn = async (cluster: Cluster, directory: string): Promise<RunStage> =>
-  new RunStage(cluster, await cluster.client(), directory)
+const commandsOn = async (cluster: Cluster, directory: string): Promise<RunnerFixture> =>
+  new RunnerFixture(cluster, await cluster.client(), directory)
 
 function daemon(directory: string, line: string): Daemon {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(?:NITROSTATE_|NODE_OPTIONS$)/.test(name))
@@ -79,7 +79,7 @@ function daemon(directory: string, line: string): Daemon {
 }
 
 async function siteOf(
-  commands: RunStage,
+  commands: RunnerFixture,
   ports: Readonly<Record<'services' | 'dashboard', number>>,
   serving: Daemon,
 ): Promise<Site> {

@@ -7,16 +7,16 @@ import { gzipSync } from 'node:zlib'
 import { root } from '../../sources.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import type { Stage } from './stage.ts'
+import type { Fixture } from './stage.ts'
 
-export async function sizes(report: Report, stage: Stage): Promise<void> {
+export async function sizes(report: Report, fixture: Fixture): Promise<void> {
   report.section('sizes')
   const built = 'dist/src/platform/dashboard'
   const files = (folder: string): string[] =>
     readdirSync(join(root, built, folder)).map((name) => `${built}/${folder}/${name}`)
 
   await report.check('all scripts of the dashboard are served', async () => {
-    const { url } = await stage.dev()
+    const { url } = await fixture.dev()
     const names = readdirSync(join(root, built, 'public')).filter((name) => name.endsWith('.js'))
     let bytes = 0
     for (const name of names) {
@@ -29,7 +29,7 @@ export async function sizes(report: Report, stage: Stage): Promise<void> {
   })
 
   // Packing takes seconds.
-  if (stage.isShort) return
+  if (fixture.isShort) return
   await report.check('the package has the bundle and its licenses, and no other build of the pages', async () => {
     // `--ignore-scripts` keeps npm from rebuilding `dist` while other tests run from it.
     const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {

@@ -5,11 +5,11 @@ import { chromium } from 'playwright-core'
 import type { Browser } from 'playwright-core'
 import { chosenParts, main } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { startClosed, startDev, startServers } from './sites.ts'
+import { startSecure, startDev, startServers } from './sites.ts'
 import type { Site } from './sites.ts'
 import { Tab } from './tab.ts'
 
-export type Part = (report: Report, stage: Stage) => Promise<void>
+export type Part = (report: Report, fixture: Fixture) => Promise<void>
 
 /** The browser resolves only localhost and 127.0.0.1, so its background requests reach no other host. */
 export const browserFlags = [
@@ -17,7 +17,7 @@ export const browserFlags = [
   ...['--no-proxy-server', '--no-pings', '--disable-gpu', '--enable-precise-memory-info'],
 ]
 
-export class Stage {
+export class Fixture {
   readonly directory: string
   /** Whether `--short` was given. */
   readonly isShort: boolean
@@ -41,7 +41,7 @@ export class Stage {
    * One `server --services --tls on` with authentication enabled. Its client and commands run as root. Parts share it.
    */
   closed(): Promise<Site> {
-    return this.once('closed', startClosed)
+    return this.once('closed', startSecure)
   }
 
   /** Three servers and a gateway for this part alone: `site.cluster.server('n2').kill()`, `site.commands.runner('m1')`. */
@@ -83,7 +83,7 @@ export class Stage {
  * Runs the parts selected on the command line. A part that throws counts as a failed check, and the next part still
  * runs.
  */
-export async function runOnStage(parts: Readonly<Record<string, Part>>): Promise<void> {
+export async function runWithFixture(parts: Readonly<Record<string, Part>>): Promise<void> {
   const { chosen, isShort } = chosenParts('dashboard', parts)
   const executablePath = onPath('chromium')
   if (executablePath === undefined) {
@@ -96,20 +96,20 @@ export async function runOnStage(parts: Readonly<Record<string, Part>>): Promise
   await main('dashboard', async ({ report, directory }) => {
     // Signals end the script, and Playwright kills the browser at its exit.
     const signals = { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false }
-    const stage = new Stage(
+    const fixture = new Fixture(
       await chromium.launch({ executablePath, args: browserFlags, ...signals }),
       directory,
       isShort,
     )
     try {
       for (const [name, part] of chosen) {
-        await part(report, stage).catch((error: unknown) =>
+        await part(report, fixture).catch((error: unknown) =>
           report.check(`${name} runs to its end`, () => Promise.reject(error)),
         )
-        await stage.endPart()
+        await fixture.endPart()
       }
     } finally {
-      await stage.close()
+      await fixture.close()
     }
   })
 }

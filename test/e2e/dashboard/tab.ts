@@ -13,7 +13,7 @@ import { expect, until } from '../harness/index.ts'
 const wide = { width: 1280, height: 800 }
 const narrow = { width: 360, height: 740 }
 
-const tellViolations = `addEventListener('securitypolicyviolation', (event) =>
+const reportViolations = `addEventListener('securitypolicyviolation', (event) =>
   console.error('policy violation: ' + event.violatedDirective + ' ' + event.blockedURI))`
 
 const violations = `axe.run({ preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })
@@ -21,7 +21,7 @@ const violations = `axe.run({ preload: false, resultTypes: ['violations'], rules
     'axe ' + id + ', ' + nodes.length + ' times: ' + nodes[0].html.slice(0, 160) + ' ' + nodes[0].failureSummary))`
 
 /** A script that names the element that overflows furthest, if the page is wider than its window. */
-const sideways = `(() => {
+const findOverflow = `(() => {
   const { scrollWidth, clientWidth } = document.documentElement
   if (scrollWidth <= clientWidth) return []
   const right = (one) => one.getBoundingClientRect().right
@@ -40,7 +40,7 @@ export class Tab {
   static async open(browser: Browser, url: string): Promise<Tab> {
     const context = await browser.newContext({ viewport: wide, reducedMotion: 'reduce', locale: 'en-GB' })
     context.setDefaultTimeout(60_000)
-    await context.addInitScript(tellViolations)
+    await context.addInitScript(reportViolations)
     return new Tab(await context.newPage(), new URL(url).host)
   }
 
@@ -104,7 +104,10 @@ export class Tab {
       await page.setViewportSize(size)
       for (const colorScheme of ['dark', 'light'] as const) {
         await page.emulateMedia({ colorScheme })
-        const faults = [...(await page.evaluate<string[]>(sideways)), ...(await page.evaluate<string[]>(violations))]
+        const faults = [
+          ...(await page.evaluate<string[]>(findOverflow)),
+          ...(await page.evaluate<string[]>(violations)),
+        ]
         found.push(...faults.map((fault) => `${name}, ${size.width} px, ${colorScheme}: ${fault}`))
         if (shots === undefined) continue
         mkdirSync(shots, { recursive: true })

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import type { Day } from './day.ts'
 import type { Line } from './manual.ts'
 import { runProgram } from './morning.ts'
-import { pasted, reworded, withFlags, type Command, type Terminal } from './terminal.ts'
+import { printedLine, reworded, withFlags, type Command, type Terminal } from './terminal.ts'
 
 /** A machine with a server. */
 export interface Server {
@@ -16,7 +16,7 @@ export interface Server {
   command: Command
 }
 
-export interface Company {
+export interface Deployment {
   /** Keyed by member name. */
   readonly servers: Map<string, Server>
   /** The terminal of the first member's owner. */
@@ -35,11 +35,11 @@ export interface Company {
 
 const trust = 'docs/operating/trust.md'
 
-export async function company(day: Day): Promise<Company> {
+export async function setUpDeployment(day: Day): Promise<Deployment> {
   const owner = day.machine('n1')
   const servers = await day.step('three encrypted servers', () => machines(day, owner))
   const [ada, admin, billing] = [day.laptop('ada'), day.laptop('admin'), day.laptop('billing')]
-  const all: Company = { servers, owner, ada, admin, billing, services: 0, kept: [], whenWhole: [] }
+  const all: Deployment = { servers, owner, ada, admin, billing, services: 0, kept: [], whenWhole: [] }
   await day.step('two laptops and etcdctl are let in', () => people(day, all))
   await day.step('a service is let in', () => service(day, all))
   return all
@@ -52,11 +52,11 @@ async function machines(day: Day, owner: Terminal): Promise<Map<string, Server>>
   makeCertificate(owner.folder)
   const first = withFlags(section.line(' server '), `${services} ${forPages}`)
   const servers = new Map([['n1', await startServer(day, 'n1', '10.0.0.1', first)]])
-  await isReady(servers.values())
-  const line = pasted(await owner.type(section.line(' invite ')), ' server ')
+  await waitUntilReady(servers.values())
+  const line = printedLine(await owner.type(section.line(' invite ')), ' server ')
   servers.set('n2', await startServer(day, 'n2', '10.0.0.2', withFlags(line, services)))
   servers.set('n3', await startServer(day, 'n3', '10.0.0.3', line))
-  await isReady(servers.values())
+  await waitUntilReady(servers.values())
   return servers
 }
 
@@ -73,12 +73,12 @@ export async function startServer(day: Day, name: string, host: string, line: Li
 }
 
 /** Waits until each server logs that it is ready. */
-export async function isReady(servers: Iterable<Pick<Server, 'command'>>): Promise<void> {
+export async function waitUntilReady(servers: Iterable<Pick<Server, 'command'>>): Promise<void> {
   for (const { command } of servers) await command.prints(/"msg":"ready"/)
 }
 
 /** Waits until `member list` shows three connected voters; resolves with the name of their leader. */
-export async function isWhole(day: Day, admin: Terminal): Promise<string> {
+export async function waitForVoters(day: Day, admin: Terminal): Promise<string> {
   const { text, from, shown = '' } = day.read('docs/operating/membership.md#See who is there').line('member list')
   const leader = /^(\w+) .* voter +yes /m
   const printed = await admin.repeat(
@@ -88,17 +88,17 @@ export async function isWhole(day: Day, admin: Terminal): Promise<string> {
   return leader.exec(printed)?.[1] ?? ''
 }
 
-async function people(day: Day, { owner, ada, admin, kept }: Company): Promise<void> {
+async function people(day: Day, { owner, ada, admin, kept }: Deployment): Promise<void> {
   const section = day.read(`${trust}#People`)
   const logIn = async (laptop: Terminal, words: string): Promise<void> => {
-    await laptop.type(pasted(await owner.type(section.line(words)), ' login '))
+    await laptop.type(printedLine(await owner.type(section.line(words)), ' login '))
     delete laptop.environment['NITROSTATE_ENDPOINTS']
   }
   const put = section.line(' put ')
   await owner.type(section.line('role add'))
   await owner.type(section.line('role grant-permission'))
   await Promise.all([logIn(ada, '--user ada'), logIn(admin, '--role root')])
-  await isWhole(day, admin)
+  await waitForVoters(day, admin)
   await ada.type(put)
 
   const stranger = day.machine('stranger', { NITROSTATE_ENDPOINTS: day.places.here('10.0.0.1:7401') })
@@ -114,9 +114,9 @@ async function people(day: Day, { owner, ada, admin, kept }: Company): Promise<v
   kept.push(() => ada.type({ ...get, shown: 'blue' }))
 }
 
-async function service(day: Day, { owner, billing, kept }: Company): Promise<void> {
+async function service(day: Day, { owner, billing, kept }: Deployment): Promise<void> {
   const printed = await owner.type(day.read(`${trust}#Services`).line('--service'))
-  await billing.type(pasted(printed, 'NITROSTATE_INVITE='))
+  await billing.type(printedLine(printed, 'NITROSTATE_INVITE='))
   delete billing.environment['NITROSTATE_ENDPOINTS']
   const program = day.read('docs/coding/embedding.md#Identities').program('connect()')
   const start = (): Promise<string> => runProgram(billing, program, nodeLine(day))

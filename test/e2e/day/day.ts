@@ -8,17 +8,17 @@ import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { atExit, type Report } from '../harness/index.ts'
 import { Section } from './manual.ts'
-import type { Places, Variables } from './places.ts'
-import { Terminal, type Desk } from './terminal.ts'
+import type { Substitutions, Variables } from './places.ts'
+import { Terminal, type TerminalContext } from './terminal.ts'
 
 /** The cost of a step: its duration, and the lines that the user typed. */
-export interface Effort {
+export interface StepCost {
   readonly step: string
   readonly ms: number
   readonly lines: number
 }
 
-export interface Setting {
+export interface DayOptions {
   readonly report: Report
   /** The folder with the packed package and everything installed from it. */
   readonly shelf: string
@@ -26,24 +26,24 @@ export interface Setting {
   readonly directory: string
   /** The binary of Node. */
   readonly node: string
-  readonly places: Places
+  readonly places: Substitutions
 }
 
 /** Aborts a chapter at its first failed step, since later steps build on earlier ones. */
-export class Stumbled extends Error {}
+export class StepFailed extends Error {}
 
-export class Day implements Desk {
-  readonly places: Places
+export class Day implements TerminalContext {
+  readonly places: Substitutions
   readonly transcript: string
   readonly shelf: string
   readonly directory: string
-  readonly efforts: Effort[] = []
+  readonly efforts: StepCost[] = []
   private readonly report: Report
   private readonly node: string
   private readonly terminals: Terminal[] = []
   private lines = 0
 
-  constructor({ report, shelf, directory, node, places }: Setting) {
+  constructor({ report, shelf, directory, node, places }: DayOptions) {
     this.report = report
     this.shelf = shelf
     this.directory = directory
@@ -120,7 +120,7 @@ export class Day implements Desk {
   async step<T>(step: string, run: () => Promise<T>): Promise<T> {
     const [startedMs, lines] = [performance.now(), this.lines]
     const results: T[] = []
-    if (!(await this.report.check(step, async () => void results.push(await run())))) throw new Stumbled()
+    if (!(await this.report.check(step, async () => void results.push(await run())))) throw new StepFailed()
     this.efforts.push({ step, ms: performance.now() - startedMs, lines: this.lines - lines })
     return results[0] as T
   }
@@ -146,7 +146,7 @@ export class Day implements Desk {
     try {
       await run()
     } catch (error) {
-      if (!(error instanceof Stumbled)) throw error
+      if (!(error instanceof StepFailed)) throw error
     } finally {
       await Promise.all(this.terminals.splice(0).flatMap(({ started }) => started.map((one) => one.stop())))
       this.endServices()

@@ -1,11 +1,11 @@
 /** Formats the summary table of the `day` scenario. */
-import type { Effort } from './day.ts'
+import type { StepCost } from './day.ts'
 
 /** One row per step: the lines that the user typed, and the seconds that it took on each Node version. */
-export function effortTable(days: ReadonlyMap<string, readonly Effort[]>): string[] {
+export function summaryTable(days: ReadonlyMap<string, readonly StepCost[]>): string[] {
   const all = [...days.values()].flat()
   const steps = [...new Map(all.map((effort) => [effort.step, effort.lines]))]
-  const seconds = (efforts: readonly Effort[]): string =>
+  const seconds = (efforts: readonly StepCost[]): string =>
     efforts.length === 0 ? '-' : `${(efforts.reduce((sum, { ms }) => sum + ms, 0) / 1000).toFixed(1)} s`
   const columns = [...days.values()]
   const rows = [

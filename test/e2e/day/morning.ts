@@ -4,31 +4,31 @@ import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Day } from './day.ts'
 import type { Line } from './manual.ts'
-import { pasted, reworded, withFlags, type Terminal } from './terminal.ts'
+import { printedLine, reworded, withFlags, type Terminal } from './terminal.ts'
 
 const page = 'docs/coding/quickstart.md'
 const firstHeading = 'A key, a watch, a lock, an election'
 
-export async function morning(day: Day): Promise<void> {
+export async function quickstart(day: Day): Promise<void> {
   const laptop = day.laptop('first-laptop', { PATH: day.path() })
   const dev = await day.step('npx nitrostate dev', async () => {
     const line = day.read(`${page}#Quickstart`).line('nitrostate dev')
     const started = laptop.start(withFlags(line, day.places.devFlags))
     await started.prints(/Services answer at.*readyz/s)
-    await laptop.type(pasted(started.printed, 'export NITROSTATE_ENDPOINTS'))
+    await laptop.type(printedLine(started.printed, 'export NITROSTATE_ENDPOINTS'))
     return started
   })
-  await day.step('a first key, watch, lock and election', () => firstWords(day, laptop))
+  await day.step('a first key, watch, lock and election', () => firstCommands(day, laptop))
   await day.step('a client, a lock in a program, embedded nodes', () => programs(day, laptop))
   await day.step('new, run, a call, and an update', () => service(day, laptop))
   await day.step('Ctrl-C ends dev', async () => {
     await dev.stop()
-    const curls = [day.read(`${page}#A service`).line('curl'), pasted(dev.printed, 'readyz')]
+    const curls = [day.read(`${page}#A service`).line('curl'), printedLine(dev.printed, 'readyz')]
     await day.verify(...curls.map((line) => () => laptop.refused(line, /Failed to connect/)))
   })
 }
 
-async function firstWords(day: Day, laptop: Terminal): Promise<void> {
+async function firstCommands(day: Day, laptop: Terminal): Promise<void> {
   const section = day.read(`${page}#${firstHeading}`)
   await laptop.type(section.line(' put '))
   const lasting = [' watch ', ' observe '].map((word) => laptop.start(section.line(word)))

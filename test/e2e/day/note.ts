@@ -8,12 +8,12 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { expect, until } from '../harness/index.ts'
 import { Browser } from '../notes/tab.ts'
-import { nodeLine, type Company } from './company.ts'
+import { nodeLine, type Deployment } from './company.ts'
 import type { Day } from './day.ts'
 import { runProgram } from './morning.ts'
 import { reworded } from './terminal.ts'
 
-export function note(day: Day, { owner, ada, kept }: Company): Promise<void> {
+export function note(day: Day, { owner, ada, kept }: Deployment): Promise<void> {
   return day.step('a page and a program edit a document', async () => {
     const section = day.read('docs/coding/web-pages.md#Log in')
     const people = day.read('docs/operating/trust.md#People')

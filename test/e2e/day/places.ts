@@ -7,10 +7,10 @@ import { expect, freePorts, freePortsInRow, root } from '../harness/index.ts'
 export type Variables = Readonly<Record<string, string>>
 
 /** Addresses and folders from the manual that the test must never touch. */
-const foreign = /\b10\.0\.\d+\.\d+|:(?:74\d\d|808\d)\b|\.example\b|[ =]\/(?:var|etc|usr|opt|srv)\//
+const forbidden = /\b10\.0\.\d+\.\d+|:(?:74\d\d|808\d)\b|\.example\b|[ =]\/(?:var|etc|usr|opt|srv)\//
 
 /** Hands out free ports for the addresses of the manual. */
-export class Places {
+export class Substitutions {
   /** Flags that keep `dev` off its usual ports. */
   readonly devFlags: string
   /** The origin of the web page. */
@@ -19,8 +19,8 @@ export class Places {
   readonly nowhere: string
   private readonly replaced: ReadonlyMap<string, string>
 
-  static async find(): Promise<Places> {
-    return new Places(await freePortsInRow(3), await freePorts(10))
+  static async find(): Promise<Substitutions> {
+    return new Substitutions(await freePortsInRow(3), await freePorts(10))
   }
 
   private constructor(row: readonly number[], ports: number[]) {
@@ -47,7 +47,7 @@ export class Places {
   /** Applies the substitutions to a text from the manual. */
   here(text: string): string {
     const own = [...this.replaced].reduce((rest, [theirs, ours]) => rest.replaceAll(theirs, ours), text)
-    expect(!foreign.test(own), `the day has no place for ${foreign.exec(own)?.[0]} in: ${text}`)
+    expect(!forbidden.test(own), `the day has no place for ${forbidden.exec(own)?.[0]} in: ${text}`)
     return own
   }
 

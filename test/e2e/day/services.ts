@@ -2,26 +2,26 @@
  * Steps of the `day` scenario that deploy two services from the manual: one transfers money through a stream, and the
  * other watches its settings.
  */
-import type { Company } from './company.ts'
+import type { Deployment } from './company.ts'
 import type { Day } from './day.ts'
 import type { Line, Section } from './manual.ts'
 import { sourceOf } from './morning.ts'
 import { reworded } from './terminal.ts'
 
-async function deploy(company: Company, section: Section): Promise<void> {
-  const { admin } = company
-  company.services++
+async function deploy(deployment: Deployment, section: Section): Promise<void> {
+  const { admin } = deployment
+  deployment.services++
   await admin.type(section.line('nitrostate new'))
   admin.save(sourceOf(admin, section.line('src/main.ts')), section.program('createApp('))
   await admin.type(section.line('nitrostate run'))
 }
 
-export function money(day: Day, company: Company): Promise<void> {
-  const { admin, kept } = company
+export function money(day: Day, deployment: Deployment): Promise<void> {
+  const { admin, kept } = deployment
   return day.step('a stream moves money between accounts', async () => {
     const section = day.read('docs/coding/streams.md#Streams')
     const [transfer, get] = [section.line('bank transfer'), section.line(' get ')]
-    await deploy(company, section)
+    await deploy(deployment, section)
     await admin.type(transfer)
     await admin.repeat(get)
 
@@ -39,12 +39,12 @@ export function money(day: Day, company: Company): Promise<void> {
   })
 }
 
-export function settings(day: Day, company: Company): Promise<void> {
-  const { admin, kept } = company
+export function settings(day: Day, deployment: Deployment): Promise<void> {
+  const { admin, kept } = deployment
   return day.step('a setting changes in all instances', async () => {
     const section = day.read('docs/coding/config.md#Configuration')
     const [set, logs] = [section.line('config set'), section.line(' logs ')]
-    await deploy(company, section)
+    await deploy(deployment, section)
     await admin.repeat({ ...logs, shown: 'pool of 10\npool of 10' })
     await admin.type(set)
     await admin.repeat(logs)
@@ -62,7 +62,7 @@ export function settings(day: Day, company: Company): Promise<void> {
     kept.push(() => admin.type(get(path, value)))
 
     let size = 20
-    company.whenWhole.push(async () => {
+    deployment.whenWhole.push(async () => {
       await admin.type(get('db.poolSize', String(size)))
       await admin.type(reworded(set, '20', String(++size)))
       const all = reworded(logs, '--tail 1', '--tail 5')

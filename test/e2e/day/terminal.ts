@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { atExit, expect, until } from '../harness/index.ts'
 import { isAsShown, type Line } from './manual.ts'
-import type { Places } from './places.ts'
+import type { Substitutions } from './places.ts'
 
 /** The state that all terminals of a run share. */
-export interface Desk {
-  readonly places: Places
+export interface TerminalContext {
+  readonly places: Substitutions
   /** The file that records every command and its output. */
   readonly transcript: string
   /** Called for each line that the user types or pastes. */
@@ -95,9 +95,9 @@ export class Terminal {
   environment: Record<string, string | undefined>
   /** The commands started in this terminal that may still be running. */
   readonly started: Command[] = []
-  private readonly desk: Desk
+  private readonly desk: TerminalContext
 
-  constructor(desk: Desk, folder: string, environment: Terminal['environment']) {
+  constructor(desk: TerminalContext, folder: string, environment: Terminal['environment']) {
     this.desk = desk
     this.folder = folder
     this.environment = environment
@@ -158,7 +158,7 @@ export class Terminal {
 }
 
 /** The line that a command has printed for pasting. */
-export function pasted(printed: string, words: string): Line {
+export function printedLine(printed: string, words: string): Line {
   const text = printed.split('\n').find((one) => one.includes(words))
   expect(text !== undefined, `no line with "${words}" is printed:\n${printed}`)
   return { text: text.trim(), from: 'as printed' }

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import { expect, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { healthy, lostKey, troubles } from './hours.ts'
-import type { Hour } from './hours.ts'
+import { healthy, lostKey, faultsByAlert } from './hours.ts'
+import type { HourOfMetrics } from './hours.ts'
 import type { Image } from './image.ts'
-import { deployed, output } from './programs.ts'
+import { deployFile, output } from './programs.ts'
 
 export interface Rule {
   readonly alert: string
@@ -18,7 +18,7 @@ export interface Rule {
   readonly annotations: { readonly summary: string }
 }
 
-const file = deployed('prometheus/alerts.yaml')
+const file = deployFile('prometheus/alerts.yaml')
 const { groups } = parse(readFileSync(file, 'utf8')) as {
   readonly groups: readonly { readonly rules: readonly Rule[] }[]
 }
@@ -27,7 +27,7 @@ export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
 export async function alerts(report: Report, { directory }: Image): Promise<void> {
   report.section('Prometheus: the alerts in promtool')
   /** Fails unless exactly these alerts have fired at any time of the hour. */
-  const test = async (name: string, hour: Hour, fired: readonly string[]): Promise<void> => {
+  const test = async (name: string, hour: HourOfMetrics, fired: readonly string[]): Promise<void> => {
     const expr = 'group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[61m]))'
     const samples = fired.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 }))
     const one = {
@@ -53,7 +53,7 @@ export async function alerts(report: Report, { directory }: Image): Promise<void
   )
   for (const { alert } of rules) {
     await report.check(`${alert} fires, and no other`, () => {
-      const trouble = troubles[alert.replace('NitroState', '')]
+      const trouble = faultsByAlert[alert.replace('NitroState', '')]
       expect(trouble !== undefined, 'hours.ts has no trouble for it')
       return test(alert, { ...healthy, ...trouble }, [alert])
     })

@@ -7,7 +7,7 @@ import type { Report } from '../harness/index.ts'
 export type Checks = Pick<Report, 'section' | 'check'>
 
 /** Starts the part. The returned function waits for it to finish, and reports its results. */
-export function aside(part: (checks: Checks) => Promise<void>): (report: Report) => Promise<void> {
+export function runInBackground(part: (checks: Checks) => Promise<void>): (report: Report) => Promise<void> {
   const lines: ((report: Report) => unknown)[] = []
   const ended = part({
     section: (title) => void lines.push((report) => report.section(title)),

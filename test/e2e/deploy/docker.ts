@@ -4,7 +4,7 @@ import { expect, freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { entrypoint, instruction, uid } from './image.ts'
 import type { Image } from './image.ts'
-import { Running, deployed, finished, output } from './programs.ts'
+import { RunningProcess, deployFile, runToExit, output } from './programs.ts'
 
 export async function docker(report: Report, image: Image): Promise<void> {
   report.section('Docker: layout.sh, and a server from there')
@@ -13,9 +13,9 @@ export async function docker(report: Report, image: Image): Promise<void> {
   const command = (JSON.parse(instruction('CMD')) as string[]).map((word) =>
     word.replace(instruction('VOLUME'), volume),
   )
-  const start = async (): Promise<Running> => {
+  const start = async (): Promise<RunningProcess> => {
     const launch = image.launch([...entrypoint, ...command], { NITROSTATE_LISTEN: `127.0.0.1:${port}` })
-    const server = new Running(launch, join(image.directory, 'docker.log'))
+    const server = new RunningProcess(launch, join(image.directory, 'docker.log'))
     await server.until('it is ready', async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok)
     return server
   }
@@ -37,7 +37,7 @@ export async function docker(report: Report, image: Image): Promise<void> {
   await report.check('it has what company logins and draws need, and no tools of development', async () => {
     const cwd = join(image.root, 'usr/local/lib/nitrostate')
     const loads = async (name: string): Promise<boolean> =>
-      (await finished({ ...image.launch(['node', '-e', `require.resolve('${name}')`]), cwd })).code === 0
+      (await runToExit({ ...image.launch(['node', '-e', `require.resolve('${name}')`]), cwd })).code === 0
     expect((await loads('jose')) && !(await loads('vitest')), 'jose is missing, or vitest is there')
     expect(await loads('@noble/curves/bls12-381.js'), '@noble/curves is missing')
   })
@@ -47,7 +47,7 @@ export async function docker(report: Report, image: Image): Promise<void> {
       [root, volume, 'is not empty'],
     ] as const
     for (const [from, to, why] of cases) {
-      const { code, err } = await finished({ words: ['sh', deployed('docker/layout.sh'), from, to] })
+      const { code, err } = await runToExit({ words: ['sh', deployFile('docker/layout.sh'), from, to] })
       expect(code === 2 && err.includes(why), `exit code ${code}: ${err}`)
     }
   })

@@ -3,7 +3,7 @@
  * promtool's notation: `5+2x3` is 5 7 9 11, and `5x3` is four times 5.
  */
 
-export type Hour = Readonly<Record<string, string>>
+export type HourOfMetrics = Readonly<Record<string, string>>
 
 const of =
   (job: string, instance: string) =>
@@ -13,19 +13,19 @@ const [n1, n2, gateway] = [of('node', 'n1'), of('node', 'n2'), of('gateway', 'g1
 const [m1, m2] = [of('runner', 'm1'), of('runner', 'm2')]
 
 /** One value for half of the hour, and then another. */
-const turns = (before: number, after: number): string => `${before}x29 ${after}x30`
+const stepChange = (before: number, after: number): string => `${before}x29 ${after}x30`
 /** The usual value, interrupted by `other` for some minutes. */
 const dips = (usual: number, other: number, minutes = 1): string =>
   `${usual}x19 ${`${other} `.repeat(minutes)}${usual}x${40 - minutes}`
 
 /** Of 1,000 observations a minute, `slow` take 100 to 250 ms. */
-const histogram = (name: string, slow: number): Hour => ({
+const histogram = (name: string, slow: number): HourOfMetrics => ({
   [n1(`${name}_seconds_bucket`, ',le="0.1"')]: `0+${1000 - slow}x60`,
   [n1(`${name}_seconds_bucket`, ',le="0.25"')]: '0+1000x60',
   [n1(`${name}_seconds_bucket`, ',le="+Inf"')]: '0+1000x60',
 })
 /** A node that knows exactly as many holders of the draw key as a draw needs. */
-function holders(instance: string, count: number, peers: number): Hour {
+function holders(instance: string, count: number, peers: number): HourOfMetrics {
   const node = of('node', instance)
   const values = { draws_holders: count, draws_threshold: count, network_peers: peers }
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [node(name), `${value}x60`]))
@@ -34,7 +34,7 @@ const requests = (status: number): string =>
   gateway('gateway_requests_total', `,namespace="shop",service="billing",status="${status}"`)
 
 /** A busy cluster. In minute 20 a node restarts, a service is updated, and many other metrics are briefly abnormal. */
-export const healthy: Hour = {
+export const healthy: HourOfMetrics = {
   [n1('up')]: '1x60',
   [n2('up')]: dips(1, 0),
   [gateway('up')]: '1x60',
@@ -84,32 +84,32 @@ export const healthy: Hour = {
 }
 
 /** One of two voters has lost its share. */
-export const lostKey: Hour = { [of('node', 'n4')('draws_holders')]: turns(2, 1) }
+export const lostKey: HourOfMetrics = { [of('node', 'n4')('draws_holders')]: stepChange(2, 1) }
 
 /** For each alert, the series that must trigger it. They replace those of the healthy hour. */
-export const troubles: Readonly<Partial<Record<string, Hour>>> = {
-  Down: { [m1('up')]: turns(1, 0) },
+export const faultsByAlert: Readonly<Partial<Record<string, HourOfMetrics>>> = {
+  Down: { [m1('up')]: stepChange(1, 0) },
   NoLeader: { [n1('server_has_leader')]: dips(1, 0, 2) },
-  LeadershipMoves: { [n1('server_leader_changes_total')]: turns(1, 5) },
+  LeadershipMoves: { [n1('server_leader_changes_total')]: stepChange(1, 5) },
   MemberAway: { [n1('network_peers_connected')]: dips(4, 3, 2) },
   FallingBehind: { [n1('server_proposals_committed_index')]: '209000+600100x60' },
   NotFlushed: { [n1('disk_durable_applied_index')]: '110000+599000x60' },
-  CommandsPileUp: { [n1('server_proposals_pending')]: turns(9000, 11_000) },
+  CommandsPileUp: { [n1('server_proposals_pending')]: stepChange(9000, 11_000) },
   SlowDisk: histogram('disk_wal_fsync_duration', 20),
-  SlowWatchers: { [n1('watch_left_behind')]: turns(0, 1) },
+  SlowWatchers: { [n1('watch_left_behind')]: stepChange(0, 1) },
   NothingIsFolded: { [n1('documents_folds_total')]: '0+3x29 90x30' },
-  WrongFold: { [n1('documents_folds_refused_total')]: turns(0, 1) },
-  MemberLies: { [n1('bft_members_accused')]: turns(0, 1) },
-  FewHolders: { [n1('draws_holders')]: turns(5, 3) },
+  WrongFold: { [n1('documents_folds_refused_total')]: stepChange(0, 1) },
+  MemberLies: { [n1('bft_members_accused')]: stepChange(0, 1) },
+  FewHolders: { [n1('draws_holders')]: stepChange(5, 3) },
   CertificateEnds: { [n1('trust_certificate_expiry_seconds')]: '88000-60x60' },
   BlockedLoop: histogram('event_loop_lateness', 20),
-  Memory: { [n1('process_resident_memory_bytes')]: turns(1_600_000_000, 1_800_000_000) },
-  SnapshotsAgain: { [n1('snapshots_sent_total')]: turns(7, 13) },
+  Memory: { [n1('process_resident_memory_bytes')]: stepChange(1_600_000_000, 1_800_000_000) },
+  SnapshotsAgain: { [n1('snapshots_sent_total')]: stepChange(7, 13) },
   SessionsNearLimit: { [n1('store_sessions')]: '8900+5x60' },
   LeasesNearLimit: { [n1('store_leases')]: '89000+50x60' },
-  ServicesNotReady: { [m1('runner_instances_ready')]: turns(3, 2) },
-  ServicesCrash: { [m1('runner_crashes_total')]: turns(9, 13) },
-  ServicesFailed: { [m1('runner_services_failed')]: turns(0, 1) },
-  NoPlanner: { [m1('runner_is_planner')]: turns(1, 0) },
+  ServicesNotReady: { [m1('runner_instances_ready')]: stepChange(3, 2) },
+  ServicesCrash: { [m1('runner_crashes_total')]: stepChange(9, 13) },
+  ServicesFailed: { [m1('runner_services_failed')]: stepChange(0, 1) },
+  NoPlanner: { [m1('runner_is_planner')]: stepChange(1, 0) },
   CallsFail: { [requests(503)]: '0+60x60' },
 }

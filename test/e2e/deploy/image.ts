@@ -6,11 +6,11 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { atExit, expect, root } from '../harness/index.ts'
-import { deployed, output } from './programs.ts'
+import { deployFile, output } from './programs.ts'
 import type { Environment, Launch } from './programs.ts'
 
 const isRoot = process.getuid?.() === 0
-const dockerfile = readFileSync(deployed('docker/Dockerfile'), 'utf8')
+const dockerfile = readFileSync(deployFile('docker/Dockerfile'), 'utf8')
 
 /** The arguments of the Dockerfile's last instruction with this name. */
 export function instruction(name: string): string {
@@ -38,7 +38,7 @@ export class Image {
     const context = join(directory, 'package')
     mkdirSync(context)
     chmodSync(directory, 0o755)
-    const sent = readFileSync(deployed('docker/Dockerfile.dockerignore'), 'utf8').match(/(?<=^!).*/gm) ?? []
+    const sent = readFileSync(deployFile('docker/Dockerfile.dockerignore'), 'utf8').match(/(?<=^!).*/gm) ?? []
     await output({ words: ['cp', '-R', '--parents', ...sent, context], cwd: root })
     const [, line = ''] = /^RUN (.*layout\.sh.*)$/m.exec(dockerfile) ?? []
     const env = Object.fromEntries(

@@ -11,7 +11,7 @@ import { render } from './manifests.ts'
 import type { Resource, Workload } from './manifests.ts'
 import { Pods } from './pods.ts'
 import type { Pod } from './pods.ts'
-import { finished, output, overTls } from './programs.ts'
+import { runToExit, output, overTls } from './programs.ts'
 
 const asOwner = '--data-dir /var/lib/nitrostate/data'
 const inviteSecret = 'nitrostate-gateway-invite'
@@ -139,7 +139,7 @@ async function found(report: Checks, pods: Pods, members: readonly Pod[]): Promi
   if (!isFormed) return false
   await report.check('a client without identity reads nothing, in plain text or with TLS', async () => {
     const port = first.port('node')
-    const plain = await finished(pods.image.launch(['nitrostate', 'get', 'mode', '--endpoints', `127.0.0.1:${port}`]))
+    const plain = await runToExit(pods.image.launch(['nitrostate', 'get', 'mode', '--endpoints', `127.0.0.1:${port}`]))
     expect(plain.out === '' && plain.err.includes('EncryptionRequired'), plain.out + plain.err)
     const body = JSON.stringify({ key: btoa('mode') })
     const said = await output({

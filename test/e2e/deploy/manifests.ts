@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
-import { deployed, output } from './programs.ts'
+import { deployFile, output } from './programs.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -87,7 +87,7 @@ export async function render(kubectl: string, directory: string): Promise<Resour
   )
   try {
     const env = { PATH: process.env['PATH'], HOME: directory, KUBECONFIG }
-    const text = await output({ words: [kubectl, 'kustomize', deployed('kubernetes')], env })
+    const text = await output({ words: [kubectl, 'kustomize', deployFile('kubernetes')], env })
     const key = ({ kind, metadata }: Resource): string => `${kind} ${metadata.name}`
     return parseAllDocuments(text, { version: '1.1' })
       .map((document) => document.toJS() as Resource)

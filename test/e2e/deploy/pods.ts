@@ -10,7 +10,7 @@ import type { CliRun } from '../harness/index.ts'
 import type { Container, Workload } from './manifests.ts'
 import { entrypoint } from './image.ts'
 import type { Image } from './image.ts'
-import { Running, finished, output, overTls } from './programs.ts'
+import { RunningProcess, runToExit, output, overTls } from './programs.ts'
 import type { Environment } from './programs.ts'
 
 /** Replaces the cluster's DNS in each process: a name resolves to 127.0.0.1 if it has a file in this folder. */
@@ -69,7 +69,7 @@ export class Pod {
   /** The DNS name, if the pod belongs to a StatefulSet. */
   readonly host: string
   readonly ports: ReadonlyMap<number, number>
-  process: Running | undefined
+  process: RunningProcess | undefined
   private starts = 0
   private readonly pods: Pods
   private readonly workload: Workload
@@ -85,14 +85,14 @@ export class Pod {
   }
 
   /** Starts its container, with the Secrets as they are now. */
-  start(): Running {
+  start(): RunningProcess {
     const { command = entrypoint, args = [] } = this.container
     const { image, names } = this.pods
     for (const { name } of this.container.volumeMounts) this.mount(name)
     if (this.workload.kind === 'StatefulSet') writeFileSync(join(names, this.host), '')
     const variables = this.variables()
     const words = [...command, ...args].map((word) => this.placed(expanded(word, variables)))
-    this.process = new Running(
+    this.process = new RunningProcess(
       image.launch(words, this.environment()),
       join(image.directory, `${this.name}-${++this.starts}.log`),
     )
@@ -118,7 +118,7 @@ export class Pod {
 
   /** Like `exec`, for a command that may fail. */
   tried(line: string): Promise<CliRun> {
-    return finished(this.pods.image.launch(this.placed(line).split(' '), this.environment()))
+    return runToExit(this.pods.image.launch(this.placed(line).split(' '), this.environment()))
   }
 
   /** Reads a file of the container. */

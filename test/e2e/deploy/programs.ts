@@ -21,10 +21,10 @@ export interface Launch {
 }
 
 /** The path of a file of docs/deploy. */
-export const deployed = (path: string): string => join(root, 'docs/deploy', path)
+export const deployFile = (path: string): string => join(root, 'docs/deploy', path)
 
 /** Runs a program to its end. */
-export function finished({ words: [file = '', ...args], env, cwd }: Launch): Promise<CliRun> {
+export function runToExit({ words: [file = '', ...args], env, cwd }: Launch): Promise<CliRun> {
   return new Promise((resolve, reject) => {
     const child = spawn(file, args, { env, cwd, stdio: ['ignore', 'pipe', 'pipe'], timeout: 180_000 })
     const forget = atExit(() => void child.kill('SIGKILL'))
@@ -39,13 +39,13 @@ export function finished({ words: [file = '', ...args], env, cwd }: Launch): Pro
 
 /** The output of a program that must succeed. */
 export async function output(launch: Launch): Promise<string> {
-  const { code, out, err } = await finished(launch)
+  const { code, out, err } = await runToExit(launch)
   expect(code === 0, `${launch.words.join(' ')} ended with ${code}:\n${out}${err}`)
   return out.trim()
 }
 
 /** A program that runs until it is stopped. It writes into a file, which its children may keep open. */
-export class Running {
+export class RunningProcess {
   exit: Exit | undefined
   private readonly child: ChildProcess
   private readonly logPath: string

@@ -9,7 +9,7 @@ import { expect, freePorts } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { rules } from './alerts.ts'
 import type { Image } from './image.ts'
-import { Running, deployed, finished } from './programs.ts'
+import { RunningProcess, deployFile, runToExit } from './programs.ts'
 import { Units } from './units.ts'
 
 interface Settings {
@@ -24,7 +24,7 @@ export async function scraping(report: Report, image: Image): Promise<void> {
   const [node = 0, gateway = 0, runner = 0, calls, web] = await freePorts(5)
   const home = image.volume('prometheus')
   const units = new Units(image, 'scraping')
-  let prometheus: Running | undefined
+  let prometheus: RunningProcess | undefined
   try {
     const n1 = await units.start('node', 'm1', `--listen 127.0.0.1:${node} --tls on`)
     await n1.told(/STATUS=listening/)
@@ -48,7 +48,7 @@ export async function scraping(report: Report, image: Image): Promise<void> {
         await owner(line)
     }
     const run = ['run', units.worker('broken', 'process.exit(1)'), '--name', 'broken', '--kind', 'port']
-    await Promise.all([letIn(), finished(image.launch(['nitrostate', ...run, '--data-dir', n1.directory]))])
+    await Promise.all([letIn(), runToExit(image.launch(['nitrostate', ...run, '--data-dir', n1.directory]))])
     await check(report, prometheus, `http://127.0.0.1:${web}`, `http://127.0.0.1:${calls}/broken/`)
   } finally {
     await prometheus?.stop('SIGKILL')
@@ -57,19 +57,19 @@ export async function scraping(report: Report, image: Image): Promise<void> {
 }
 
 /** Uses the project's configuration, with local targets and one-second intervals. */
-function startPrometheus(home: string, address: string, ports: Readonly<Record<string, number>>): Running {
-  const settings = parse(readFileSync(deployed('prometheus/prometheus.yaml'), 'utf8')) as Settings
+function startPrometheus(home: string, address: string, ports: Readonly<Record<string, number>>): RunningProcess {
+  const settings = parse(readFileSync(deployFile('prometheus/prometheus.yaml'), 'utf8')) as Settings
   settings.global = { scrape_interval: '1s', evaluation_interval: '1s' }
   for (const { job_name: job, static_configs: groups } of settings.scrape_configs) {
     for (const group of groups) group.targets = [`127.0.0.1:${ports[job.replace('nitrostate-', '')]}`]
   }
   writeFileSync(join(home, 'prometheus.yaml'), stringify(settings))
-  copyFileSync(deployed('prometheus/alerts.yaml'), join(home, 'alerts.yaml'))
+  copyFileSync(deployFile('prometheus/alerts.yaml'), join(home, 'alerts.yaml'))
   const flags = ['--config.file=prometheus.yaml', '--storage.tsdb.path=data', `--web.listen-address=${address}`]
-  return new Running({ words: ['prometheus', ...flags], cwd: home }, join(home, 'log'))
+  return new RunningProcess({ words: ['prometheus', ...flags], cwd: home }, join(home, 'log'))
 }
 
-async function check(report: Report, prometheus: Running, url: string, broken: string): Promise<void> {
+async function check(report: Report, prometheus: RunningProcess, url: string, broken: string): Promise<void> {
   const get = async <T>(path: string): Promise<T> =>
     ((await (await fetch(`${url}/api/v1/${path}`)).json()) as { data: T }).data
   const query = async (text: string): Promise<Labels[]> =>

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path'
 import { atExit, expect, freePorts } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Image } from './image.ts'
-import { deployed, finished, output, overTls } from './programs.ts'
+import { deployFile, runToExit, output, overTls } from './programs.ts'
 import { Units, kinds, setting, unitPath } from './units.ts'
 import type { Unit } from './units.ts'
 
@@ -17,7 +17,7 @@ const working = /^READY=1\nSTATUS=.*listening on 127\.0\.0\.1:\d+$/
 
 export async function systemd(report: Report, image: Image): Promise<void> {
   report.section('systemd: the units, and their commands as processes')
-  await judge(report, image)
+  await analyzeUnits(report, image)
   const units = new Units(image, 'systemd')
   try {
     await run(report, image, units)
@@ -29,7 +29,7 @@ export async function systemd(report: Report, image: Image): Promise<void> {
   }
 }
 
-async function judge(report: Report, image: Image): Promise<void> {
+async function analyzeUnits(report: Report, image: Image): Promise<void> {
   await report.check('systemd-analyze verify finds nothing, and the file of users makes theirs', async () => {
     const machine = image.volume('machine')
     // systemd's tools look for the executable at a path that this machine lacks, so they get edited copies.
@@ -39,13 +39,13 @@ async function judge(report: Report, image: Image): Promise<void> {
       writeFileSync(copy, text.replace('ExecStart=', `ExecStart=${image.root}/usr/local/bin/`))
       return copy
     })
-    const { code, out, err } = await finished({
+    const { code, out, err } = await runToExit({
       words: ['systemd-analyze', 'verify', '--recursive-errors=no', ...copies],
     })
     expect(code === 0 && !/nitrostate/.test(out + err), `exit code ${code}: ${out}${err}`)
     mkdirSync(join(machine, 'etc'))
-    const users = ['systemd-sysusers', '--dry-run', `--root=${machine}`, deployed('systemd/nitrostate.sysusers')]
-    const { err: made } = await finished({ words: users })
+    const users = ['systemd-sysusers', '--dry-run', `--root=${machine}`, deployFile('systemd/nitrostate.sysusers')]
+    const { err: made } = await runToExit({ words: users })
     for (const kind of kinds) expect(made.includes(`Creating user '${setting(kind, 'User')}'`), made)
   })
   await report.check(`systemd-analyze security gives each an exposure of ${exposureMax} at most`, async () => {
@@ -78,14 +78,14 @@ async function run(report: Report, image: Image, units: Units): Promise<void> {
   const gatewayOptions = `--listen 127.0.0.1:${calls} --dashboard-listen off`
   const lonely = await units.start('runner', 'm0', `--endpoints 127.0.0.1:${nobody}`)
 
-  await report.check('children of server --services do not know the socket', () => beside(units))
+  await report.check('children of server --services do not know the socket', () => checkSidecars(units))
   await report.check('a founder that is alone counts as started, and says whom it waits for', async () => {
     const message = await n1.told(/^READY=1\nSTATUS=not ready: .*n2.*n3/)
     return message.split('\n')[1]
   })
   await report.check('so does a runner whose cluster is away', async () => {
     await lonely.told(/^READY=1\nSTATUS=waiting for the cluster$/)
-    await stopInOrder(lonely)
+    await stopGracefully(lonely)
   })
   const nodes = [n1, await founder('n2'), await founder('n3')]
   const isFormed = await report.check(
@@ -114,19 +114,19 @@ async function run(report: Report, image: Image, units: Units): Promise<void> {
     const pid = Number([...runner.process.log.matchAll(/"instancePid":(\d+)/g)].at(-1)?.[1])
     const end = atExit(() => existsSync(`/proc/${pid}`) && process.kill(pid, 'SIGKILL'))
     expectNoSocket(pid)
-    await stopInOrder(runner)
+    await stopGracefully(runner)
     const next = await units.start('runner', 'm1', '--name m1')
     await next.process.until('it adopts', () => next.process.log.includes(`"instancePid":${pid}`))
     await next.told(working)
-    await stopInOrder(next)
+    await stopGracefully(next)
     end()
   })
   await report.check('at SIGTERM each says that it stops, and ends with 0', async () => {
-    for (const unit of [gateway, ...nodes]) await stopInOrder(unit)
+    for (const unit of [gateway, ...nodes]) await stopGracefully(unit)
   })
 }
 
-async function stopInOrder(unit: Unit): Promise<void> {
+async function stopGracefully(unit: Unit): Promise<void> {
   expect((await unit.process.stop()).code === 0, unit.process.log)
   expect(unit.messages().at(-1) === 'STOPPING=1\nSTATUS=stopping', `it has told ${JSON.stringify(unit.messages())}`)
 }
@@ -136,7 +136,7 @@ function expectNoSocket(pid: number): void {
   expect(variables.includes('PATH=') && !variables.includes('NOTIFY_SOCKET'), `process ${pid} has ${variables}`)
 }
 
-async function beside(units: Units): Promise<void> {
+async function checkSidecars(units: Units): Promise<void> {
   const [port, calls] = await freePorts(2)
   const options = `--listen 127.0.0.1:${port} --services --services-listen 127.0.0.1:${calls} --dashboard-listen off`
   const unit = await units.start('node', 'alone', options)
@@ -147,7 +147,7 @@ async function beside(units: Units): Promise<void> {
   const pids = [...server.log.matchAll(/"pid":(\d+).*"started"/g)].map(([, pid]) => Number(pid))
   expect(pids.length === 2, server.log)
   for (const pid of pids) expectNoSocket(pid)
-  await stopInOrder(unit)
+  await stopGracefully(unit)
   const about = unit.messages().filter((one) => /STOPPING|listening/.test(one))
   expect(about.length === 2 && about[0]?.endsWith(`:${port}`) === true, JSON.stringify(about))
 }

@@ -6,13 +6,13 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, root } from '../harness/index.ts'
 import type { Image } from './image.ts'
-import { Running, deployed, output } from './programs.ts'
+import { RunningProcess, deployFile, output } from './programs.ts'
 import type { Environment } from './programs.ts'
 
 export const kinds = ['node', 'gateway', 'runner'] as const
 export type Kind = (typeof kinds)[number]
 
-export const unitPath = (kind: Kind): string => deployed(`systemd/nitrostate-${kind}.service`)
+export const unitPath = (kind: Kind): string => deployFile(`systemd/nitrostate-${kind}.service`)
 
 /** The value of a unit's setting, or empty if it is not set. */
 export function setting(kind: Kind, name: string): string {
@@ -21,7 +21,7 @@ export function setting(kind: Kind, name: string): string {
 
 /** One start of a unit. */
 export interface Unit {
-  readonly process: Running
+  readonly process: RunningProcess
   /** Its state directory. */
   readonly directory: string
   /** The notifications that it has sent so far. */
@@ -32,7 +32,7 @@ export interface Unit {
 export class Units {
   private readonly image: Image
   private readonly directory: string
-  private readonly started: Running[] = []
+  private readonly started: RunningProcess[] = []
   private readonly traces: string[] = []
 
   constructor(image: Image, name: string) {
@@ -46,7 +46,7 @@ export class Units {
     const trace = `${own}.calls`
     this.traces.push(trace)
     const listener = ['/usr/bin/python3', join(root, 'test/e2e/deploy/notify_socket.py'), `${own}.socket`]
-    const socket = new Running({ words: listener }, `${own}.messages`)
+    const socket = new RunningProcess({ words: listener }, `${own}.messages`)
     await socket.until('the socket is there', () => socket.log !== '')
     const directory = this.image.volume(`${this.directory.slice(this.image.directory.length)}/${machine}-${kind}`)
     const words = setting(kind, 'ExecStart')
@@ -57,7 +57,7 @@ export class Units {
     // With -D the command stays the process that was started, and gets its signals.
     const watched = ['strace', '-D', '-f', '-qq', '--seccomp-bpf', '-e', 'signal=none', '-e', forbidden, '-o', trace]
     const launch = this.image.launch([...watched, ...words], { NOTIFY_SOCKET: `${own}.socket`, ...env })
-    const process = new Running(launch, `${own}.log`)
+    const process = new RunningProcess(launch, `${own}.log`)
     this.started.push(socket, process)
     const messages = (): string[] =>
       socket.log

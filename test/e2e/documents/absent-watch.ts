@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { atExit, mainPath, until } from '../harness/index.ts'
 
-export class AbsentWatch {
+export class PausedWatch {
   /** The values that it has seen, in their order. */
   readonly seen: string[] = []
   private told = ''

@@ -4,9 +4,9 @@
  */
 
 /** Handles every command with `handle`, until the parent script exits for any reason. */
-export function answer<Order>(obey: (order: Order) => Promise<unknown>): void {
+export function answer<Order>(handle: (order: Order) => Promise<unknown>): void {
   process.on('message', ({ to, order }: { readonly to: number; readonly order: Order }) => {
-    obey(order).then(
+    handle(order).then(
       (done) => process.send?.({ to, answer: done }),
       (error: unknown) => process.send?.({ to, error: error instanceof Error ? error.stack : String(error) }),
     )

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { AbsentWatch } from './absent-watch.ts'
+import { PausedWatch } from './absent-watch.ts'
 import { Program } from './program.ts'
-import type { DevicesOptions, DevicesOrder, DevicesSaid, Digests, Rested } from './programs/devices.ts'
-import type { TypistsOptions, TypistsOrder } from './programs/typists.ts'
+import type { DevicesOptions, DevicesCommand, DevicesEvent, Digests, WriteSummary } from './programs/devices.ts'
+import type { TypistsOptions, TypistsCommand } from './programs/typists.ts'
 
 const names = ['n1', 'n2', 'n3']
 const processes = 10
@@ -23,9 +23,9 @@ const documentsEach = 500
 const changesEach = 150
 const strongKeys = 100
 /** How long a server stays down, and the pause before the next one is killed. */
-const spellMs = 2_000
+const phaseMs = 2_000
 /** On a busy machine Node alone takes seconds to start. */
-const patienceMs = 120_000
+const hangTimeoutMs = 120_000
 
 /** The devices of one process, across its restarts. */
 class Devices {
@@ -34,23 +34,23 @@ class Devices {
   readonly refused: string[] = []
   private life = 0
   private readonly options: Omit<DevicesOptions, 'life'>
-  private program: Program<DevicesOrder, DevicesSaid>
+  private program: Program<DevicesCommand, DevicesEvent>
 
   constructor(options: Omit<DevicesOptions, 'life'>) {
     this.options = options
     this.program = this.start()
   }
 
-  private start(): Program<DevicesOrder, DevicesSaid> {
+  private start(): Program<DevicesCommand, DevicesEvent> {
     const options: DevicesOptions = { ...this.options, life: this.life++ }
-    return new Program('devices', options, (said: DevicesSaid) => {
+    return new Program('devices', options, (said: DevicesEvent) => {
       if ('refused' in said) return void this.refused.push(`${said.document}: ${said.refused}`)
       const items = this.anchored.get(said.document) ?? new Set()
       this.anchored.set(said.document, items.add(said.anchored))
     })
   }
 
-  ask<T>(order: DevicesOrder): Promise<T> {
+  ask<T>(order: DevicesCommand): Promise<T> {
     return this.program.ask<T>(order)
   }
 
@@ -89,17 +89,17 @@ export async function crowd(report: Report, cluster: Cluster, directory: string)
   const endpoints = cluster.endpoints(names)
   const client = await cluster.client(names)
   report.section(`${processes * devicesEach} devices, while servers and devices are killed`)
-  const watch = new AbsentWatch(endpoints, 'strong/')
-  const put = (value: string): Promise<unknown> => client.store.put('strong/key', value, { timeoutMs: patienceMs })
+  const watch = new PausedWatch(endpoints, 'strong/')
+  const put = (value: string): Promise<unknown> => client.store.put('strong/key', value, { timeoutMs: hangTimeoutMs })
   await until('the watch is open', async () => (await put('first'), watch.seen.includes('first')), {
-    timeoutMs: patienceMs,
+    timeoutMs: hangTimeoutMs,
   })
   const devices = Array.from({ length: processes }, (_, at) => {
     const numbers = Array.from({ length: devicesEach }, (_none, next) => at * devicesEach + next)
     return new Devices({ endpoints, folder: join(directory, 'devices'), numbers, rooms })
   })
   const options = (at: number): TypistsOptions => ({ endpoints, prefix: `typed/${at}`, documents: documentsEach })
-  const typing = Array.from({ length: typists }, (_, at) => new Program<TypistsOrder>('typists', options(at)))
+  const typing = Array.from({ length: typists }, (_, at) => new Program<TypistsCommand>('typists', options(at)))
   try {
     watch.pause()
     const { revision: before } = await client.store.put('strong/key', '0')
@@ -115,8 +115,8 @@ export async function crowd(report: Report, cluster: Cluster, directory: string)
           await cluster.server(name).kill()
           await devices[killed[at] ?? -1]?.dieAndReturn()
           await put(`without ${name}`)
-          await sleep(spellMs)
-          await cluster.start(name).wrote(/"msg":"ready"/, patienceMs)
+          await sleep(phaseMs)
+          await cluster.start(name).wrote(/"msg":"ready"/, hangTimeoutMs)
         }
       },
     )
@@ -141,7 +141,7 @@ export async function crowd(report: Report, cluster: Cluster, directory: string)
     )
 
     await report.check('every change comes into the log, and none is refused', async () => {
-      const rested = await Promise.all(devices.map((some) => some.ask<Rested>({ kind: 'rest' })))
+      const rested = await Promise.all(devices.map((some) => some.ask<WriteSummary>({ kind: 'rest' })))
       const refused = devices.flatMap((some) => some.refused)
       expect(refused.length === 0, () => refused.slice(0, 9).join('\n'))
       return `${rested.reduce((sum, { changes }) => sum + changes, 0)} changes`
@@ -159,7 +159,7 @@ export async function crowd(report: Report, cluster: Cluster, directory: string)
       const differing = [...values].filter(([, found]) => found.size > 1).map(([key, { size }]) => `${key}: ${size}`)
       expect(values.size === rooms + 1 && differing.length === 0, () => `different values of ${differing.join(', ')}`)
     })
-    await report.check('state hashes of the servers are equal', () => cluster.hashesAgree(names, patienceMs))
+    await report.check('state hashes of the servers are equal', () => cluster.hashesAgree(names, hangTimeoutMs))
   } finally {
     watch.close()
     await Promise.all([...devices, ...typing].map((one) => one.kill()))

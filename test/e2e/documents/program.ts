@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { atExit, Failed, root } from '../harness/index.ts'
+import { atExit, CheckFailed, root } from '../harness/index.ts'
 
 /** Inside the project, so that `nitrostate` resolves to its build. */
 const compiled = join(root, 'build/e2e-documents')
@@ -28,18 +28,18 @@ interface Answer {
 }
 
 /** A child process that runs commands and replies to each. Its unsolicited messages go to `heard`. */
-export class Program<Order, Said = never> {
+export class Program<Order, Notification = never> {
   private readonly child: ChildProcess
   private readonly name: string
   private readonly waiting = new Map<number, (answer: Answer) => void>()
   private asked = 0
 
-  constructor(name: string, options: unknown, heard: (said: Said) => void = () => undefined) {
+  constructor(name: string, options: unknown, heard: (said: Notification) => void = () => undefined) {
     this.name = name
     this.child = fork(join(compiled, `${name}.js`), [JSON.stringify(options)], { execArgv: [] })
     const forget = atExit(() => void this.child.kill('SIGKILL'))
     this.child.on('message', (message: Answer) => {
-      if (message.to === undefined) return heard(message as Said)
+      if (message.to === undefined) return heard(message as Notification)
       this.waiting.get(message.to)?.(message)
       this.waiting.delete(message.to)
     })
@@ -57,12 +57,12 @@ export class Program<Order, Said = never> {
 
   /** Sends a command and resolves with the reply. There is no timeout. */
   async ask<T>(order: Order): Promise<T> {
-    if (!this.child.connected) throw new Failed(`${this.name} has ended`)
+    if (!this.child.connected) throw new CheckFailed(`${this.name} has ended`)
     const to = ++this.asked
     const told = new Promise<Answer>((resolve) => this.waiting.set(to, resolve))
     this.child.send({ to, order })
     const { answer, error } = await told
-    if (error !== undefined) throw new Failed(error)
+    if (error !== undefined) throw new CheckFailed(error)
     return answer as T
   }
 

@@ -8,16 +8,16 @@ import type { Client, ConnectOptions } from '../../../src/client/index.ts'
 import { systemClock } from '../../../base/index.ts'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { withheld } from './withheld.ts'
+import { checkLostPermission } from './withheld.ts'
 
 const names = ['n1', 'n2', 'n3']
 const editors = 4
 const edits = 10_000
 const folds = 3
 /** Changes that an editor makes before it waits for the log. */
-const gathered = 100
+const batchSize = 100
 /** Long enough for a busy machine. */
-const patienceMs = 120_000
+const hangTimeoutMs = 120_000
 const dayMs = 24 * 3_600_000
 
 /** Folds by all servers since they were started. */
@@ -35,7 +35,7 @@ async function edit(client: Client, key: string, count: number): Promise<void> {
   const text = note.text('body')
   for (let made = 0; made < count;) {
     let receipt
-    for (const end = Math.min(count, made + gathered); made < end; made++) {
+    for (const end = Math.min(count, made + batchSize); made < end; made++) {
       const at = 1 + Math.floor(Math.random() * text.length)
       receipt = note.change((doc) => doc.text('body').insert(at, ` word-${made} `))
     }
@@ -61,7 +61,7 @@ export async function sleepers(report: Report, cluster: Cluster, directory: stri
     const note = await back.store.doc(key)
     const refused: string[] = []
     note.on('refused', ({ error }) => refused.push(String(error)))
-    await until('the log has it', () => note.open === 0 || refused.length > 0, { timeoutMs: patienceMs })
+    await until('the log has it', () => note.open === 0 || refused.length > 0, { timeoutMs: hangTimeoutMs })
     expect(refused.length === 0, () => `refused: ${refused.join()}`)
     await back.close()
   }
@@ -86,12 +86,14 @@ export async function sleepers(report: Report, cluster: Cluster, directory: stri
         for (let fold = 1; fold <= folds; fold++) {
           const work = Array.from({ length: editors }, () => edit(client, 'story', Math.ceil(edits / folds / editors)))
           await Promise.all(work)
-          await until(`fold ${fold}`, async () => (await foldsOf(cluster)) >= before + fold, { timeoutMs: patienceMs })
+          await until(`fold ${fold}`, async () => (await foldsOf(cluster)) >= before + fold, {
+            timeoutMs: hangTimeoutMs,
+          })
         }
         const others = (await client.store.doc('story')).text('body').toString()
         await Promise.all(names.map((name) => cluster.server(name).stop()))
         for (const name of names) cluster.start(name)
-        await cluster.whole(names, patienceMs)
+        await cluster.whole(names, hangTimeoutMs)
         await settled('sleeper', 'story')
         const text = (await (await client.store.doc('story')).read()).text('body').toString()
         const expected = `^Once upon a time${others.slice(1).replace('$', '')}`
@@ -127,7 +129,7 @@ export async function sleepers(report: Report, cluster: Cluster, directory: stri
         doc.register('state').set('closed')
       })
       await others.anchored()
-      await client.store.forgetDoc('forgotten', { timeoutMs: patienceMs })
+      await client.store.forgetDoc('forgotten', { timeoutMs: hangTimeoutMs })
       await settled('old', 'forgotten')
       const value = JSON.stringify((await changed.read()).value())
       const expected = JSON.stringify({ body: 'two and three', more: { by: 'old' }, state: 'closed' })
@@ -139,14 +141,16 @@ export async function sleepers(report: Report, cluster: Cluster, directory: stri
       const note = await (await device('early', false, { clock })).store.doc('clocks')
       await note.change((doc) => doc.register('state').set('early')).anchored()
       const other = await client.store.doc('clocks')
-      await until('the change is here', () => other.register('state').get() === 'early', { timeoutMs: patienceMs })
+      await until('the change is here', () => other.register('state').get() === 'early', { timeoutMs: hangTimeoutMs })
       const { revision } = await other.change((doc) => doc.register('state').set('late')).anchored()
-      await note.reach(revision, { timeoutMs: patienceMs })
+      await note.reach(revision, { timeoutMs: hangTimeoutMs })
       const found = [note, other].map((one) => one.register('state').get()).join()
       expect(found === 'late,late', () => `it is ${found}`)
     })
 
-    await report.check('one that may no longer write a document keeps its other changes', () => withheld(directory))
+    await report.check('one that may no longer write a document keeps its other changes', () =>
+      checkLostPermission(directory),
+    )
   } finally {
     await Promise.all(clients.map((one) => one.close()))
   }

@@ -4,16 +4,16 @@ import { connect } from '../../../src/client/index.ts'
 import { expect, freePorts, ServerProcess, until } from '../harness/index.ts'
 
 const ada = { user: 'ada', password: 'ada' }
-const patienceMs = 60_000
+const hangTimeoutMs = 60_000
 
-export async function withheld(directory: string): Promise<string> {
+export async function checkLostPermission(directory: string): Promise<string> {
   const [port, nobody] = await freePorts(2)
   const endpoints = [`127.0.0.1:${port}`]
   const server = new ServerProcess({
     logPath: join(directory, 'withheld.log'),
     args: ['--name', 'n1', '--data-dir', join(directory, 'withheld'), '--listen', endpoints[0] ?? ''],
   })
-  await server.wrote(/ready/, patienceMs)
+  await server.wrote(/ready/, hangTimeoutMs)
   const storage = join(directory, 'ada')
   const keys = ['notes/a', 'notes/b']
   try {
@@ -45,8 +45,8 @@ export async function withheld(directory: string): Promise<string> {
       mine = copy.counter('edits').value
     })
     const b = await back.store.doc('notes/b')
-    await until('one is refused', () => told !== '', { timeoutMs: patienceMs })
-    await until('the log has the other', () => b.open === 0, { timeoutMs: patienceMs })
+    await until('one is refused', () => told !== '', { timeoutMs: hangTimeoutMs })
+    await until('the log has the other', () => b.open === 0, { timeoutMs: hangTimeoutMs })
     const found = await Promise.all(keys.map(async (key) => (await root.store.doc(key)).counter('edits').value))
     expect(found.join() === '1,11', () => `the counts are ${found.join()}`)
     expect(told.includes('may write') && mine === 11n, () => `it was told ${told}, with ${String(mine)}`)

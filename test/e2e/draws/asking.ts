@@ -5,7 +5,7 @@ import { expect, nitrostate, until } from '../harness/index.ts'
 import type { CliRun, Cluster } from '../harness/index.ts'
 
 /** A draw as the command line prints it in JSON. */
-export interface Printed {
+export interface PrintedDraw {
   readonly name: string
   readonly value: string
   readonly proof: string
@@ -13,13 +13,13 @@ export interface Printed {
 }
 
 /** Runs a command line against the running servers. */
-export function typed(cluster: Cluster, line: string): Promise<CliRun> {
+export function runCommand(cluster: Cluster, line: string): Promise<CliRun> {
   return nitrostate([...line.split(' '), '--endpoints', cluster.endpoints(cluster.running).join(',')])
 }
 
 /** Runs a command line that must succeed, and returns its output. */
-export async function printed(cluster: Cluster, line: string): Promise<string> {
-  const { code, out, err } = await typed(cluster, line)
+export async function commandOutput(cluster: Cluster, line: string): Promise<string> {
+  const { code, out, err } = await runCommand(cluster, line)
   expect(code === 0, `nitrostate ${line}: exit code ${code}\n${err}`)
   return out.trim()
 }
@@ -40,7 +40,7 @@ export async function sameOnAll(cluster: Cluster, key: string, name: string): Pr
 }
 
 /** Waits until all running servers know these holders, and have a share if they are one. */
-export async function heldBy(cluster: Cluster, holders: readonly string[]): Promise<void> {
+export async function waitForHolders(cluster: Cluster, holders: readonly string[]): Promise<void> {
   const knows = async (name: string): Promise<boolean> => {
     const { draws } = (await cluster.status(name)) ?? {}
     return draws?.holders.toSorted().join() === holders.join() && draws.hasShare === holders.includes(name)
@@ -53,9 +53,9 @@ export async function heldBy(cluster: Cluster, holders: readonly string[]): Prom
 }
 
 /** Checks that a draw waits for its deadline, and then ends with `Unavailable` for this reason. */
-export async function isUnavailable(cluster: Cluster, name: string, reason: RegExp): Promise<void> {
+export async function expectUnavailable(cluster: Cluster, name: string, reason: RegExp): Promise<void> {
   const startedMs = performance.now()
-  const { code, out, err } = await typed(cluster, `draw ${name} --timeout 2s`)
+  const { code, out, err } = await runCommand(cluster, `draw ${name} --timeout 2s`)
   expect(code === 5 && out === '' && err.startsWith('error: Unavailable: '), `exit code ${code}\n${out}${err}`)
   expect(reason.test(err), err)
   expect(performance.now() - startedMs >= 1_900, 'it has not waited')

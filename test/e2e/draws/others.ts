@@ -6,12 +6,12 @@ import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { verifyDraw } from '../../../src/draws/index.ts'
 import { Cluster, expect, mainPath, root } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
-import { Closed } from '../trust/closed.ts'
-import { heldBy, isUnavailable, printed, sameOnAll, typed } from './asking.ts'
-import type { Printed } from './asking.ts'
+import type { ScenarioContext } from '../harness/index.ts'
+import { SecureCluster } from '../trust/closed.ts'
+import { waitForHolders, expectUnavailable, commandOutput, sameOnAll, runCommand } from './asking.ts'
+import type { PrintedDraw } from './asking.ts'
 
-export async function cheat({ report, directory }: Scene): Promise<void> {
+export async function cheat({ report, directory }: ScenarioContext): Promise<void> {
   report.section('a dealer that gives one member a wrong share')
   const founders = ['n1', 'n2', 'n3']
   const cluster = await Cluster.make({ directory, founders })
@@ -21,7 +21,7 @@ export async function cheat({ report, directory }: Scene): Promise<void> {
     cluster.main = mainPath
     for (const name of ['n2', 'n3']) cluster.start(name)
     await cluster.whole(founders)
-    const key = await printed(cluster, 'draw --key')
+    const key = await commandOutput(cluster, 'draw --key')
     await report.check('is found by that member, which names it and counts it', async () => {
       const line = await cluster.server('n2').wrote(/^.*has given a wrong share.*$/m)
       expect(/\bn1\b/.test(line), line)
@@ -29,7 +29,7 @@ export async function cheat({ report, directory }: Scene): Promise<void> {
       expect(/^nitrostate_draws_faults_total\S* [1-9]/m.test(metrics), 'no fault is counted')
     })
     await report.check('and the key still forms: the honest two draw without the cheat', async () => {
-      await heldBy(cluster, founders)
+      await waitForHolders(cluster, founders)
       await cluster.server('n1').kill()
       await sameOnAll(cluster, key, 'lottery/7')
     })
@@ -48,7 +48,7 @@ function buildWithoutCurves(home: string): { readonly main: string; readonly ins
 }
 
 /** The server without the package holds no share, so a majority can be running while too few share holders are. */
-export async function five({ report, directory }: Scene): Promise<void> {
+export async function five({ report, directory }: ScenarioContext): Promise<void> {
   report.section('five servers, of which one lacks the package')
   const able = ['n1', 'n2', 'n3', 'n4']
   const founders = [...able, 'n5']
@@ -60,16 +60,16 @@ export async function five({ report, directory }: Scene): Promise<void> {
     cluster.main = mainPath
     for (const name of able) cluster.start(name)
     await cluster.whole(founders)
-    const key = await printed(cluster, 'draw --key')
+    const key = await commandOutput(cluster, 'draw --key')
     await report.check('all five give the same value, and the threshold is 3', async () => {
       await sameOnAll(cluster, key, 'lottery/7')
-      await heldBy(cluster, able)
+      await waitForHolders(cluster, able)
       const threshold = (await cluster.status('n1'))?.draws?.threshold
       expect(threshold === 3, `it is ${threshold}`)
     })
     await report.check('that one passes its names on, and status says what it lacks', async () => {
       expect(verifyDraw(key, 'passed on', await (await cluster.only('n5')).draws.draw('passed on')), 'it is false')
-      const { err } = await typed(cluster, 'status')
+      const { err } = await runCommand(cluster, 'status')
       expect(/^n5 holds no share.*@noble\/curves is not installed.*\nhint: .*npm install/.test(err), err)
     })
     await report.check('three holders suffice', async () => {
@@ -78,13 +78,13 @@ export async function five({ report, directory }: Scene): Promise<void> {
     })
     await report.check('two do not, though a majority is up', async () => {
       await cluster.server('n3').stop()
-      await printed(cluster, 'put majority up')
-      await isUnavailable(cluster, 'two/holders', /needs 3 holders .*n3, n4 can't be reached/)
+      await commandOutput(cluster, 'put majority up')
+      await expectUnavailable(cluster, 'two/holders', /needs 3 holders .*n3, n4 can't be reached/)
     })
     await report.check('with the package it gets a share, without a restart, and signs as one of three', async () => {
       lacking.install()
       for (const name of ['n3', 'n4']) cluster.start(name)
-      await heldBy(cluster, founders)
+      await waitForHolders(cluster, founders)
       await Promise.all(['n1', 'n2'].map((name) => cluster.server(name).kill()))
       await sameOnAll(cluster, key, 'two/holders')
     })
@@ -93,15 +93,15 @@ export async function five({ report, directory }: Scene): Promise<void> {
   }
 }
 
-export async function closed({ report, directory }: Scene): Promise<void> {
+export async function closed({ report, directory }: ScenarioContext): Promise<void> {
   report.section('an encrypted cluster with permissions')
-  const place = await Closed.start({ directory })
+  const place = await SecureCluster.start({ directory })
   try {
     await place.role('organiser', 'lottery/')
     const laptop = await place.laptop('ada', 'organiser')
     const key = await laptop.ok('draw --key')
     await report.check('a user draws the names that it may write, and hears how to get others', async () => {
-      const draw = JSON.parse(await laptop.ok('draw lottery/7 -o json')) as Printed
+      const draw = JSON.parse(await laptop.ok('draw lottery/7 -o json')) as PrintedDraw
       expect((await sameOnAll(place.cluster, key, 'lottery/7')) === draw.value, 'the members have another value')
       const err = await laptop.refused('PermissionDenied', 'draw other/7')
       expect(err.includes('grant-permission ROLE write other/7'), err)

@@ -5,28 +5,28 @@
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, expect, nitrostate } from '../harness/index.ts'
-import type { Report, Scene } from '../harness/index.ts'
-import { heldBy, isUnavailable, printed, sameOnAll, typed } from './asking.ts'
-import type { Printed } from './asking.ts'
-import { verifies } from './verifying.ts'
+import type { Report, ScenarioContext } from '../harness/index.ts'
+import { waitForHolders, expectUnavailable, commandOutput, sameOnAll, runCommand } from './asking.ts'
+import type { PrintedDraw } from './asking.ts'
+import { checkVerification } from './verifying.ts'
 
 const founders = ['n1', 'n2', 'n3']
 const threadLine = 'a thread was started'
-const tellThreads = `process.on('worker', () => console.error('${threadLine}'))`
+const logThreads = `process.on('worker', () => console.error('${threadLine}'))`
 
 const sharesOf = (cluster: Cluster, name: string): string => join(cluster.at(name).dataDir, 'shares')
 
-export async function three(scene: Scene): Promise<void> {
-  const { report, directory } = scene
+export async function three(context: ScenarioContext): Promise<void> {
+  const { report, directory } = context
   report.section('three servers')
   const cluster = await Cluster.make({ directory, founders })
   try {
     const first = await firstDraw(report, cluster)
-    await verifies(scene, first.key, first)
+    await checkVerification(context, first.key, first)
     await crashes(report, cluster, first)
     await replacements(report, cluster, first)
     const backup = join(directory, 'backup.snap')
-    await printed(cluster, `snapshot save ${backup}`)
+    await commandOutput(cluster, `snapshot save ${backup}`)
     await cluster.close()
     await restored(report, join(directory, 'restored'), backup, first)
   } finally {
@@ -34,59 +34,59 @@ export async function three(scene: Scene): Promise<void> {
   }
 }
 
-async function firstDraw(report: Report, cluster: Cluster): Promise<Printed> {
-  const environment = { NODE_OPTIONS: `--import="data:text/javascript,${encodeURIComponent(tellThreads)}"` }
+async function firstDraw(report: Report, cluster: Cluster): Promise<PrintedDraw> {
+  const environment = { NODE_OPTIONS: `--import="data:text/javascript,${encodeURIComponent(logThreads)}"` }
   for (const name of founders) cluster.start(name, { environment })
   await cluster.whole(founders)
   const threads = (): string => founders.map((name) => cluster.server(name).stderr.split(threadLine).length - 1).join()
 
   await report.check('before the first draw there is no thread, no file, and no word in status', async () => {
-    await printed(cluster, 'put greeting hello')
-    const { out, err } = await typed(cluster, 'status -o json')
+    await commandOutput(cluster, 'put greeting hello')
+    const { out, err } = await runCommand(cluster, 'status -o json')
     expect(!/draw/.test(out + err), out + err)
     expect(threads() === '0,0,0', `threads: ${threads()}`)
     expect(!founders.some((name) => existsSync(sharesOf(cluster, name))), 'there is a file shares')
   })
   let value = ''
-  const key = await printed(cluster, 'draw --key')
+  const key = await commandOutput(cluster, 'draw --key')
   await report.check('every member gives the same value for one name', async () => {
     value = await sameOnAll(cluster, key, 'lottery/7')
-    expect((await printed(cluster, 'draw lottery/7')) === value, 'the command prints another value')
+    expect((await commandOutput(cluster, 'draw lottery/7')) === value, 'the command prints another value')
     expect((await sameOnAll(cluster, key, 'lottery/8')) !== value, 'another name has the same value')
     return `${value.slice(0, 16)}…`
   })
   await report.check('then each has one thread, and a file shares of mode 0600', async () => {
-    await heldBy(cluster, founders)
+    await waitForHolders(cluster, founders)
     expect(threads() === '1,1,1', `threads: ${threads()}`)
     const modes = founders.map((name) => (statSync(sharesOf(cluster, name)).mode & 0o777).toString(8)).join()
     expect(modes === '600,600,600', `modes: ${modes}`)
   })
-  return { ...(JSON.parse(await printed(cluster, 'draw lottery/7 -o json')) as Printed), key }
+  return { ...(JSON.parse(await commandOutput(cluster, 'draw lottery/7 -o json')) as PrintedDraw), key }
 }
 
 /**
  * Checks that the first draw is unchanged on all running servers, that the key is unchanged, and that a new draw
  * verifies under it.
  */
-async function isAsBefore(cluster: Cluster, { name, value, key }: Printed, newName: string): Promise<void> {
+async function expectUnchanged(cluster: Cluster, { name, value, key }: PrintedDraw, newName: string): Promise<void> {
   expect((await sameOnAll(cluster, key, name)) === value, `${name} has another value`)
   expect((await (await cluster.client(cluster.running)).draws.key()) === key, 'the key has changed')
   await sameOnAll(cluster, key, newName)
 }
 
-async function crashes(report: Report, cluster: Cluster, first: Printed): Promise<void> {
+async function crashes(report: Report, cluster: Cluster, first: PrintedDraw): Promise<void> {
   await report.check('after kill -9 of all, value and key are the same', async () => {
     await Promise.all(founders.map((name) => cluster.server(name).kill()))
     await cluster.startWhole(founders)
-    await isAsBefore(cluster, first, 'after/kill')
+    await expectUnchanged(cluster, first, 'after/kill')
   })
   await report.check('with one of three stopped, draws go on', async () => {
     await cluster.server('n3').stop()
-    await isAsBefore(cluster, first, 'one/stopped')
+    await expectUnchanged(cluster, first, 'one/stopped')
   })
   await report.check('with two stopped, they say Unavailable', async () => {
     await cluster.server('n2').stop()
-    await isUnavailable(cluster, 'two/stopped', /majority of members/)
+    await expectUnavailable(cluster, 'two/stopped', /majority of members/)
   })
   await report.check('a damaged file costs its member the share until the next dealing, and nothing else', async () => {
     const bytes = readFileSync(sharesOf(cluster, 'n3'))
@@ -95,17 +95,17 @@ async function crashes(report: Report, cluster: Cluster, first: Printed): Promis
     for (const name of ['n2', 'n3']) cluster.start(name)
     await cluster.whole(founders)
     await cluster.server('n3').wrote(/the file shares is damaged/)
-    await isAsBefore(cluster, first, 'two/stopped')
-    await heldBy(cluster, founders)
+    await expectUnchanged(cluster, first, 'two/stopped')
+    await waitForHolders(cluster, founders)
     // Without n1, nothing is signed unless the new share of n3 is right.
     await cluster.server('n1').stop()
-    await isAsBefore(cluster, first, 'after/damage')
+    await expectUnchanged(cluster, first, 'after/damage')
     cluster.start('n1')
     await cluster.whole(founders)
   })
 }
 
-async function replacements(report: Report, cluster: Cluster, first: Printed): Promise<void> {
+async function replacements(report: Report, cluster: Cluster, first: PrintedDraw): Promise<void> {
   for (const name of founders) {
     const isKilled = name === 'n2'
     await report.check(
@@ -118,15 +118,15 @@ async function replacements(report: Report, cluster: Cluster, first: Printed): P
         cluster.wipe(name)
         cluster.start(name, { join: others })
         await cluster.voter(name, others)
-        await heldBy(cluster, founders)
-        await isAsBefore(cluster, first, `after/${name}`)
+        await waitForHolders(cluster, founders)
+        await expectUnchanged(cluster, first, `after/${name}`)
       },
     )
   }
   await report.check('the states of the new members agree', () => cluster.hashesAgree(founders))
 }
 
-async function restored(report: Report, directory: string, backup: string, first: Printed): Promise<void> {
+async function restored(report: Report, directory: string, backup: string, first: PrintedDraw): Promise<void> {
   const cluster = await Cluster.make({ directory, founders })
   try {
     await report.check('a restored backup has no shares, and gives the same value on every member', async () => {
@@ -140,10 +140,10 @@ async function restored(report: Report, directory: string, backup: string, first
       expect((await sameOnAll(cluster, first.key, first.name)) === first.value, 'it has another value')
     })
     await report.check('it draws new names with a new key, and exports no key of draws', async () => {
-      const key = await printed(cluster, 'draw --key')
+      const key = await commandOutput(cluster, 'draw --key')
       expect(key !== first.key, 'it has the old key')
       await sameOnAll(cluster, key, 'after/restore')
-      const exported = await printed(cluster, 'export')
+      const exported = await commandOutput(cluster, 'export')
       expect(exported === '{"key":"greeting","value":"hello"}', exported)
     })
   } finally {

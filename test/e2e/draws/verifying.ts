@@ -6,12 +6,12 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { verifyBeacon, verifyDraw } from '../../../src/draws/index.ts'
 import type { Beacon, BeaconChain } from '../../../src/draws/index.ts'
-import { bundled } from '../browser/site.ts'
+import { bundlePage } from '../browser/site.ts'
 import { expect, until } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 import { Browser } from '../notes/tab.ts'
 import type { Tab } from '../notes/tab.ts'
-import type { Printed } from './asking.ts'
+import type { PrintedDraw } from './asking.ts'
 
 const checks = { verifyDraw, verifyBeacon }
 
@@ -19,7 +19,7 @@ let opening: Promise<Tab> | undefined
 
 /** The page stays until the script ends. */
 async function openPage(directory: string): Promise<Tab> {
-  const script = (await bundled('test/e2e/draws/page.ts')).get('page.js')
+  const script = (await bundlePage('test/e2e/draws/page.ts')).get('page.js')
   const server = createServer(({ url }, response) => {
     response.setHeader('content-security-policy', "script-src 'self'")
     if (url === '/page.js') response.writeHead(200, { 'content-type': 'text/javascript' }).end(script)
@@ -33,8 +33,8 @@ async function openPage(directory: string): Promise<Tab> {
 }
 
 /** Runs one check in Node and one in the browser. Every list of arguments must give the expected result. */
-async function everywhere<C extends keyof typeof checks>(
-  { report, directory }: Scene,
+async function checkInNodeAndBrowser<C extends keyof typeof checks>(
+  { report, directory }: ScenarioContext,
   sentence: string,
   check: C,
   calls: readonly Parameters<(typeof checks)[C]>[],
@@ -62,25 +62,31 @@ function withBitChanged(digits: string, byte: number): string {
 }
 
 /** Checks that a draw from real servers verifies, and that slightly altered copies do not. */
-export async function verifies(scene: Scene, key: string, draw: Printed): Promise<void> {
+export async function checkVerification(context: ScenarioContext, key: string, draw: PrintedDraw): Promise<void> {
   const { name, value, proof } = draw
-  await everywhere(scene, 'accepts it', 'verifyDraw', [[key, name, draw]], true)
+  await checkInNodeAndBrowser(context, 'accepts it', 'verifyDraw', [[key, name, draw]], true)
   const changed: Parameters<typeof verifyDraw>[] = [
     [key, name, { value: withBitChanged(value, 31), proof }],
     [key, name, { value, proof: withBitChanged(proof, 47) }],
     [key, name, { value, proof: withBitChanged(proof, 143) }],
     [withBitChanged(key, 95), name, draw],
   ]
-  await everywhere(scene, 'refuses one changed bit in value, signature or key', 'verifyDraw', changed, false)
-  await everywhere(scene, 'refuses another name', 'verifyDraw', [[key, `${name}0`, draw]], false)
+  await checkInNodeAndBrowser(
+    context,
+    'refuses one changed bit in value, signature or key',
+    'verifyDraw',
+    changed,
+    false,
+  )
+  await checkInNodeAndBrowser(context, 'refuses another name', 'verifyDraw', [[key, `${name}0`, draw]], false)
 }
 
-export async function beacons(scene: Scene): Promise<void> {
-  scene.report.section('the beacons of drand')
+export async function beacons(context: ScenarioContext): Promise<void> {
+  context.report.section('the beacons of drand')
   const data = process.env['NITROSTATE_TEST_DATA']
   const file = join(data ?? '', '..', 'design', 'drand-vectors.json')
   if (data === undefined || !existsSync(file))
-    return scene.report.note('skipped: there is no drand-vectors.json beside NITROSTATE_TEST_DATA')
+    return context.report.note('skipped: there is no drand-vectors.json beside NITROSTATE_TEST_DATA')
   const vectors = JSON.parse(readFileSync(file, 'utf8')) as {
     readonly chains: Readonly<Record<string, BeaconChain>>
     readonly beacons: readonly (Beacon & { readonly chain: string })[]
@@ -88,6 +94,12 @@ export async function beacons(scene: Scene): Promise<void> {
   expect(vectors.beacons.length === 8, `there are ${vectors.beacons.length} beacons`)
   const off = (rounds: number): [BeaconChain, Beacon][] =>
     vectors.beacons.map((one) => [vectors.chains[one.chain] ?? {}, { ...one, round: one.round + rounds }])
-  await everywhere(scene, 'accepts the eight real ones', 'verifyBeacon', off(0), true)
-  await everywhere(scene, 'refuses each one round off, either way', 'verifyBeacon', [...off(1), ...off(-1)], false)
+  await checkInNodeAndBrowser(context, 'accepts the eight real ones', 'verifyBeacon', off(0), true)
+  await checkInNodeAndBrowser(
+    context,
+    'refuses each one round off, either way',
+    'verifyBeacon',
+    [...off(1), ...off(-1)],
+    false,
+  )
 }

@@ -2,20 +2,20 @@
 import { patchedBuild } from '../harness/index.ts'
 
 /** The ways in which syncs are broken. */
-export type Lie = 'skipped' | 'late'
+export type SyncFault = 'skipped' | 'late'
 
 const flag = 'fs.constants.O_DSYNC : 0'
 const sync = 'fs.fdatasync(this.descriptor, settle)'
-const lies: Readonly<Record<Lie, string>> = {
+const syncFaults: Readonly<Record<SyncFault, string>> = {
   skipped: 'setImmediate(() => settle(null))',
   late: '(setTimeout(() => fs.fdatasync(this.descriptor, () => {}), 20), setImmediate(() => settle(null)))',
 }
 
 /** Makes such a copy, with O_DSYNC disabled, in `directory`. Returns the path of its executable. */
-export function breakBuild(directory: string, lie: Lie): string {
+export function breakBuild(directory: string, lie: SyncFault): string {
   const file = 'src/storage/adapters/node-files.js'
   return patchedBuild(directory, [
     { file, find: flag, replace: '0 : 0' },
-    { file, find: sync, replace: lies[lie] },
+    { file, find: sync, replace: syncFaults[lie] },
   ])
 }

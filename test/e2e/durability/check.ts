@@ -4,7 +4,7 @@
 import type { Message } from '../../../consensus/index.ts'
 import { DiskReplay } from './disk.ts'
 import type { OnDisk } from './disk.ts'
-import { sentIn } from './sent.ts'
+import { sentMessages } from './sent.ts'
 import { readTrace } from './strace.ts'
 
 /** The kinds of message that may only be sent once their data is on disk. */
@@ -17,7 +17,7 @@ export interface Finding {
 }
 
 /** The period in which the traced server led with only one follower, so that every commit needed its own disk. */
-export interface Alone {
+export interface MinimalQuorum {
   /** Seconds since 1970. */
   readonly fromSeconds: number
   /** Entries up to this index may have been committed without its disk. */
@@ -25,7 +25,7 @@ export interface Alone {
 }
 
 /** The result of checking a trace. */
-export interface Verdict {
+export interface TraceResult {
   readonly findings: Readonly<Record<Rule, Finding>>
   readonly logSyncs: number
   readonly witnessSyncs: number
@@ -34,7 +34,7 @@ export interface Verdict {
 }
 
 /** Checks a whole trace of one process from its first start on. */
-export function checkTrace(path: string, alone: Alone): Verdict {
+export function checkTrace(path: string, alone: MinimalQuorum): TraceResult {
   const calls = readTrace(path)
   const disk = new DiskReplay(calls)
   const none = (): Finding => ({ checked: 0, violations: [] })
@@ -46,7 +46,7 @@ export function checkTrace(path: string, alone: Alone): Verdict {
     commit: none(),
     'client answer': none(),
   }
-  for (const { line, seconds, message } of sentIn(calls)) {
+  for (const { line, seconds, message } of sentMessages(calls)) {
     const now = disk.advance(line)
     const note = (rule: Rule, why: string | undefined): void => {
       findings[rule].checked++
@@ -60,7 +60,7 @@ export function checkTrace(path: string, alone: Alone): Verdict {
     }
     const rule = ruleOf(message)
     if (rule === undefined) continue
-    note(rule, broken(message, now))
+    note(rule, violationOf(message, now))
     if (rule !== 'leader message' || !isAlone || message.commit <= alone.index) continue
     const behind = `commit ${message.commit} is told, but the log ends at ${now.lastIndex} on disk`
     note('commit', message.commit <= now.lastIndex ? undefined : behind)
@@ -81,7 +81,7 @@ function ruleOf({ type }: Message): Rule | undefined {
 }
 
 /** Describes the state that a message depends on but that is not on disk, if there is any. */
-function broken({ type, term, from, to, index, reject }: Message, now: OnDisk): string | undefined {
+function violationOf({ type, term, from, to, index, reject }: Message, now: OnDisk): string | undefined {
   const told = `${type} of term ${term}`
   if (now.term < term) return `${told}, but term ${now.term} is on disk`
   if (type === 'MsgAppResp' && !reject && index > now.lastIndex) {

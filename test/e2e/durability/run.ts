@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { NodeStatus } from '../../../src/api/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { Cluster, until } from '../harness/index.ts'
-import type { Alone } from './check.ts'
+import type { MinimalQuorum } from './check.ts'
 
 /** The size of the workload. */
 export interface RunOptions {
@@ -20,9 +20,9 @@ export interface RunOptions {
 }
 
 /** A recorded trace. */
-export interface Traced {
+export interface RecordedTrace {
   readonly path: string
-  readonly alone: Alone
+  readonly alone: MinimalQuorum
 }
 
 const names = ['n1', 'n2', 'n3']
@@ -31,14 +31,22 @@ const stringBytesMax = 4096
 const largeBytes = 512 << 10
 
 /** Runs the workload, then stops the cluster. */
-export async function runTraced({ directory, executable, puts, largePuts, elections }: RunOptions): Promise<Traced> {
+export async function runTraced({
+  directory,
+  executable,
+  puts,
+  largePuts,
+  elections,
+}: RunOptions): Promise<RecordedTrace> {
   mkdirSync(directory, { recursive: true })
   const path = join(directory, 'trace.txt')
   const cluster = await Cluster.make({ directory, founders: names })
   try {
     cluster.start('n1')
     cluster.start('n2')
-    cluster.start(traced, { wrapper: [...tracer(path), ...(executable === undefined ? [] : instead(executable))] })
+    cluster.start(traced, {
+      wrapper: [...tracer(path), ...(executable === undefined ? [] : withExecutable(executable))],
+    })
     await cluster.whole(names)
     const client = await cluster.client()
     await lead(cluster, client, 'n1')
@@ -52,7 +60,7 @@ export async function runTraced({ directory, executable, puts, largePuts, electi
     await putOneByOne(cluster, client, 'leader', puts, largePuts)
     await client.close()
     await cluster.server(traced).stop()
-    await traceIsWhole(path)
+    await waitForTraceEnd(path)
     return { path, alone }
   } finally {
     await cluster.close()
@@ -66,7 +74,7 @@ function tracer(path: string): string[] {
 }
 
 /** Runs another executable than the one that is named as the first argument. */
-function instead(executable: string): string[] {
+function withExecutable(executable: string): string[] {
   return ['/bin/sh', '-c', `node=$0; shift; exec "$node" '${executable}' "$@"`]
 }
 
@@ -83,7 +91,7 @@ async function putOneByOne(
     // The trace holds only the beginning of each write, so a write must not contain more than one record.
     await until(
       `${traced} has caught up`,
-      async () => isAbreast(await cluster.status('n1'), await cluster.status(traced)),
+      async () => hasCaughtUp(await cluster.status('n1'), await cluster.status(traced)),
       {
         everyMs: 5,
       },
@@ -91,7 +99,7 @@ async function putOneByOne(
   }
 }
 
-function isAbreast(one: NodeStatus | undefined, other: NodeStatus | undefined): boolean {
+function hasCaughtUp(one: NodeStatus | undefined, other: NodeStatus | undefined): boolean {
   return one !== undefined && one.lastIndex === other?.lastIndex
 }
 
@@ -116,7 +124,7 @@ async function loseLeader(cluster: Cluster): Promise<void> {
 }
 
 /** The tracer writes until it has seen the end of its last thread. */
-function traceIsWhole(path: string): Promise<unknown> {
+function waitForTraceEnd(path: string): Promise<unknown> {
   const main = /^\d+/.exec(readFileSync(path, 'latin1'))?.[0] ?? ''
   const end = new RegExp(`^${main} .*\\+\\+\\+ (?:exited|killed)`, 'm')
   return until('the trace is whole', () => end.test(readFileSync(path, 'latin1').slice(-4096)))

@@ -9,7 +9,7 @@ import { frameKinds } from '../../../src/wire/index.ts'
 import type { Syscall } from './strace.ts'
 
 /** A message that the process sent. */
-export interface Sent {
+export interface SentMessage {
   /** Line of the trace at which the write of its first byte began. */
   readonly line: number
   readonly seconds: number
@@ -18,7 +18,7 @@ export interface Sent {
 }
 
 /** All messages to peers and all answers to clients, in order of their first byte. */
-export function sentIn(calls: readonly Syscall[]): Sent[] {
+export function sentMessages(calls: readonly Syscall[]): SentMessage[] {
   const connections = new Map<string, Connection>()
   for (const call of calls) {
     if (!call.target.startsWith('TCP')) continue
@@ -34,7 +34,7 @@ export function sentIn(calls: readonly Syscall[]): Sent[] {
 
 /** One direction of one connection. */
 class Connection {
-  readonly sent: Sent[] = []
+  readonly sent: SentMessage[] = []
   private bytes = Buffer.alloc(0)
   /** The write in which the unparsed bytes begin. */
   private first: Syscall | undefined

@@ -51,7 +51,7 @@ const interesting: ReadonlySet<string> = new Set([
   'rename',
 ])
 
-interface Begun {
+interface UnfinishedCall {
   readonly text: string
   readonly line: number
   readonly seconds: number
@@ -60,7 +60,7 @@ interface Begun {
 /** Reads a trace; calls come in the order in which they began. */
 export function readTrace(path: string): Syscall[] {
   const calls: Syscall[] = []
-  const begun = new Map<string, Begun>()
+  const begun = new Map<string, UnfinishedCall>()
   readFileSync(path, 'latin1')
     .split('\n')
     .forEach((text, line) => {
@@ -80,7 +80,7 @@ export function readTrace(path: string): Syscall[] {
   return calls.toSorted((a, b) => a.began - b.began)
 }
 
-function add(calls: Syscall[], text: string, { line, seconds }: Begun, ended: number): void {
+function add(calls: Syscall[], text: string, { line, seconds }: UnfinishedCall, ended: number): void {
   const [, name = '', fd = '', target = ''] = partsOf(text)
   if (!interesting.has(name)) return
   const where = target.startsWith('TCP') ? target : bytesOf(target).toString('latin1')

@@ -5,7 +5,7 @@ import { atExit, expect, until } from '../harness/index.ts'
 import type { CliRun } from '../harness/index.ts'
 
 /** The default of two seconds is too short on a busy machine: a login alone takes over 100 ms of CPU time. */
-const patience = ['--dial-timeout=20s', '--command-timeout=20s']
+const timeoutFlags = ['--dial-timeout=20s', '--command-timeout=20s']
 
 /** A command that runs until it is stopped. */
 export interface RunningCtl {
@@ -72,7 +72,7 @@ export class Ctl {
 
   private spawn(args: readonly string[]): { child: ChildProcess; done: Promise<CliRun>; out: () => string } {
     const environment = { ...process.env, ETCDCTL_API: '3' }
-    const shared = [`--endpoints=${this.endpoints.join(',')}`, ...patience]
+    const shared = [`--endpoints=${this.endpoints.join(',')}`, ...timeoutFlags]
     const child = spawn('etcdctl', [...shared, ...args], { env: environment })
     let out = ''
     let err = ''

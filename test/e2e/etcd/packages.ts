@@ -1,6 +1,6 @@
 /** Skips end-to-end checks that need Debian packages which are not installed. */
 import { existsSync } from 'node:fs'
-import { Failed } from '../harness/index.ts'
+import { CheckFailed } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 
 /**
@@ -13,7 +13,7 @@ export async function hasPackages(report: Report, files: Readonly<Record<string,
   if (process.env['CI'] !== 'true') report.note(`left out, ${why}`)
   else {
     await report.check('Debian packages', () => {
-      throw new Failed(why)
+      throw new CheckFailed(why)
     })
   }
   return false

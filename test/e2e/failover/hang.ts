@@ -3,7 +3,7 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import type { Cluster } from '../harness/index.ts'
-import { measured, sleep, until } from '../harness/index.ts'
+import { recordFigure, sleep, until } from '../harness/index.ts'
 
 const pausedMsMin = 6_000
 const putsAtATime = 4
@@ -42,7 +42,7 @@ export async function hangLeader(cluster: Cluster, names: readonly string[]): Pr
       cluster.server(leader).resume()
       await Promise.all(lanes)
     }
-    return `${puts} puts, the longest took ${measured(reactions.hungLeader, worstMs)}`
+    return `${puts} puts, the longest took ${recordFigure(reactions.hungLeader, worstMs)}`
   } finally {
     await client.close()
   }

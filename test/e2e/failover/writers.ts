@@ -8,14 +8,14 @@ import type { Cluster } from '../harness/index.ts'
 import { expect, sleep } from '../harness/index.ts'
 
 /** Long enough that no request times out, so that every outcome is known. */
-const patienceMs = 180_000
+const hangTimeoutMs = 180_000
 /** Concurrent request loops per client, each with one request in flight. */
 const lanesPerClient = 3
 /** A loop overwrites a key once in this many rounds. */
 const rewriteEvery = 5
 
 /** An acknowledged write. */
-interface Acknowledged {
+interface AcknowledgedWrite {
   readonly value: string
   readonly revision: number
 }
@@ -23,7 +23,7 @@ interface Acknowledged {
 /** Records acknowledged requests, and checks each response as it arrives. */
 export class Ledger {
   /** The last acknowledged write of each key. */
-  readonly written = new Map<string, Acknowledged>()
+  readonly written = new Map<string, AcknowledgedWrite>()
   /** Acknowledged increments of each counter. */
   readonly counted = new Map<string, number>()
   /** The invariant violations seen so far. */
@@ -129,14 +129,17 @@ export class Writers {
       const counter = `count/${(offset + round) % this.counters}`
       if (round % 2 === 1) {
         await this.insist(async () => {
-          this.ledger.count(counter, await client.programs.call('counter', 'add', counter, { timeoutMs: patienceMs }))
+          this.ledger.count(
+            counter,
+            await client.programs.call('counter', 'add', counter, { timeoutMs: hangTimeoutMs }),
+          )
         })
       } else {
         const key = round % rewriteEvery === 0 ? `again/${lane}` : `once/${lane}/${round}`
         await this.insist(async () => {
           const begun = this.ledger.now
           const value = `${lane} wrote ${round}`
-          const { revision } = await client.store.put(key, value, { timeoutMs: patienceMs })
+          const { revision } = await client.store.put(key, value, { timeoutMs: hangTimeoutMs })
           this.ledger.put(key, value, revision, begun)
         })
       }
@@ -153,7 +156,7 @@ export class Writers {
         await request()
         return
       } catch (error) {
-        if (!isUndone(error)) {
+        if (!hadNoEffect(error)) {
           this.ledger.wrong(`a request ended without an answer: ${messageOf(error)}`)
           return
         }
@@ -164,6 +167,6 @@ export class Writers {
   }
 }
 
-function isUndone(error: unknown): boolean {
+function hadNoEffect(error: unknown): boolean {
   return error instanceof Error && 'executed' in error && error.executed === 'no'
 }

@@ -8,10 +8,10 @@ import { freePorts } from './ports.ts'
 import { expect } from './report.ts'
 import { mainPath } from './run.ts'
 import { ServerProcess } from './server-process.ts'
-import { patienceMs, sleep, until, watch } from './wait.ts'
+import { hangTimeoutMs, sleep, until, checkRepeatedly } from './wait.ts'
 
 /** A slot for one server: its address, its data directory, and the process that uses them. */
-export interface ServerPlace {
+export interface ServerSlot {
   readonly name: string
   readonly address: string
   readonly dataDir: string
@@ -53,7 +53,7 @@ const statusTimeoutMs = 10_000
 
 /** The server slots, processes and clients of one cluster. */
 export class Cluster {
-  readonly places: ReadonlyMap<string, ServerPlace>
+  readonly places: ReadonlyMap<string, ServerSlot>
   /** The executable that servers are started with. */
   main: string = mainPath
   private readonly options: ClusterOptions
@@ -78,13 +78,13 @@ export class Cluster {
     )
   }
 
-  private constructor(options: ClusterOptions, places: readonly ServerPlace[]) {
+  private constructor(options: ClusterOptions, places: readonly ServerSlot[]) {
     this.options = options
     this.places = new Map(places.map((place) => [place.name, place]))
   }
 
   /** The slot with this name. */
-  at(name: string): ServerPlace {
+  at(name: string): ServerSlot {
     const place = this.places.get(name)
     if (place === undefined) throw new Error(`there is no place ${name}`)
     return place
@@ -164,14 +164,18 @@ export class Cluster {
 
   /** A client of the whole cluster; closed with it. */
   async client(names: readonly string[] = [...this.places.keys()], timeoutMs = 10_000): Promise<Client> {
-    const client = await this.enter({ endpoints: this.endpoints(names), timeoutMs, connectTimeoutMs: patienceMs })
+    const client = await this.enter({ endpoints: this.endpoints(names), timeoutMs, connectTimeoutMs: hangTimeoutMs })
     this.clients.add(client)
     return client
   }
 
   /** A client that does not follow the leader, and changes nodes only when it has to. It is closed with the cluster. */
   async reader(): Promise<Client> {
-    const client = await this.enter({ endpoints: this.endpoints(), followLeader: false, connectTimeoutMs: patienceMs })
+    const client = await this.enter({
+      endpoints: this.endpoints(),
+      followLeader: false,
+      connectTimeoutMs: hangTimeoutMs,
+    })
     this.clients.add(client)
     return client
   }
@@ -221,7 +225,7 @@ export class Cluster {
   }
 
   /** Waits until all of these nodes serve and follow one leader among them; resolves with its name. */
-  whole(names: readonly string[], timeoutMs = patienceMs): Promise<string> {
+  whole(names: readonly string[], timeoutMs = hangTimeoutMs): Promise<string> {
     return until(
       `${names.join(', ')} serve under one leader`,
       async () => {
@@ -236,7 +240,7 @@ export class Cluster {
   }
 
   /** Waits until the node is a voter and serves. */
-  async voter(name: string, others: readonly string[], timeoutMs = patienceMs): Promise<void> {
+  async voter(name: string, others: readonly string[], timeoutMs = hangTimeoutMs): Promise<void> {
     await until(
       `${name} is a voter`,
       async () => {
@@ -250,7 +254,7 @@ export class Cluster {
   }
 
   /** Waits until all these nodes are at the same index, and compares their state hashes there. */
-  async hashesAgree(names: readonly string[], timeoutMs = patienceMs): Promise<string> {
+  async hashesAgree(names: readonly string[], timeoutMs = hangTimeoutMs): Promise<string> {
     const seen = await until(
       `${names.join(', ')} stand at one index`,
       async () => {
@@ -271,7 +275,7 @@ export class Cluster {
 
   /** Watches that none of these nodes becomes leader for `ms`, and that at the end none of them knows one. */
   async nobodyLeads(names: readonly string[], ms = 10_000): Promise<string> {
-    const looks = await watch(ms, async () => {
+    const looks = await checkRepeatedly(ms, async () => {
       for (const name of names) {
         const status = await this.status(name)
         expect(status?.role !== 'leader', () => `${name} leads in term ${status?.term}\n${this.tails(names)}`)

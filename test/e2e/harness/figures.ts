@@ -8,7 +8,7 @@ import type { Budget } from '../../../bench/harness/budget.ts'
 const worst = new Map<Budget, number>()
 
 /** Records a figure in the budget's unit, and returns it as text. Of several figures for one budget the worst counts. */
-export function measured(budget: Budget, figure: number, remark = ''): string {
+export function recordFigure(budget: Budget, figure: number, remark = ''): string {
   const before = worst.get(budget)
   if (before === undefined || (budget.bound === 'at least' ? figure < before : figure > before)) {
     worst.set(budget, figure)

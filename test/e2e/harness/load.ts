@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { isNitroError } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { expect } from './report.ts'
-import { patienceMs, sleep } from './wait.ts'
+import { hangTimeoutMs, sleep } from './wait.ts'
 
 /** A program with a counter that must count each acknowledged call once. */
 const counterProgram = `
@@ -33,7 +33,7 @@ export function writeCounterProgram(path: string): string {
 }
 
 /** The expected contents of the store, derived from the outcome of each write. */
-export class Promises {
+export class ExpectedState {
   /** Acknowledged writes. */
   readonly written = new Map<string, string>()
   /** The key that is being written, if writes are sequential. */
@@ -97,13 +97,13 @@ const shown = (value: string | undefined): string =>
 
 /** Some writers, each with a client and a counter of its own. */
 export class Load {
-  readonly promises: Promises
+  readonly promises: ExpectedState
   private readonly clients: readonly Client[]
   private readonly stopping = new AbortController()
   private writers: Promise<void>[] = []
   private failures = 0
 
-  constructor(clients: readonly Client[], promises: Promises) {
+  constructor(clients: readonly Client[], promises: ExpectedState) {
     this.clients = clients
     this.promises = promises
   }
@@ -134,7 +134,7 @@ export class Load {
   }
 
   /** Waits until `count` more requests were acknowledged. */
-  async progress(count: number, timeoutMs = patienceMs): Promise<void> {
+  async progress(count: number, timeoutMs = hangTimeoutMs): Promise<void> {
     const [from, endMs] = [this.acknowledged, performance.now() + timeoutMs]
     while (this.acknowledged < from + count) {
       expect(performance.now() < endMs, `only ${this.acknowledged - from} of ${count} writes in ${timeoutMs} ms`)

@@ -2,7 +2,7 @@
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 
-const given = new Set<number>()
+const allocated = new Set<number>()
 
 /**
  * Two concurrent scripts each use half of the range. Otherwise one could take the port of a server that the other has
@@ -16,8 +16,8 @@ export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {
     const port = await freePort()
-    if (given.has(port)) continue
-    given.add(port)
+    if (allocated.has(port)) continue
+    allocated.add(port)
     ports.push(port)
   }
   return ports
@@ -28,9 +28,9 @@ export async function freePortsInRow(count: number): Promise<number[]> {
   for (;;) {
     const [first = 0] = await freePorts(1)
     const ports = Array.from({ length: count }, (_, at) => first + at)
-    const free = await Promise.all(ports.slice(1).map(async (port) => !given.has(port) && (await isFree(port))))
+    const free = await Promise.all(ports.slice(1).map(async (port) => !allocated.has(port) && (await isFree(port))))
     if (!free.every(Boolean)) continue
-    for (const port of ports) given.add(port)
+    for (const port of ports) allocated.add(port)
     return ports
   }
 }

@@ -54,7 +54,8 @@ export class Report {
       return true
     } catch (error) {
       this.failures.push(name)
-      const told = error instanceof Failed ? error.message : error instanceof Error ? error.stack : messageOf(error)
+      const told =
+        error instanceof CheckFailed ? error.message : error instanceof Error ? error.stack : messageOf(error)
       this.print(`FAIL ${name}\n     ${String(told).replaceAll('\n', '\n     ')}`)
       return false
     } finally {
@@ -72,7 +73,7 @@ export class Report {
     if ((await Promise.race([script, late])) !== 'late') return
     const names = this.runningNames()
     await this.check(`the script ends within ${minutes} minutes`, () => {
-      throw new Failed(`it is still at: ${names.join('; ') || 'what follows the last line above'}`)
+      throw new CheckFailed(`it is still at: ${names.join('; ') || 'what follows the last line above'}`)
     })
   }
 
@@ -94,9 +95,9 @@ export class Report {
 }
 
 /** A failed assertion. It is reported without a stack trace. */
-export class Failed extends Error {}
+export class CheckFailed extends Error {}
 
 /** Fails the check unless `condition`. */
 export function expect(condition: boolean, message: string | (() => string)): asserts condition {
-  if (!condition) throw new Failed(typeof message === 'string' ? message : message())
+  if (!condition) throw new CheckFailed(typeof message === 'string' ? message : message())
 }

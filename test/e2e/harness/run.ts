@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { messageOf } from '../../../base/index.ts'
-import { wrongUsage } from '../../../bench/harness/usage.ts'
+import { usageErrorOf } from '../../../bench/harness/usage.ts'
 import { Report } from './report.ts'
 
 /** The project's top folder. */
@@ -16,19 +16,19 @@ export const root: string = fileURLToPath(new URL('../../../', import.meta.url))
 /** The built executable. */
 export const mainPath: string = join(root, 'dist/src/cli/main.js')
 
-const undo = new Set<() => void>()
+const cleanups = new Set<() => void>()
 
 /** Registers a cleanup that runs however the script exits. Returns a function that runs it early. */
 export function atExit(run: () => void): () => void {
-  undo.add(run)
+  cleanups.add(run)
   return () => {
-    if (undo.delete(run)) run()
+    if (cleanups.delete(run)) run()
   }
 }
 
 function cleanUp(): void {
-  for (const run of [...undo].toReversed()) {
-    undo.delete(run)
+  for (const run of [...cleanups].toReversed()) {
+    cleanups.delete(run)
     try {
       run()
     } catch (error) {
@@ -38,7 +38,7 @@ function cleanUp(): void {
 }
 
 /** The context that a scenario receives. */
-export interface Scene {
+export interface ScenarioContext {
   readonly report: Report
   /** A fresh directory; removed at the end unless a check failed or KEEP is set. */
   readonly directory: string
@@ -47,7 +47,7 @@ export interface Scene {
 }
 
 /** Builds the project, runs the script and ends the process: 0 when all checks passed, 1 otherwise. */
-export async function main(name: string, script: (scene: Scene) => Promise<void>): Promise<never> {
+export async function main(name: string, script: (context: ScenarioContext) => Promise<void>): Promise<never> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(1))
   process.once('exit', cleanUp)
   const fatal = (error: unknown): never => {
@@ -66,7 +66,7 @@ export async function main(name: string, script: (scene: Scene) => Promise<void>
     await report.inTime(process.env['E2E_MINUTES'], script({ report, directory, only: process.argv.slice(2) }))
     code = report.finish()
   } catch (error) {
-    const wrong = wrongUsage(error)
+    const wrong = usageErrorOf(error)
     if (wrong !== undefined) {
       process.stderr.write(`${wrong}; see --help\n`)
       rmSync(directory, { recursive: true, force: true })

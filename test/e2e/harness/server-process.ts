@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync } from 'node:fs'
 import { messageOf } from '../../../base/index.ts'
-import { Failed } from './report.ts'
+import { CheckFailed } from './report.ts'
 import { atExit, mainPath } from './run.ts'
-import { patienceMs, until } from './wait.ts'
+import { hangTimeoutMs, until } from './wait.ts'
 
 /** How to start a server. */
 export interface ServerStart {
@@ -105,18 +105,18 @@ export class ServerProcess {
   }
 
   /** Waits for output that matches. Fails at once if the process exits first. */
-  async wrote(pattern: RegExp, timeoutMs = patienceMs): Promise<string> {
+  async wrote(pattern: RegExp, timeoutMs = hangTimeoutMs): Promise<string> {
     const found = await until(
       `the server writes ${pattern}`,
       () => pattern.exec(this.stderr)?.[0] ?? (this.running ? undefined : ''),
       { timeoutMs, everyMs: 20, why: () => this.tail() },
     )
-    if (found === '') throw new Failed(`the server ended without writing ${pattern}:\n${this.tail()}`)
+    if (found === '') throw new CheckFailed(`the server ended without writing ${pattern}:\n${this.tail()}`)
     return found
   }
 
   /** Waits for the process to exit. */
-  async end(timeoutMs = patienceMs): Promise<Exit> {
+  async end(timeoutMs = hangTimeoutMs): Promise<Exit> {
     return until('the server ends', () => this.exit, { timeoutMs, everyMs: 20, why: () => this.tail() })
   }
 

@@ -1,17 +1,17 @@
 /** Polling and timeouts for end-to-end tests: waits until a condition holds, or checks that it keeps holding. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { messageOf } from '../../../base/index.ts'
-import { Failed } from './report.ts'
+import { CheckFailed } from './report.ts'
 
 /** How long to wait for something that must happen. It only guards against a hang, also on a busy machine. */
-export const patienceMs = 60_000
+export const hangTimeoutMs = 60_000
 
 export const sleep = (ms: number): Promise<void> => delay(ms)
 
 /** Resolves as `work` does, or fails after `ms`. */
 export function within<T>(ms: number, what: string, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Failed(`not within ${ms} ms: ${what}`)), ms)
+    const timer = setTimeout(() => reject(new CheckFailed(`not within ${ms} ms: ${what}`)), ms)
     void work.then(resolve, reject).finally(() => clearTimeout(timer))
   })
 }
@@ -23,7 +23,7 @@ export function within<T>(ms: number, what: string, work: Promise<T>): Promise<T
 export async function until<T>(
   what: string,
   look: () => Promise<T | undefined | false> | T | undefined | false,
-  { timeoutMs = patienceMs, everyMs = 100, why = (): string => '' } = {},
+  { timeoutMs = hangTimeoutMs, everyMs = 100, why = (): string => '' } = {},
 ): Promise<T> {
   const endMs = performance.now() + timeoutMs
   let last = ''
@@ -35,7 +35,7 @@ export async function until<T>(
     } catch (error) {
       last = `: ${messageOf(error)}`
     }
-    if (performance.now() > endMs) throw new Failed(`not within ${timeoutMs} ms: ${what}${last}${indented(why())}`)
+    if (performance.now() > endMs) throw new CheckFailed(`not within ${timeoutMs} ms: ${what}${last}${indented(why())}`)
     await sleep(everyMs)
   }
 }
@@ -43,7 +43,7 @@ export async function until<T>(
 const indented = (text: string): string => (text === '' ? '' : `\n${text}`)
 
 /** Calls `look` repeatedly for `ms`; it must throw on a violation. Resolves with the number of calls. */
-export async function watch(ms: number, look: () => Promise<void>, everyMs = 200): Promise<number> {
+export async function checkRepeatedly(ms: number, look: () => Promise<void>, everyMs = 200): Promise<number> {
   const endMs = performance.now() + ms
   let looks = 0
   while (performance.now() < endMs) {

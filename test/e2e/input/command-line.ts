@@ -4,8 +4,8 @@ import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { atExit, expect, freePorts, measured, nitrostate } from '../harness/index.ts'
-import type { CliRun, Scene } from '../harness/index.ts'
+import { atExit, expect, freePorts, recordFigure, nitrostate } from '../harness/index.ts'
+import type { CliRun, ScenarioContext } from '../harness/index.ts'
 
 /** Checks the exit code and the error message. Returns the first line of the error. */
 export function refusedWith({ code, out, err }: CliRun, wanted: number, ...says: (string | RegExp)[]): string {
@@ -18,7 +18,7 @@ export function refusedWith({ code, out, err }: CliRun, wanted: number, ...says:
   return err.split('\n', 1)[0] ?? ''
 }
 
-export async function badOptions({ report, directory }: Scene): Promise<void> {
+export async function badOptions({ report, directory }: ScenarioContext): Promise<void> {
   report.section('options that are wrong: exit code 2, the message names the option')
   const dir = join(directory, 'n1')
   const config = join(directory, 'config.json')
@@ -58,7 +58,7 @@ export async function badOptions({ report, directory }: Scene): Promise<void> {
   }
 }
 
-export async function badEndpoints({ report }: Scene): Promise<void> {
+export async function badEndpoints({ report }: ScenarioContext): Promise<void> {
   report.section('endpoints where no node is: exit code 5, the message names each')
   const [nobody] = (await freePorts(1)) as [number]
   const at = (endpoints: string, timeout = '2s'): Promise<CliRun> =>
@@ -73,7 +73,7 @@ export async function badEndpoints({ report }: Scene): Promise<void> {
   await report.check('somebody accepts and says nothing: the deadline ends the command', async () => {
     const startedMs = performance.now()
     const line = refusedWith(await at(quiet.address), 5, quiet.address)
-    return `${line}; after ${measured(reactions.deadline, performance.now() - startedMs)}`
+    return `${line}; after ${recordFigure(reactions.deadline, performance.now() - startedMs)}`
   })
   quiet.close()
   const chatty = await listen((socket) => socket.end('SSH-2.0-OpenSSH_9.9\r\n'))

@@ -2,14 +2,14 @@
 import { spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, Promises, atExit, expect } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import { Cluster, ExpectedState, atExit, expect } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 const valueBytes = 256 * 1024
 const smallMb = 64
 
-export async function fullDisks({ report, directory }: Scene): Promise<void> {
+export async function fullDisks({ report, directory }: ScenarioContext): Promise<void> {
   report.section('full disks')
   await fileSizeLimit(report, directory)
   const mount = join(directory, 'small')
@@ -27,7 +27,7 @@ export async function fullDisks({ report, directory }: Scene): Promise<void> {
   }
 }
 
-async function fileSizeLimit(report: Scene['report'], directory: string): Promise<void> {
+async function fileSizeLimit(report: ScenarioContext['report'], directory: string): Promise<void> {
   const cluster = await Cluster.make({ directory: join(directory, 'limited'), founders: ['n1'] })
   try {
     await report.check('a process that may not make files large enough says DiskFull and ends with 1', async () => {
@@ -47,13 +47,13 @@ async function fileSizeLimit(report: Scene['report'], directory: string): Promis
 }
 
 /** Only n3 lives on the small disk. */
-async function smallDisk(report: Scene['report'], small: string, mount: string): Promise<void> {
+async function smallDisk(report: ScenarioContext['report'], small: string, mount: string): Promise<void> {
   const cluster = await Cluster.make({
     directory: join(mount, '..', 'cluster'),
     founders: names,
     dataDirs: { n3: small },
   })
-  const promises = new Promises()
+  const promises = new ExpectedState()
   try {
     await cluster.startWhole(names)
     const client = await cluster.client()

@@ -6,11 +6,11 @@ import { WebSocket } from 'ws'
 import { clientHello, encodeHello, linkPath } from '../../../net/node.ts'
 import { frameKinds } from '../../../src/wire/index.ts'
 import { Cluster, atExit, expect, nitrostate, sleep, until } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-export async function garbage({ report, directory }: Scene): Promise<void> {
+export async function garbage({ report, directory }: ScenarioContext): Promise<void> {
   report.section('garbage on the port of a node')
   const cluster = await Cluster.make({ directory, founders: names })
   try {
@@ -30,13 +30,13 @@ export async function garbage({ report, directory }: Scene): Promise<void> {
       })
 
     await check('random bytes', async () => {
-      for (let round = 0; round < 20; round++) await ended(port, randomBytes(1 + round * 500))
+      for (let round = 0; round < 20; round++) await sendUntilClosed(port, randomBytes(1 + round * 500))
     })
-    await check('a TLS hello', () => ended(port, Buffer.from('160301020001000001fc0303', 'hex')))
+    await check('a TLS hello', () => sendUntilClosed(port, Buffer.from('160301020001000001fc0303', 'hex')))
     await check('requests that are no HTTP', async () => {
       const heads = ['GET\r\n\r\n', 'GET / HTTP/9.9\r\n\r\n', 'POST / HTTP/1.1\r\ncontent-length: x\r\n\r\n']
-      for (const text of heads) await ended(port, Buffer.from(text))
-      await ended(port, Buffer.from(`GET /${'a'.repeat(100_000)} HTTP/1.1\r\n\r\n`))
+      for (const text of heads) await sendUntilClosed(port, Buffer.from(text))
+      await sendUntilClosed(port, Buffer.from(`GET /${'a'.repeat(100_000)} HTTP/1.1\r\n\r\n`))
     })
     await check('paths and methods that do not exist', async () => {
       const [path, method] = [
@@ -140,7 +140,7 @@ function open(port: number): Promise<Socket> {
  * Sends bytes and waits until the connection closes. The node may wait for the rest of an incomplete request, so the
  * test then closes it.
  */
-async function ended(port: number, bytes: Uint8Array): Promise<void> {
+async function sendUntilClosed(port: number, bytes: Uint8Array): Promise<void> {
   const socket = await open(port)
   socket.write(bytes)
   setTimeout(() => socket.end(), 300).unref()

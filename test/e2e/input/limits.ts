@@ -2,14 +2,14 @@
  * Tests the errors for keys and values that exceed the size limits, and for requests to a cluster without a majority.
  */
 import { Cluster, expect, nitrostate } from '../harness/index.ts'
-import type { CliRun, Scene } from '../harness/index.ts'
+import type { CliRun, ScenarioContext } from '../harness/index.ts'
 import { isNitroError } from '../../../base/index.ts'
 import { refusedWith } from './command-line.ts'
 
 const names = ['n1', 'n2', 'n3']
 const mib = 1 << 20
 
-export async function limitsAndQuorum({ report, directory }: Scene): Promise<void> {
+export async function limitsAndQuorum({ report, directory }: ScenarioContext): Promise<void> {
   report.section('keys and values beyond the limits')
   const cluster = await Cluster.make({ directory, founders: names })
   try {

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { Cluster, atExit, expect, freePorts, sleep } from '../harness/index.ts'
-import type { Scene, ServerProcess } from '../harness/index.ts'
+import type { ScenarioContext, ServerProcess } from '../harness/index.ts'
 
 const nobody = ['setpriv', '--reuid', '65534', '--regid', '65534', '--clear-groups']
 const names = ['n1', 'n2', 'n3']
@@ -16,7 +16,7 @@ async function endsWith(server: ServerProcess, wanted: string, ...says: string[]
   return said[0]
 }
 
-export async function badPlaces({ report, directory }: Scene): Promise<void> {
+export async function badPlaces({ report, directory }: ScenarioContext): Promise<void> {
   report.section('directories and ports that are not free')
   const cluster = await Cluster.make({ directory: join(directory, 'one'), founders: ['n1'] })
   const { dataDir, address } = cluster.at('n1')
@@ -91,7 +91,7 @@ export async function badPlaces({ report, directory }: Scene): Promise<void> {
 }
 
 /** Before the cluster has formed there is no state database to lock, so the directory needs its own lock. */
-async function twoBeforeForming(report: Scene['report'], directory: string): Promise<void> {
+async function twoBeforeForming(report: ScenarioContext['report'], directory: string): Promise<void> {
   const cluster = await Cluster.make({ directory, founders: names, others: ['again'] })
   try {
     await report.check('a second server on the directory of one that waits for its peers', async () => {

@@ -9,11 +9,11 @@ import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
 import type { Hello } from '../../../net/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { Cluster, expect, until } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 
 const names = ['n1', 'n2', 'n3']
 
-export async function strangers({ report, directory }: Scene): Promise<void> {
+export async function strangers({ report, directory }: ScenarioContext): Promise<void> {
   report.section('nodes and clients that belong to another cluster')
   const ours = await Cluster.make({ directory: join(directory, 'ours'), founders: names, others: ['n0'] })
   const theirs = await Cluster.make({ directory: join(directory, 'theirs'), founders: names })

@@ -7,7 +7,7 @@ const lanes = 100
 const timeoutMs = 60_000
 
 /** Makes `requests` requests, following each put with a read of its key. Fails on a wrong answer. */
-export async function askMuch(client: Client, ledger: Ledger, requests: number): Promise<string> {
+export async function verifyAnswers(client: Client, ledger: Ledger, requests: number): Promise<string> {
   let left = requests
   const lane = async (key: string): Promise<void> => {
     for (; left > 0; left -= 2) {

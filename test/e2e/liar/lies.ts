@@ -7,7 +7,7 @@ export const votesTwice = 'votes for and against each block'
 export const answersFalsely = 'answers its clients falsely'
 
 /** Patches by behaviour. Undefined means that the member does not run. */
-export const lies: Readonly<Record<string, readonly Patch[] | undefined>> = {
+export const behaviours: Readonly<Record<string, readonly Patch[] | undefined>> = {
   [votesTwice]: [
     {
       file: 'consensus/simplex/voter.js',

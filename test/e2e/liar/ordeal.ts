@@ -7,7 +7,7 @@ import type { Cluster } from '../harness/index.ts'
 
 const killEveryMs = 5_000
 
-export class Ordeal {
+export class CrashInjector {
   private readonly cluster: Cluster
   private readonly honest: readonly string[]
   private readonly liar: string

@@ -15,11 +15,11 @@ const child = (onTerm: string): string[] => [
    const { NITROSTATE_NAME: name, NITROSTATE_TOKEN: token, NITROSTATE_LEASE: lease, NITROSTATE_ENDPOINTS: at } = process.env
    console.log(['child', process.pid, name, token, lease, at].join(' '))`,
 ]
-const obeys = child("console.log('term'); process.exit(9)")
-const doesNot = child("console.log('term')")
+const exitsOnTerm = child("console.log('term'); process.exit(9)")
+const ignoresTerm = child("console.log('term')")
 
 /** The identity that a child has printed. */
-interface Said {
+interface ChildInfo {
   readonly pid: number
   readonly name: string
   readonly token: number
@@ -37,7 +37,7 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
     expect(done.code === code, `nitrostate ${args.join(' ')}: ${done.code} instead of ${code}\n${done.out}${done.err}`)
     return done
   }
-  const start = async (command: readonly string[]): Promise<readonly [RunningCommand, Said]> => {
+  const start = async (command: readonly string[]): Promise<readonly [RunningCommand, ChildInfo]> => {
     const running = new RunningCommand(command)
     const [, pid, name = '', token, lease, of = ''] = await running.wrote(/^child (\d+) (\S+) (\d+) (\d+) (\S+)$/m)
     return [running, { pid: Number(pid), name, token: Number(token), lease: Number(lease), endpoints: of }]
@@ -53,7 +53,7 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
     void (await until('the lock is free', async () => (await sync.inspect('job')).holders.length === 0))
 
   await report.check('lock passes on token, lease and exit code, and gives the lock back', async () => {
-    const [running, said] = await start([...lock, ...obeys])
+    const [running, said] = await start([...lock, ...exitsOnTerm])
     const { holders } = await sync.inspect('job')
     expect(said.name === 'job' && said.endpoints === endpoints, `the child got ${JSON.stringify(said)}`)
     expect(holders[0]?.token === said.token && holders[0].lease === said.lease, 'they are not the holder’s')
@@ -66,7 +66,7 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
   })
 
   await report.check('who does not want to wait gets 1, and who waits has it next', async () => {
-    const [running] = await start([...lock, ...obeys])
+    const [running] = await start([...lock, ...exitsOnTerm])
     const { err } = await run(1, ...lock, '--wait', '0', '--', 'sh', '-c', 'exit 7')
     expect(err.includes('held by others'), err)
     await run(1, ...lock, '--wait', '300ms', '--', 'sh', '-c', 'exit 7')
@@ -78,28 +78,28 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
   })
 
   await report.check('a lock that is lost ends its command with SIGTERM, exit code 4', async () => {
-    const [running, { lease }] = await start([...briefLock, ...obeys])
+    const [running, { lease }] = await start([...briefLock, ...exitsOnTerm])
     await leases.revoke(lease)
     await ends(running, 4)
     expect(running.out.endsWith('term\n') && running.err.includes('LockLost'), `${running.out}${running.err}`)
   })
 
   await report.check('a command that does not obey gets SIGKILL after --grace', async () => {
-    const [running, { lease, pid }] = await start([...briefLock, ...doesNot])
+    const [running, { lease, pid }] = await start([...briefLock, ...ignoresTerm])
     const revokedMs = performance.now()
     await leases.revoke(lease)
     await running.wrote(/^term$/m)
     await ends(running, 4)
     const tookMs = performance.now() - revokedMs
     expect(tookMs >= graceMs, `it was killed ${tookMs.toFixed(0)} ms after the revocation`)
-    expect(!isThere(pid), 'it is still there')
+    expect(!isAlive(pid), 'it is still there')
     return `${tookMs.toFixed(0)} ms after the revocation`
   })
 
   await report.check(
     'stopped for longer than its time to live, it ends its command as soon as it goes on',
     async () => {
-      const [running] = await start([...briefLock, ...obeys])
+      const [running] = await start([...briefLock, ...exitsOnTerm])
       running.signal('SIGSTOP')
       await isFree()
       await sleep(200)
@@ -110,7 +110,7 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
   )
 
   await report.check('it is held while the leader of the cluster dies', async () => {
-    const [running, { token }] = await start([...lock, ...obeys])
+    const [running, { token }] = await start([...lock, ...exitsOnTerm])
     const names = [...cluster.places.keys()]
     const leader = await cluster.whole(names)
     await cluster.server(leader).kill()
@@ -126,9 +126,9 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
     await observing.wrote(/"leads":false/)
     await run(3, 'observe', 'head', ...at, '--once')
     const elect = ['elect', 'head', ...at, '--ttl', `${ttlMs}ms`]
-    const [first, one] = await start([...elect.toSpliced(2, 0, 'host-a'), ...obeys])
+    const [first, one] = await start([...elect.toSpliced(2, 0, 'host-a'), ...exitsOnTerm])
     expect((await run(0, 'observe', 'head', ...at, '--once', '-o', 'value')).out === 'host-a\n', 'observe --once')
-    const second = new RunningCommand([...elect.toSpliced(2, 0, 'host-b'), ...obeys])
+    const second = new RunningCommand([...elect.toSpliced(2, 0, 'host-b'), ...exitsOnTerm])
     await until('it waits', async () => (await sync.inspect('head', { kind: 'leader' })).waiters.length === 1)
     first.signal('SIGTERM')
     await ends(first, 9)
@@ -179,7 +179,7 @@ export async function commands(report: Report, cluster: Cluster): Promise<void> 
   })
 }
 
-function isThere(pid: number): boolean {
+function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0)
   } catch {

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { atExit } from '../harness/index.ts'
-import type { ContenderOptions, Order, Told } from './messages.ts'
+import type { ContenderOptions, ContenderCommand, ContenderEvent } from './messages.ts'
 
 /** Where the bundles of the two programs are. */
 export interface Programs {
@@ -20,7 +20,7 @@ export interface ContenderStart {
   readonly number: number
   readonly options: Omit<ContenderOptions, 'label' | 'seed'>
   readonly seed: string
-  readonly onTold: (told: Told, contender: Contender) => void
+  readonly onTold: (told: ContenderEvent, contender: Contender) => void
 }
 
 /** One contender, across its restarts. */
@@ -37,7 +37,7 @@ export class Contender {
   private readonly start_: ContenderStart
   private child: ChildProcess | undefined
   private ended: Promise<void> = Promise.resolve()
-  private readonly listeners = new Set<(told: Told | undefined) => void>()
+  private readonly listeners = new Set<(told: ContenderEvent | undefined) => void>()
 
   constructor(start: ContenderStart) {
     this.start_ = start
@@ -60,7 +60,7 @@ export class Contender {
     child.stdin.on('error', () => {})
     child.stderr.setEncoding('utf8').on('data', (text: string) => (this.stderr = (this.stderr + text).slice(-2_000)))
     createInterface({ input: child.stdout }).on('line', (line) => {
-      const told = toldIn(line)
+      const told = parseEvent(line)
       if (told === undefined) return
       if (told.kind === 'granted') this.grants++
       onTold(told, this)
@@ -77,7 +77,7 @@ export class Contender {
   }
 
   /** Sends a command to the process. */
-  order(order: Order): void {
+  order(order: ContenderCommand): void {
     this.child?.stdin?.write(`${order}\n`)
   }
 
@@ -106,14 +106,17 @@ export class Contender {
   }
 
   /** Resolves with the next event of this kind, or with undefined if the process exits or the timeout expires. */
-  next<K extends Told['kind']>(kind: K, timeoutMs: number): Promise<Extract<Told, { kind: K }> | undefined> {
+  next<K extends ContenderEvent['kind']>(
+    kind: K,
+    timeoutMs: number,
+  ): Promise<Extract<ContenderEvent, { kind: K }> | undefined> {
     return new Promise((resolve) => {
-      const done = (told: Told | undefined): void => {
+      const done = (told: ContenderEvent | undefined): void => {
         clearTimeout(timer)
         this.listeners.delete(listener)
-        resolve(told as Extract<Told, { kind: K }> | undefined)
+        resolve(told as Extract<ContenderEvent, { kind: K }> | undefined)
       }
-      const listener = (told: Told | undefined): void => {
+      const listener = (told: ContenderEvent | undefined): void => {
         if (told === undefined || told.kind === kind) done(told)
       }
       const timer = setTimeout(() => done(undefined), timeoutMs)
@@ -123,9 +126,9 @@ export class Contender {
 }
 
 /** Ignores a line that a SIGKILL has truncated. */
-function toldIn(line: string): Told | undefined {
+function parseEvent(line: string): ContenderEvent | undefined {
   try {
-    return JSON.parse(line) as Told
+    return JSON.parse(line) as ContenderEvent
   } catch {
     return undefined
   }

@@ -13,7 +13,7 @@ import type { Lock } from '../../../src/api/index.ts'
 import { connect, put } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { SeededRandom } from '../../../src/testing/random.ts'
-import type { ContenderOptions, Increment, Order, Told } from './messages.ts'
+import type { ContenderOptions, Increment, ContenderCommand, ContenderEvent } from './messages.ts'
 
 const options = JSON.parse(process.argv[2] ?? '{}') as ContenderOptions
 const { label, ttlMs, prefix, guarded } = options
@@ -24,7 +24,7 @@ let increments = 0
 
 const input = createInterface({ input: process.stdin })
 input.on('line', (line) => {
-  const order: Order = 'stop'
+  const order: ContenderCommand = 'stop'
   if (line === order) isToStop = true
 })
 input.once('close', () => ending.abort())
@@ -38,7 +38,7 @@ await client.close()
 process.exit(0)
 
 /** Writes synchronously, so that a later SIGKILL cannot lose the event. */
-function tell(told: Told): void {
+function emit(told: ContenderEvent): void {
   writeSync(1, `${JSON.stringify(told)}\n`)
 }
 
@@ -61,26 +61,26 @@ async function round({ sync, store }: Client, name: string): Promise<void> {
   try {
     lock = await sync.lock(name, { ttl: ttlMs, namespace: prefix, label, wait, signal: ending.signal })
   } catch (error) {
-    if (!ending.signal.aborted) tell({ kind: 'without', lock: name, code: codeOf(error) })
+    if (!ending.signal.aborted) emit({ kind: 'without', lock: name, code: codeOf(error) })
     return
   }
   const { token } = lock
-  tell({ kind: 'granted', lock: name, token })
+  emit({ kind: 'granted', lock: name, token })
   try {
     const counter = `${prefix}/counter/${name}`
     const value = Number((await store.get(counter))?.text() ?? 0) + 1
     if (isToStop) {
       isToStop = false
-      tell({ kind: 'stopping', lock: name, token })
+      emit({ kind: 'stopping', lock: name, token })
       process.kill(process.pid, 'SIGSTOP')
-      tell({ kind: 'woke', lock: name, token, state: lock.state })
+      emit({ kind: 'woke', lock: name, token, state: lock.state })
     }
     const increment: Increment = { lock: name, token, id: `${label}.${++increments}` }
-    tell({ kind: 'writing', ...increment })
-    tell({ ...(await written(client, lock, counter, value, increment)), ...increment })
+    emit({ kind: 'writing', ...increment })
+    emit({ ...(await written(client, lock, counter, value, increment)), ...increment })
     await useResource(name, token)
   } catch (error) {
-    tell({ kind: 'without', lock: name, code: codeOf(error) })
+    emit({ kind: 'without', lock: name, code: codeOf(error) })
   } finally {
     await lock.unlock().catch(() => undefined)
   }
@@ -110,7 +110,7 @@ async function written(
 async function useResource(lock: string, token: number): Promise<void> {
   const response = await fetch(`http://${options.resource}/${encodeURIComponent(lock)}/${token}`, { method: 'POST' })
   await response.arrayBuffer()
-  tell({ kind: 'resource', lock, token, accepted: response.ok })
+  emit({ kind: 'resource', lock, token, accepted: response.ok })
 }
 
 function codeOf(error: unknown): string {

@@ -1,10 +1,10 @@
 /** Records the events that lock contenders report, and checks them against the store and the external resource. */
 import type { Client } from '../../../src/client/index.ts'
 import { expect } from '../harness/index.ts'
-import type { Increment, Seen, Told, Written } from './messages.ts'
+import type { Increment, ResourceWrite, ContenderEvent, StoredIncrement } from './messages.ts'
 
 /** The totals of one round's counters. */
-export interface Counted {
+export interface CounterTotals {
   /** Increments that are in the store. */
   readonly written: number
   /** Sum of the counters: less than `written` if an increment overwrote another. */
@@ -21,7 +21,7 @@ export class Ledger {
   /** Which contender has which token. */
   private readonly grants = new Map<number, string>()
   /** The outcome of each increment, or `writing` if none was reported. */
-  private readonly outcomes = new Map<string, Increment & { readonly kind: Told['kind'] }>()
+  private readonly outcomes = new Map<string, Increment & { readonly kind: ContenderEvent['kind'] }>()
   /** The lock states that paused holders saw when they resumed. */
   readonly woke: string[] = []
   /** The tokens of holders that were paused between read and write. */
@@ -29,10 +29,10 @@ export class Ledger {
   private readonly wrongs: string[] = []
   /** How often acquisitions and requests failed, by code. */
   readonly codes = new Map<string, number>()
-  private readonly answers: Seen[] = []
+  private readonly answers: ResourceWrite[] = []
 
   /** Records a contender's event. */
-  note(told: Told, who: string): void {
+  note(told: ContenderEvent, who: string): void {
     switch (told.kind) {
       case 'granted': {
         const before = this.grants.get(told.token)
@@ -64,7 +64,7 @@ export class Ledger {
   }
 
   /** How many writes of paused holders had this outcome. */
-  stoppedWith(kind: Told['kind']): number {
+  stoppedWith(kind: ContenderEvent['kind']): number {
     return [...this.outcomes.values()].filter((one) => one.kind === kind && this.stopped.has(one.token)).length
   }
 
@@ -78,13 +78,13 @@ export class Ledger {
    * Reads counters and increments. Fails if an increment that was acknowledged is not there, or one that was refused is. When `isExact`,
    * fails also unless each counter counted each increment once, in the order of the grants.
    */
-  async count({ store }: Client, prefix: string, locks: readonly string[], isExact: boolean): Promise<Counted> {
+  async count({ store }: Client, prefix: string, locks: readonly string[], isExact: boolean): Promise<CounterTotals> {
     let [written, counted, acknowledged, unknown, unknownWritten] = [0, 0, 0, 0, 0]
     for (const lock of locks) {
-      const found = new Map<string, Written>()
+      const found = new Map<string, StoredIncrement>()
       const start = `${prefix}/increment/${lock}/`
       for await (const entry of store.entries({ prefix: start })) {
-        found.set(entry.keyText().slice(start.length), entry.json<Written>())
+        found.set(entry.keyText().slice(start.length), entry.json<StoredIncrement>())
       }
       const counter = Number((await store.get(`${prefix}/counter/${lock}`))?.text() ?? 0)
       written += found.size
@@ -111,7 +111,7 @@ export class Ledger {
    * Compares the resource's log with the responses that contenders reported. Returns how many writes it accepted and
    * refused.
    */
-  checkResource(seen: readonly Seen[]): { readonly accepted: number; readonly refused: number } {
+  checkResource(seen: readonly ResourceWrite[]): { readonly accepted: number; readonly refused: number } {
     const highest = new Map<string, number>()
     for (const { lock, token, accepted } of seen) {
       const before = highest.get(lock) ?? 0
@@ -119,7 +119,7 @@ export class Ledger {
       expect(accepted === token >= before, `${lock} ${accepted ? 'accepted' : 'refused'} ${token} after ${before}`)
       if (accepted) highest.set(lock, token)
     }
-    const told = (accepted: boolean, list: readonly Seen[]): number =>
+    const told = (accepted: boolean, list: readonly ResourceWrite[]): number =>
       list.filter((one) => one.accepted === accepted).length
     for (const accepted of [true, false]) {
       expect(told(accepted, this.answers) <= told(accepted, seen), 'contenders were told what the resource did not see')
@@ -127,13 +127,13 @@ export class Ledger {
     return { accepted: told(true, seen), refused: told(false, seen) }
   }
 
-  private of(lock: string): (Increment & { readonly kind: Told['kind'] })[] {
+  private of(lock: string): (Increment & { readonly kind: ContenderEvent['kind'] })[] {
     return [...this.outcomes.values()].filter((one) => one.lock === lock)
   }
 }
 
 /** Checks that each increment built on the previous value, under a later grant. */
-function checkExact(lock: string, counter: number, found: ReadonlyMap<string, Written>): void {
+function checkExact(lock: string, counter: number, found: ReadonlyMap<string, StoredIncrement>): void {
   expect(counter === found.size, `${lock} counts ${counter} of ${found.size} increments`)
   const inOrder = [...found].toSorted(([, a], [, b]) => a.value - b.value)
   let before = 0

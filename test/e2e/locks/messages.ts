@@ -20,7 +20,7 @@ export interface ContenderOptions {
 }
 
 /** A command to a contender: one word per line on its standard input. Closing the input asks it to exit. */
-export type Order = 'stop'
+export type ContenderCommand = 'stop'
 
 /** One increment of a counter: its lock, the token of the grant, and a unique id. */
 export interface Increment {
@@ -30,7 +30,7 @@ export interface Increment {
 }
 
 /** An event that a contender reports. */
-export type Told =
+export type ContenderEvent =
   | { readonly kind: 'granted'; readonly lock: string; readonly token: number }
   /** It is about to stop itself between read and write. */
   | { readonly kind: 'stopping'; readonly lock: string; readonly token: number }
@@ -51,14 +51,14 @@ export type Told =
   | { readonly kind: 'without'; readonly lock: string; readonly code: string }
 
 /** The value that is stored under an increment's key. */
-export interface Written {
+export interface StoredIncrement {
   /** The counter's value after this increment. */
   readonly value: number
   readonly token: number
 }
 
 /** One write that the resource has received. */
-export interface Seen {
+export interface ResourceWrite {
   readonly lock: string
   readonly token: number
   readonly accepted: boolean

@@ -9,10 +9,10 @@
  */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { Seen } from './messages.ts'
+import type { ResourceWrite } from './messages.ts'
 
 const highest = new Map<string, number>()
-const seen: Seen[] = []
+const seen: ResourceWrite[] = []
 
 const server = createServer((request, response) => {
   if (request.method === 'GET') {

@@ -9,8 +9,8 @@ import type { Cluster } from '../harness/index.ts'
 import { Contender } from './contender-process.ts'
 import type { Programs } from './contender-process.ts'
 import { Ledger } from './ledger.ts'
-import type { Seen } from './messages.ts'
-import { Trouble } from './trouble.ts'
+import type { ResourceWrite } from './messages.ts'
+import { FaultInjector } from './trouble.ts'
 
 export interface RoundOptions {
   readonly cluster: Cluster
@@ -35,7 +35,7 @@ const beginTimeoutMs = 180_000
 export class Round {
   readonly ledger = new Ledger()
   readonly prefix: string
-  readonly trouble: Trouble
+  readonly trouble: FaultInjector
   private readonly options: RoundOptions
   private readonly contenders: readonly Contender[]
   private readonly resource: Resource
@@ -65,7 +65,7 @@ export class Round {
         }),
     )
     const { seconds, holderStops } = options
-    this.trouble = new Trouble({
+    this.trouble = new FaultInjector({
       cluster,
       names,
       ttlMs,
@@ -113,7 +113,7 @@ export class Round {
   }
 
   /** The writes that the resource has received. */
-  seen(): Promise<readonly Seen[]> {
+  seen(): Promise<readonly ResourceWrite[]> {
     return this.resource.seen()
   }
 
@@ -145,9 +145,9 @@ class Resource {
     this.end = end
   }
 
-  async seen(): Promise<readonly Seen[]> {
+  async seen(): Promise<readonly ResourceWrite[]> {
     const response = await fetch(`http://${this.address}/`)
-    return (await response.json()) as Seen[]
+    return (await response.json()) as ResourceWrite[]
   }
 
   close(): Promise<void> {

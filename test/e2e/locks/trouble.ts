@@ -8,7 +8,7 @@ import type { Cluster } from '../harness/index.ts'
 import type { Contender } from './contender-process.ts'
 
 /** Counts of the injected faults. */
-export interface Done {
+export interface FaultCounts {
   serverKills: number
   serverPauses: number
   contenderKills: number
@@ -18,7 +18,7 @@ export interface Done {
 }
 
 /** The targets of the faults, and their extent. */
-export interface TroubleOptions {
+export interface FaultOptions {
   readonly cluster: Cluster
   readonly names: readonly string[]
   readonly contenders: readonly Contender[]
@@ -34,13 +34,19 @@ const stoppedAtOnce = 3
 const grantTimeoutMs = 60_000
 
 /** Injects faults, and finishes with all servers serving and all contenders running. */
-export class Trouble {
-  readonly done: Done = { serverKills: 0, serverPauses: 0, contenderKills: 0, contenderPauses: 0, holderStops: 0 }
-  private readonly options: TroubleOptions
+export class FaultInjector {
+  readonly done: FaultCounts = {
+    serverKills: 0,
+    serverPauses: 0,
+    contenderKills: 0,
+    contenderPauses: 0,
+    holderStops: 0,
+  }
+  private readonly options: FaultOptions
   private readonly random: SeededRandom
   private startedMs = 0
 
-  constructor(options: TroubleOptions) {
+  constructor(options: FaultOptions) {
     this.options = options
     this.random = new SeededRandom(options.seed)
   }

@@ -4,8 +4,8 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, Load, Promises, expect, nitrostate, until, writeCounterProgram } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import { Cluster, Load, ExpectedState, expect, nitrostate, until, writeCounterProgram } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 
 const founders = ['n1', 'n2', 'n3']
 const writersCount = 4
@@ -13,12 +13,12 @@ const writersCount = 4
 const fillValues = 200
 const fillBytes = 120 * 1024
 
-export async function growUnderLoad({ report, directory }: Scene): Promise<void> {
+export async function growUnderLoad({ report, directory }: ScenarioContext): Promise<void> {
   report.section('a cluster of three grows and shrinks under load')
   mkdirSync(directory, { recursive: true })
   const programs = writeCounterProgram(join(directory, 'counter.mjs'))
   const cluster = await Cluster.make({ directory, founders, others: ['n4'], args: ['--programs', programs] })
-  const promises = new Promises()
+  const promises = new ExpectedState()
   try {
     await report.check('before every founder was reached nothing is formed and a write says so', async () => {
       cluster.start('n1')
@@ -111,7 +111,11 @@ export async function growUnderLoad({ report, directory }: Scene): Promise<void>
 /**
  * A wiped founder knows only the founding list, of which one member is gone. It must wait, and not found a new cluster.
  */
-async function wipedAfterGrowth(cluster: Cluster, promises: Promises, report: Scene['report']): Promise<void> {
+async function wipedAfterGrowth(
+  cluster: Cluster,
+  promises: ExpectedState,
+  report: ScenarioContext['report'],
+): Promise<void> {
   await report.check('a founder wiped later finds no quorum among strangers', async () => {
     await cluster.server('n4').kill()
     const client = await cluster.client(['n1', 'n2'])

@@ -6,17 +6,17 @@
  * distinguish n1 from a wiped node of the same name.
  */
 import { join } from 'node:path'
-import { Cluster, Promises, expect, nitrostate, sleep } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import { Cluster, ExpectedState, expect, nitrostate, sleep } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 import { followAdvice, identityIsLost, nothingLost } from './replace.ts'
 
 const all = ['n1', 'n2', 'n3']
 const attempts = 5
 
-export async function crashedFounder({ report, directory }: Scene): Promise<void> {
+export async function crashedFounder({ report, directory }: ScenarioContext): Promise<void> {
   report.section('a founder dies with the founding list on disk, before it is a member')
-  await diesBeforeItTold(report, join(directory, 'untold'))
-  const promises = new Promises()
+  await crashesBeforeAnnouncing(report, join(directory, 'untold'))
+  const promises = new ExpectedState()
   const cluster = await formedWithoutN3(report, directory)
   try {
     await report.check('n1 and n2 acknowledge writes', async () => {
@@ -46,7 +46,7 @@ export async function crashedFounder({ report, directory }: Scene): Promise<void
 }
 
 /** n3 crashes right after storing the list. The others never learn that it has, and must not form the cluster. */
-async function diesBeforeItTold(report: Scene['report'], directory: string): Promise<void> {
+async function crashesBeforeAnnouncing(report: ScenarioContext['report'], directory: string): Promise<void> {
   const cluster = await Cluster.make({ directory, founders: all })
   try {
     await report.check('n3 dies before it told that it holds the list: nothing is formed', async () => {
@@ -79,7 +79,7 @@ async function diesBeforeItTold(report: Scene['report'], directory: string): Pro
  * n3 crashes just before it becomes a member. Whether the others have heard from each other by then depends on timing,
  * so this retries.
  */
-async function formedWithoutN3(report: Scene['report'], directory: string): Promise<Cluster> {
+async function formedWithoutN3(report: ScenarioContext['report'], directory: string): Promise<Cluster> {
   for (let attempt = 1; ; attempt++) {
     const cluster = await Cluster.make({ directory: join(directory, `attempt-${attempt}`), founders: all })
     cluster.start('n1')

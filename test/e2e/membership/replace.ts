@@ -1,5 +1,5 @@
 /** Replaces a node that has lost its identity by running the commands that it prints, for the `membership` scenario. */
-import type { Cluster, Promises, Scene } from '../harness/index.ts'
+import type { Cluster, ExpectedState, ScenarioContext } from '../harness/index.ts'
 import { expect, nitrostate } from '../harness/index.ts'
 
 /** Checks that the named node has exited with IdentityLost and has printed recovery commands. */
@@ -39,9 +39,9 @@ export async function followAdvice(cluster: Cluster, name: string, healthy: read
 
 /** Checks that the nodes hold all acknowledged writes, and agree with each other. */
 export async function nothingLost(
-  report: Scene['report'],
+  report: ScenarioContext['report'],
   cluster: Cluster,
-  promises: Promises,
+  promises: ExpectedState,
   names: readonly string[],
 ): Promise<void> {
   await report.check(`hashes of ${names.join(', ')} are equal`, () => cluster.hashesAgree(names))

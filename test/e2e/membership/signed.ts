@@ -1,13 +1,13 @@
 /** Tests operator-signed membership changes of a BFT cluster while clients write. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, Load, Promises, expect, nitrostate, until, writeCounterProgram } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import { Cluster, Load, ExpectedState, expect, nitrostate, until, writeCounterProgram } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 
 const founders = ['n1', 'n2', 'n3', 'n4']
 const writersCount = 3
 
-export async function signedChanges({ report, directory }: Scene): Promise<void> {
+export async function signedChanges({ report, directory }: ScenarioContext): Promise<void> {
   report.section('a BFT cluster of four lets one in and takes one out under load')
   mkdirSync(directory, { recursive: true })
   const key = join(directory, 'operator.key')
@@ -30,7 +30,7 @@ export async function signedChanges({ report, directory }: Scene): Promise<void>
     const { code, err } = await nitrostate(['member', ...words, '--endpoints', endpoints])
     return code === 0 ? 'done' : err
   }
-  const promises = new Promises()
+  const promises = new ExpectedState()
   try {
     for (const name of founders) cluster.start(name)
     await serve(founders)

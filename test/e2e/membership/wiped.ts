@@ -2,16 +2,16 @@
  * Tests a founding member that restarts with a wiped disk while the only other node that holds some acknowledged writes
  * is down.
  */
-import { Cluster, Promises, expect, nitrostate } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import { Cluster, ExpectedState, expect, nitrostate } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 import { followAdvice, identityIsLost, nothingLost } from './replace.ts'
 
 const all = ['n1', 'n2', 'n3']
 
-export async function wipedFounder({ report, directory }: Scene): Promise<void> {
+export async function wipedFounder({ report, directory }: ScenarioContext): Promise<void> {
   report.section('a founder comes back with an empty disk while a quorum of old disks is not there')
   const cluster = await Cluster.make({ directory, founders: all })
-  const promises = new Promises()
+  const promises = new ExpectedState()
   try {
     await report.check('three founders form a cluster', async () => {
       await cluster.startWhole(all)

@@ -1,16 +1,20 @@
 /** Starts the device processes of the `mesh` scenario, sends them commands, and waits for their replies. */
 import { Program } from '../documents/program.ts'
 import { until } from '../harness/index.ts'
-import type { Order } from './orders.ts'
+import type { DeviceCommand } from './orders.ts'
 
 export interface Device {
-  ask(order: Order): Promise<unknown>
+  ask(order: DeviceCommand): Promise<unknown>
 }
 
-export const startDevice = (): Program<Order> => new Program('mesh-device', {})
+export const startDevice = (): Program<DeviceCommand> => new Program('mesh-device', {})
 
 /** Repeats a command until every device replies with `expected`. */
-export async function allSay(devices: readonly Device[], order: Order, expected: unknown): Promise<void> {
+export async function waitForReplies(
+  devices: readonly Device[],
+  order: DeviceCommand,
+  expected: unknown,
+): Promise<void> {
   let said: unknown[] = []
   const look = async (): Promise<boolean> =>
     (said = await Promise.all(devices.map((one) => one.ask(order)))).every((one) => one === expected)
@@ -18,7 +22,7 @@ export async function allSay(devices: readonly Device[], order: Order, expected:
 }
 
 /** Closes each process's mesh or client, and waits until the processes exit by themselves. */
-export async function allEnd(devices: readonly Program<Order>[]): Promise<string> {
+export async function closeAll(devices: readonly Program<DeviceCommand>[]): Promise<string> {
   const sinceMs = performance.now()
   await Promise.all(devices.map((one) => one.ask(['close'])))
   await until('the processes to end', () => devices.every(({ exitCode }) => exitCode === 0))

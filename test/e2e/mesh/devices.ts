@@ -5,14 +5,14 @@ import { Doc } from '../../../crdt/index.ts'
 import { documentBounds, documentEventOf } from '../../../execution/format/document-codec.ts'
 import { expect, freePorts, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { allEnd, allSay, startDevice } from './asking.ts'
+import { closeAll, waitForReplies, startDevice } from './asking.ts'
 import type { Device } from './asking.ts'
-import { wayTo } from './proxy.ts'
+import { proxyTo } from './proxy.ts'
 
 export async function devices(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('three devices without a cluster')
   const ports = await freePorts(3)
-  const ways = await Promise.all(ports.map(wayTo))
+  const ways = await Promise.all(ports.map(proxyTo))
   const addresses = ways.map(({ address }) => address)
   const start = async (at: number, endpoints: string[] = []): Promise<ReturnType<typeof startDevice>> => {
     const device = startDevice()
@@ -30,8 +30,8 @@ export async function devices(report: Report, cluster: Cluster, directory: strin
     }
   }
   const converge = async (): Promise<void> => {
-    await allSay(all, ['words'], words.toSorted().join(' '))
-    await allSay(all, ['text'], await all[0]?.ask(['text']))
+    await waitForReplies(all, ['words'], words.toSorted().join(' '))
+    await waitForReplies(all, ['text'], await all[0]?.ask(['text']))
   }
 
   await report.check('they converge after a partition', async () => {
@@ -56,9 +56,9 @@ export async function devices(report: Report, cluster: Cluster, directory: strin
       await type(all)
       await converge()
     }
-    await allSay(all, ['receipts'], 'local')
+    await waitForReplies(all, ['receipts'], 'local')
   })
-  await report.check('they end by themselves after close', () => allEnd(all))
+  await report.check('they end by themselves after close', () => closeAll(all))
 
   await report.check(
     'they meet a cluster, whose log has each change once and no update without a new one',
@@ -78,11 +78,11 @@ export async function devices(report: Report, cluster: Cluster, directory: strin
       })()
       all = await Promise.all(ports.map((_, at) => start(at, cluster.endpoints())))
       await type(all)
-      await allSay(all, ['receipts'], 'anchored')
+      await waitForReplies(all, ['receipts'], 'anchored')
       await converge()
       await using note = await store.doc('shed')
-      await allSay(all, ['text'], (await note.read()).text('body').toString())
-      await allEnd(all)
+      await waitForReplies(all, ['text'], (await note.read()).text('body').toString())
+      await closeAll(all)
       await note.change((doc) => doc.text('body').insert(0, '<last>')).anchored()
       await until('the watch to have the whole log', () => log.some((update) => latin1(update).includes('<last>')))
       const text = replay(log)
@@ -119,16 +119,16 @@ export async function minority(report: Report, cluster: Cluster): Promise<void> 
     for (const one of both) await one.ask(['open', 'outage', { endpoints: cluster.endpoints() }])
     await Promise.all(stopped.map((name) => cluster.server(name).stop()))
     await ann.ask(['type', 'one'])
-    await allSay(both, ['text'], 'one ')
+    await waitForReplies(both, ['text'], 'one ')
     await ben.ask(['type', 'two'])
-    await allSay(both, ['text'], 'two one ')
-    await allSay(both, ['receipts'], 'local')
+    await waitForReplies(both, ['text'], 'two one ')
+    await waitForReplies(both, ['receipts'], 'local')
   })
   await report.check('after the restart all receipts are anchored', async () => {
     for (const name of stopped) cluster.start(name)
-    await allSay(both, ['receipts'], 'anchored')
+    await waitForReplies(both, ['receipts'], 'anchored')
     await using note = await (await cluster.client()).store.doc('outage')
-    await allSay(both, ['text'], (await note.read()).text('body').toString())
+    await waitForReplies(both, ['text'], (await note.read()).text('body').toString())
   })
-  await report.check('they end by themselves after close', () => allEnd(both))
+  await report.check('they end by themselves after close', () => closeAll(both))
 }

@@ -11,7 +11,7 @@ let client: Client | undefined
 let note: LiveDocument
 const receipts: Receipt[] = []
 
-const orders = {
+const commands = {
   mesh: async (options: Partial<MeshOptions>) =>
     (mesh = await openMesh({ name: 'shed', protocols: [loudest], ...options })).address,
   joined: (timeoutMs: number) =>
@@ -41,9 +41,9 @@ const orders = {
   },
 }
 
-type Orders = typeof orders
-export type Order = { [Name in keyof Orders]: [Name, ...Parameters<Orders[Name]>] }[keyof Orders]
+type Commands = typeof commands
+export type DeviceCommand = { [Name in keyof Commands]: [Name, ...Parameters<Commands[Name]>] }[keyof Commands]
 
-export async function obey([name, ...given]: Order): Promise<unknown> {
-  return (orders[name] as (...given: unknown[]) => unknown)(...given)
+export async function obey([name, ...given]: DeviceCommand): Promise<unknown> {
+  return (commands[name] as (...given: unknown[]) => unknown)(...given)
 }

@@ -8,7 +8,7 @@ import { Site } from '../browser/site.ts'
 import { atExit, expect, freePorts, mainPath, nitrostate, ServerProcess, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Browser } from '../notes/tab.ts'
-import { allEnd, allSay, startDevice } from './asking.ts'
+import { closeAll, waitForReplies, startDevice } from './asking.ts'
 import type { Device } from './asking.ts'
 
 async function pageOf(browser: Browser, origin: string): Promise<Device> {
@@ -26,13 +26,13 @@ async function pageOf(browser: Browser, origin: string): Promise<Device> {
 
 async function seeEachOther(ann: Device, ben: Device): Promise<void> {
   await ann.ask(['type', 'hello'])
-  await allSay([ben], ['text'], 'hello ')
+  await waitForReplies([ben], ['text'], 'hello ')
   await ann.ask(['point', 1])
   await ben.ask(['point', 3])
   await ben.ask(['type', 'oh'])
-  await allSay([ann, ben], ['text'], 'oh hello ')
-  await allSay([ann], ['cursors'], '6')
-  await allSay([ben], ['cursors'], '4')
+  await waitForReplies([ann, ben], ['text'], 'oh hello ')
+  await waitForReplies([ann], ['cursors'], '6')
+  await waitForReplies([ben], ['cursors'], '4')
 }
 
 export async function pages(report: Report, _cluster: Cluster, directory: string): Promise<void> {
@@ -55,7 +55,7 @@ export async function pages(report: Report, _cluster: Cluster, directory: string
   })
   await report.check("a cursor is gone within 30 s of its page's kill -9", async () => {
     doomed[Symbol.dispose]()
-    await allSay([ann], ['cursors'], '')
+    await waitForReplies([ann], ['cursors'], '')
   })
   await server.stop()
   await report.check("two offline tabs see each other's changes and cursors", async () => {
@@ -63,13 +63,13 @@ export async function pages(report: Report, _cluster: Cluster, directory: string
     for (const tab of tabs) await tab.ask(['open', 'note', { endpoints: [address], storage: 'tabs' }])
     await seeEachOther(...tabs)
     await tabs[0].ask(['close'])
-    await allSay([tabs[1]], ['cursors'], '')
+    await waitForReplies([tabs[1]], ['cursors'], '')
   })
-  await guests(report, browser, origin, directory)
+  await relayClients(report, browser, origin, directory)
   site.close()
 }
 
-async function guests(report: Report, browser: Browser, origin: string, directory: string): Promise<void> {
+async function relayClients(report: Report, browser: Browser, origin: string, directory: string): Promise<void> {
   const [hub = '', metrics = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
   const flags = ['--listen', hub, '--allow-origin', origin, '--metrics-listen', metrics]
   const standing = spawn(process.execPath, [mainPath, 'mesh', 'run', 'shed', ...flags], { stdio: 'ignore' })
@@ -81,9 +81,9 @@ async function guests(report: Report, browser: Browser, origin: string, director
     const page = await pageOf(browser, origin)
     await device.ask(['shout', 7])
     await page.ask(['mesh', { join: [address] }])
-    await allSay([page], ['loudest'], 7)
+    await waitForReplies([page], ['loudest'], 7)
     await page.ask(['shout', 9])
-    await allSay([device], ['loudest'], 9)
+    await waitForReplies([device], ['loudest'], 9)
   })
   await report.check('a page and a process share a document through "mesh run"', async () => {
     const page = await pageOf(browser, origin)
@@ -108,6 +108,6 @@ async function guests(report: Report, browser: Browser, origin: string, director
   await report.check('members end while pages are linked with them', async () => {
     standing.kill('SIGTERM')
     await until('"mesh run" to end with 0', () => standing.exitCode === 0)
-    return allEnd([device])
+    return closeAll([device])
   })
 }

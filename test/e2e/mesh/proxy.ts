@@ -3,13 +3,13 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 
-export interface Way {
+export interface TcpProxy {
   readonly address: string
   /** Closes all connections. With `isCut`, later connections are closed too. */
   set(isCut: boolean): void
 }
 
-export async function wayTo(port: number): Promise<Way> {
+export async function proxyTo(port: number): Promise<TcpProxy> {
   const sockets = new Set<Socket>()
   let refuses = false
   const server = createServer((near) => {

@@ -5,7 +5,7 @@ import { decodeInvite, nodeCertificates, writeIdentityFile } from '../../../src/
 import { Cluster, expect, nitrostate, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { Machine } from '../trust/machine.ts'
-import { allEnd, startDevice } from './asking.ts'
+import { closeAll, startDevice } from './asking.ts'
 
 /** Issues identity files from a temporary cluster. */
 async function identities(directory: string, users: readonly string[]): Promise<string[]> {
@@ -48,7 +48,7 @@ export async function strangers(report: Report, _cluster: Cluster, directory: st
       const guest = startDevice()
       await guest.ask(['mesh', { join: [address], ...options }])
       const said = await guest.ask<string>(['joined', 20_000])
-      await allEnd([guest])
+      await closeAll([guest])
       expect(said.startsWith(expected), said)
     })
   }
@@ -66,5 +66,5 @@ export async function strangers(report: Report, _cluster: Cluster, directory: st
     ])
     expect(out.includes(address), out + err)
   })
-  await report.check('the member ends by itself after close', () => allEnd([host]))
+  await report.check('the member ends by itself after close', () => closeAll([host]))
 }

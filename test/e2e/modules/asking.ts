@@ -20,14 +20,14 @@ export async function withCluster(
 }
 
 /** Writes a module to a file, and returns its path. */
-export function saved(directory: string, name: string, module: Uint8Array): string {
+export function saveModule(directory: string, name: string, module: Uint8Array): string {
   const path = join(directory, `${name}.wasm`)
   writeFileSync(path, module)
   return path
 }
 
 /** Checks that each running server, asked by itself, has this count for `visits`. */
-export async function allCount(cluster: Cluster, count: number): Promise<void> {
+export async function expectCountOnAll(cluster: Cluster, count: number): Promise<void> {
   for (const name of cluster.running) {
     const found = await (await cluster.only(name)).programs.query('counter', 'count', { key: 'visits' })
     expect(found === count, `${name} counts ${JSON.stringify(found)}, not ${count}`)

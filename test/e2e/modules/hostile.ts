@@ -7,11 +7,11 @@ import { isNitroError, messageOf } from '../../../base/index.ts'
 import { hostileModule } from '../../../bench/budgets/limits.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
-import { expect, measured } from '../harness/index.ts'
-import type { Scene } from '../harness/index.ts'
+import { expect, recordFigure } from '../harness/index.ts'
+import type { ScenarioContext } from '../harness/index.ts'
 import { founders, withCluster } from './asking.ts'
-import { Counter, fullSpeed, kept, rates, recordKept, times } from './others.ts'
-import type { Stretch } from './others.ts'
+import { Counter, fullSpeed, retainedThroughput, rates, recordThroughput, times } from './others.ts'
+import type { AttackRates } from './others.ts'
 
 const growAll = '(drop (memory.grow (i32.const 255)))'
 const puts = (bytes: number): string => `(local $i i32)
@@ -106,7 +106,7 @@ function codeOf(error: unknown): string {
 }
 
 /** The machine's other load varies, so periods with and without an attack alternate. */
-export function hostile({ report, directory }: Scene, isShort: boolean): Promise<void> {
+export function hostile({ report, directory }: ScenarioContext, isShort: boolean): Promise<void> {
   report.section('a hostile module')
   return withCluster({ directory }, async (cluster) => {
     await cluster.startWhole(founders)
@@ -127,12 +127,12 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
     await report.check('the puts of others go on, by turns with and without an attack', async () => {
       const stretches = await alternating(others, attackers, kinds, 2000)
       for (const [at, kind] of kinds.entries())
-        report.note(`${kind.padEnd(8)} ${kept(stretches.slice(at, at + 1)).told}`)
-      return recordKept(stretches)
+        report.note(`${kind.padEnd(8)} ${retainedThroughput(stretches.slice(at, at + 1)).told}`)
+      return recordThroughput(stretches)
     })
     if (!isShort) {
       await report.check('and while all methods are called without pause for a minute', async () =>
-        recordKept(await alternating(others, attackers, ['all'], 60_000)),
+        recordThroughput(await alternating(others, attackers, ['all'], 60_000)),
       )
     }
     await report.check('another deployed program has kept answering', () => counter.stop())
@@ -141,7 +141,7 @@ export function hostile({ report, directory }: Scene, isShort: boolean): Promise
       return `${attackers.ended} and ${attackers.overloaded}`
     })
     await report.check('all have one state', () => cluster.hashesAgree(founders))
-    report.note(`the term has risen ${measured(hostileModule.elections, (await cluster.term()) - termBefore)}`)
+    report.note(`the term has risen ${recordFigure(hostileModule.elections, (await cluster.term()) - termBefore)}`)
   })
 }
 
@@ -151,8 +151,8 @@ async function alternating(
   attackers: Attackers,
   kinds: readonly Attack[],
   ms: number,
-): Promise<Stretch[]> {
-  const stretches: Stretch[] = []
+): Promise<AttackRates[]> {
+  const stretches: AttackRates[] = []
   const calmMs = Math.min(ms / 2, 5000)
   let before = await rates(others, calmMs)
   for (const kind of kinds) {

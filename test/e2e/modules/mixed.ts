@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import { installed, packedRelease } from '../../compat/builds.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
-import { printed, typed } from '../draws/asking.ts'
+import { commandOutput, runCommand } from '../draws/asking.ts'
 import { expect, mainPath, nitrostate, until } from '../harness/index.ts'
-import type { Cluster, Scene, StartOptions } from '../harness/index.ts'
-import { allCount, founders, saved, withCluster } from './asking.ts'
+import type { Cluster, ScenarioContext, StartOptions } from '../harness/index.ts'
+import { expectCountOnAll, founders, saveModule, withCluster } from './asking.ts'
 
 const nodes = (process.env['NODES'] ?? process.execPath).split(':')
 
@@ -33,7 +33,7 @@ const mixer = (step: number): Uint8Array =>
         (i64.add (i64.rotl (call $get_int (call $key)) (i64.const 7)) (i64.xor (global.get $left) (i64.load (i32.const 100)))))
       (call $return_int (i64.const ${step})))`)
 
-export function versions({ report, directory }: Scene, isShort: boolean): Promise<void> {
+export function versions({ report, directory }: ScenarioContext, isShort: boolean): Promise<void> {
   const total = isShort ? 5_000 : 100_000
   report.section('members on different versions of Node')
   return withCluster({ directory }, async (cluster) => {
@@ -73,7 +73,7 @@ export function versions({ report, directory }: Scene, isShort: boolean): Promis
         told,
       )
       await cluster.hashesAgree(founders)
-      const hashes = (await printed(cluster, 'hash -o value')).split('\n')
+      const hashes = (await commandOutput(cluster, 'hash -o value')).split('\n')
       expect(hashes.length === 3 && new Set(hashes).size === 1, hashes.join('\n'))
       return `Node ${(await Promise.all(founders.map((name) => nodeOf(cluster, name)))).join(', ')}; answers ${told}`
     })
@@ -110,13 +110,13 @@ async function deploysAndCounts(cluster: Cluster): Promise<void> {
   const { admin, programs } = await cluster.client()
   await admin.deployProgram('counter', counterModule())
   await programs.call('counter', 'add', { key: 'visits', by: 3 })
-  await allCount(cluster, 3)
+  await expectCountOnAll(cluster, 3)
 }
 
-export async function upgrade({ report, directory }: Scene): Promise<void> {
+export async function upgrade({ report, directory }: ScenarioContext): Promise<void> {
   report.section('members of release 0.1.0 and of this one')
   const released = await installed(join(directory, 'released'), packedRelease('0.1.0'), [])
-  const file = saved(directory, 'counter', counterModule())
+  const file = saveModule(directory, 'counter', counterModule())
   await withCluster({ directory }, async (cluster) => {
     cluster.start('n1')
     cluster.main = released.main
@@ -151,17 +151,17 @@ export async function upgrade({ report, directory }: Scene): Promise<void> {
   })
 }
 
-type Hindrance = readonly [name: string, how: string, start: StartOptions, cause: RegExp]
+type Restriction = readonly [name: string, how: string, start: StartOptions, cause: RegExp]
 
 /**
  * Ways to keep a process from running WebAssembly. The limit on address space works only on some Node versions, since
  * newer ones fall back to not reserving it.
  */
-function hindrances(): readonly Hindrance[] {
+function restrictions(): readonly Restriction[] {
   const limited = (node: string): string[] => ['-c', 'ulimit -v 6000000; shift; exec "$0" "$@"', node]
   const probe = ['', '-e', 'new WebAssembly.Memory({ initial: 1 })']
   const node = nodes.find((one) => spawnSync('sh', [...limited(one), ...probe]).stderr.includes('could not allocate'))
-  const jitless: Hindrance = [
+  const jitless: Restriction = [
     'n2',
     'with --jitless',
     { environment: { NODE_OPTIONS: '--jitless' } },
@@ -171,10 +171,10 @@ function hindrances(): readonly Hindrance[] {
   return [jitless, ['n3', 'under ulimit -v', { wrapper: ['sh', ...limited(node)] }, /could not allocate memory/]]
 }
 
-export function unable({ report, directory }: Scene): Promise<void> {
+export function unable({ report, directory }: ScenarioContext): Promise<void> {
   report.section("members that can't run WebAssembly")
   return withCluster({ directory }, async (cluster) => {
-    const hindered = hindrances()
+    const hindered = restrictions()
     if (hindered.length === 1) report.note('ulimit -v is left out: it hinders no Node in NODES, as it does Node 20')
     for (const name of founders) cluster.start(name, hindered.find(([one]) => one === name)?.[2])
     await cluster.whole(founders)
@@ -188,7 +188,7 @@ export function unable({ report, directory }: Scene): Promise<void> {
     }
     await report.check('deploy is UnknownProgram at each, and status shows who lacks the flag', async () => {
       await allRefuse(cluster)
-      const { out } = await typed(cluster, 'status')
+      const { out } = await runCommand(cluster, 'status')
       expect(out.match(/flag 8 held back$/gm)?.length === hindered.length, out)
     })
     await report.check('it works once they are started as usual', async () => {
@@ -209,7 +209,7 @@ export function unable({ report, directory }: Scene): Promise<void> {
     }
     await report.check('and has lost nothing by that', async () => {
       await restart(cluster, 'n3')
-      await allCount(cluster, 3)
+      await expectCountOnAll(cluster, 3)
     })
   })
 }

@@ -4,14 +4,14 @@
  */
 import { hostileModule } from '../../../bench/budgets/limits.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { expect, measured, sleep } from '../harness/index.ts'
+import { expect, recordFigure, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { founders, metric } from './asking.ts'
 
 /** Puts per second, of one writer and of many. */
 type Rates = Readonly<Record<'one' | 'many', number>>
 /** The rates around an attack. */
-export type Stretch = Readonly<Record<'before' | 'during' | 'after', Rates>>
+export type AttackRates = Readonly<Record<'before' | 'during' | 'after', Rates>>
 
 export function times<T>(count: number, make: (at: number) => T): T[] {
   return Array.from({ length: count }, (_, at) => make(at))
@@ -20,7 +20,7 @@ export function times<T>(count: number, make: (at: number) => T): T[] {
 /**
  * Alternates between kinds of request, so that all see the same background load. Returns the rate of each, per second.
  */
-async function byTurns(
+async function measureInterleaved(
   ms: number,
   kinds: readonly (readonly [callers: number, request: (at: number) => Promise<unknown>])[],
 ): Promise<number[]> {
@@ -41,7 +41,7 @@ async function byTurns(
 /** Measures the put rates for `ms`. */
 export async function rates({ store }: Client, ms: number): Promise<Rates> {
   const put = (at: number): Promise<unknown> => store.put(`others/${at}`, 'value')
-  const [one = 0, many = 0] = await byTurns(ms, [
+  const [one = 0, many = 0] = await measureInterleaved(ms, [
     [1, put],
     [64, put],
   ])
@@ -52,9 +52,12 @@ export async function rates({ store }: Client, ms: number): Promise<Rates> {
  * Computes the fraction of their throughput that both kinds of writer retained under attack. Returns the smaller one,
  * and a description of both.
  */
-export function kept(stretches: readonly Stretch[]): { readonly part: number; readonly told: string } {
+export function retainedThroughput(stretches: readonly AttackRates[]): {
+  readonly part: number
+  readonly told: string
+} {
   const found = (['one', 'many'] as const).map((kind) => {
-    const mean = (when: keyof Stretch): number =>
+    const mean = (when: keyof AttackRates): number =>
       stretches.reduce((sum, one) => sum + one[when][kind], 0) / stretches.length
     const calm = (mean('before') + mean('after')) / 2
     const part = mean('during') / calm
@@ -64,9 +67,9 @@ export function kept(stretches: readonly Stretch[]): { readonly part: number; re
 }
 
 /** Records the smaller fraction for its budget, and returns a description of both. */
-export function recordKept(stretches: readonly Stretch[]): string {
-  const { part, told } = kept(stretches)
-  measured(hostileModule.puts, 100 * part, told)
+export function recordThroughput(stretches: readonly AttackRates[]): string {
+  const { part, told } = retainedThroughput(stretches)
+  recordFigure(hostileModule.puts, 100 * part, told)
   return told
 }
 
@@ -88,7 +91,7 @@ export class Counter {
       expect(count === ++calls, `call ${calls} has counted ${JSON.stringify(count)}`)
       slowestMs = Math.max(slowestMs, performance.now() - startedMs)
     }
-    return `${calls} calls, the slowest in ${measured(hostileModule.otherProgram, slowestMs)}`
+    return `${calls} calls, the slowest in ${recordFigure(hostileModule.otherProgram, slowestMs)}`
   }
 
   /** Rejects if a call has failed. */
@@ -104,14 +107,14 @@ export async function fullSpeed(report: Report, cluster: Cluster, { programs, st
     const add = (): Promise<unknown> => programs.call('counter', 'add', { key: 'visits', by: 1 })
     // Calls run one at a time until a member has measured their cost.
     await add()
-    const [calls = 0, puts = 0] = await byTurns(1500, [
+    const [calls = 0, puts = 0] = await measureInterleaved(1500, [
       [500, add],
       [500, () => store.put('visits', '1')],
     ])
     const waits = await Promise.all(
       founders.map((name) => metric(cluster, name, 'nitrostate_program_waits_total{program="counter"')),
     )
-    const waited = measured(hostileModule.waits, Math.max(...waits))
+    const waited = recordFigure(hostileModule.waits, Math.max(...waits))
     return `${Math.round(calls)} calls and ${Math.round(puts)} puts a second; calls have waited ${waited}`
   })
 }

@@ -5,10 +5,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../compat/builds.ts'
-import { printed, typed } from '../draws/asking.ts'
+import { commandOutput, runCommand } from '../draws/asking.ts'
 import { expect, nitrostate, root, until } from '../harness/index.ts'
-import type { Cluster, Report, Scene } from '../harness/index.ts'
-import { allCount, founders, metric, withCluster } from './asking.ts'
+import type { Cluster, Report, ScenarioContext } from '../harness/index.ts'
+import { expectCountOnAll, founders, metric, withCluster } from './asking.ts'
 
 const add = `#include "nitro.h"
 
@@ -29,7 +29,7 @@ METHOD(count) {
 `
 
 /** Compiles `counter.wasm`, and returns its path. */
-async function built(directory: string, source: string): Promise<string> {
+async function buildCounter(directory: string, source: string): Promise<string> {
   writeFileSync(join(directory, 'counter.c'), source)
   const flags = ['--target=wasm32', '-Os', '-nostdlib', '-Wl,--no-entry', '-I', join(root, 'guest')]
   await run('clang', [...flags, 'counter.c', '-o', 'counter.wasm'], directory)
@@ -37,13 +37,13 @@ async function built(directory: string, source: string): Promise<string> {
 }
 
 async function prints(cluster: Cluster, line: string, wanted: string | RegExp, exitCode = 0): Promise<void> {
-  const { code, out, err } = await typed(cluster, line)
+  const { code, out, err } = await runCommand(cluster, line)
   const said = exitCode === 0 ? (out + err).trimEnd() : (err.split('\n')[0] ?? '')
   const fits = typeof wanted === 'string' ? said === wanted : wanted.test(said)
   expect(code === exitCode && fits, `nitrostate ${line}: exit code ${code}\n${out}${err}`)
 }
 
-export async function three({ report, directory }: Scene): Promise<void> {
+export async function three({ report, directory }: ScenarioContext): Promise<void> {
   report.section('a counter in C on three servers')
   const backup = join(directory, 'backup.snap')
   await withCluster({ directory, others: ['n4'] }, async (cluster) => {
@@ -54,23 +54,23 @@ export async function three({ report, directory }: Scene): Promise<void> {
       await cluster.startWhole(founders)
       await prints(cluster, 'program call counter add key=visits by=1', '2')
       await prints(cluster, 'program rollback counter', 'counter 4: the module of 2')
-      await allCount(cluster, 2)
+      await expectCountOnAll(cluster, 2)
     })
     await report.check('a member that joins later answers the same', async () => {
       await (await cluster.client(founders)).admin.addMember('n4', cluster.at('n4').address)
       cluster.start('n4', { join: founders })
       await cluster.voter('n4', founders)
-      await allCount(cluster, 2)
+      await expectCountOnAll(cluster, 2)
       return cluster.hashesAgree(cluster.running)
     })
-    await printed(cluster, `snapshot save ${backup}`)
+    await commandOutput(cluster, `snapshot save ${backup}`)
   })
   await withCluster({ directory: join(directory, 'restored') }, async (cluster) => {
     await report.check('a backup restores both modules', async () => {
       const restore = (name: string) => nitrostate(['snapshot', 'restore', backup, ...cluster.command(name)])
       for (const { code, err } of await Promise.all(founders.map(restore))) expect(code === 0, err)
       await cluster.startWhole(founders)
-      await allCount(cluster, 2)
+      await expectCountOnAll(cluster, 2)
       const { admin, programs } = await cluster.client()
       const { version, methods } = await admin.rollbackProgram('counter')
       const sum = await programs.call('counter', 'add', { key: 'visits', by: 1 })
@@ -86,13 +86,17 @@ export async function three({ report, directory }: Scene): Promise<void> {
 
 async function commands(report: Report, cluster: Cluster, directory: string): Promise<void> {
   await report.check('deploy, call, rollback and list print what the manual says, without a restart', async () => {
-    const file = await built(directory, add)
+    const file = await buildCounter(directory, add)
     const bytes = readFileSync(file).length
     await prints(cluster, `program deploy ${file}`, 'counter 1: add')
     await prints(cluster, 'program call counter add key=visits by=1', '1')
     await prints(cluster, 'program call counter add key=visits by=-5', 'error: ProgramError: counter.add: Negative', 1)
-    await prints(cluster, `program deploy ${await built(directory, add + count)}`, 'counter 2: add, count; replaces 1')
-    await allCount(cluster, 1)
+    await prints(
+      cluster,
+      `program deploy ${await buildCounter(directory, add + count)}`,
+      'counter 2: add, count; replaces 1',
+    )
+    await expectCountOnAll(cluster, 1)
     await prints(cluster, 'program rollback counter', 'counter 3: the module of 1')
     await prints(cluster, 'program list', /^NAME +VERSION +SIZE +METHODS\ncounter +3 +\d+B +add$/)
     return `the first module has ${bytes} bytes`

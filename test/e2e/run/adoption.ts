@@ -8,34 +8,34 @@ import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { served } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
-import { expect, measured, sleep, until } from '../harness/index.ts'
+import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { peakMemory } from './daemon.ts'
 import { gatewayOn } from './gateways.ts'
 import { expectCounted, expectOnlyReported, runProgram } from './programs.ts'
-import { onStage } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const callsPerSecond = 500
 
 export function adoption(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('kill -9 of a runner')
-  return onStage(cluster, directory, 'adoption', (stage) => check(report, stage, isShort))
+  return withFixture(cluster, directory, 'adoption', (fixture) => check(report, fixture, isShort))
 }
 
-async function check(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
-  let runner = await stage.runner('m1')
+async function check(report: Report, fixture: RunnerFixture, isShort: boolean): Promise<void> {
+  let runner = await fixture.runner('m1')
   await Promise.all([
-    runProgram(stage, 'greeter', 'app', { args: ['--instances', '2'] }),
-    runProgram(stage, 'site', 'port'),
-    runProgram(stage, 'job', 'worker'),
+    runProgram(fixture, 'greeter', 'app', { args: ['--instances', '2'] }),
+    runProgram(fixture, 'site', 'port'),
+    runProgram(fixture, 'job', 'worker'),
   ])
-  const before = await stage.reports()
-  const follower = stage.start('follower', 'logs greeter --follow --tail all -o value')
+  const before = await fixture.reports()
+  const follower = fixture.start('follower', 'logs greeter --follow --tail all -o value')
   await follower.wrote(/ 1\n/)
 
-  const app = createApp({ cluster: stage.client })
-  const { address } = await gatewayOn(stage, ['--host', 'm1'])
+  const app = createApp({ cluster: fixture.client })
+  const { address } = await gatewayOn(fixture, ['--host', 'm1'])
   const toApp = async (name: string): Promise<boolean> => (await app.call('greeter', 'hello', name)) === `Hello ${name}`
   const agent = new Agent({ keepAlive: true, maxSockets: 64 })
   const post = async (path: string, body: string): Promise<string> => {
@@ -48,16 +48,16 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   const byGateway = async (name: string): Promise<boolean> =>
     (await post('/greeter/hello', `"${name}"`)) === `"Hello ${name}"`
   const toSite = async (): Promise<boolean> => (await post('/site/', '')).includes('"PORT"')
-  const outage = async (ways: readonly Way[], ms: number): Promise<string> => {
+  const outage = async (ways: readonly Caller[], ms: number): Promise<string> => {
     const stopCalling = await call(ways)
     await sleep(1_000)
     await runner.kill()
     await sleep(ms)
-    runner = await stage.runner('m1')
+    runner = await fixture.runner('m1')
     await sleep(1_000)
     const { answered, failures, seconds } = await stopCalling()
     expect(failures.length === 0, `${failures.length} calls have failed; the first: ${String(failures[0])}`)
-    return `${answered} calls, ${measured(served.withoutRunner, (100 * answered) / (callsPerSecond * seconds))} of the rate`
+    return `${answered} calls, ${recordFigure(served.withoutRunner, (100 * answered) / (callsPerSecond * seconds))} of the rate`
   }
   await report.check(
     `no call of ${callsPerSecond} a second fails: from an app, or by the gateway to an app and a website`,
@@ -72,7 +72,7 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   agent.destroy()
   await report.check('the next runner adopts all services', async () => {
     const after = await until('all are adopted', async () => {
-      const reports = await stage.reports()
+      const reports = await fixture.reports()
       return (
         reports.length === before.length &&
         reports.every(({ adopted, state }) => adopted && state === 'ready') &&
@@ -82,18 +82,18 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
     const facts = (reports: typeof before): string =>
       String(reports.map(({ pid, address, restarts }) => [pid, address, restarts]))
     expect(facts(after) === facts(before), `before: ${facts(before)}; after: ${facts(after)}`)
-    await expectOnlyReported(stage)
+    await expectOnlyReported(fixture)
     return `${after.length} instances`
   })
   await report.check('their logs have no gap and no double', async () => {
     const logs = await Promise.all(
-      ['greeter', 'site', 'job'].map((name) => stage.ok(`logs ${name} --tail all -o value`)),
+      ['greeter', 'site', 'job'].map((name) => fixture.ok(`logs ${name} --tail all -o value`)),
     )
     return `${logs.reduce((sum, log) => sum + expectCounted(log.split('\n')), 0)} lines`
   })
   await report.check('nor have those of a reader that follows them all the time', async () => {
     await follower.wrote(/m1 does not answer/)
-    const [newest = ''] = (await stage.ok('logs greeter --tail 1 -o value')).split('\n')
+    const [newest = ''] = (await fixture.ok('logs greeter --tail 1 -o value')).split('\n')
     await follower.wrote(new RegExp(`^${newest}$`, 'm'))
     await follower.stop()
     return `${expectCounted(follower.out.trimEnd().split('\n'))} lines`
@@ -101,17 +101,17 @@ async function check(report: Report, stage: RunStage, isShort: boolean): Promise
   report.note(`the runner has taken ${peakMemory(runner)}`)
 }
 
-interface Called {
+interface CallResults {
   readonly answered: number
   readonly failures: readonly unknown[]
   readonly seconds: number
 }
 
 /** Makes a call, and resolves with whether its answer is right. */
-type Way = (name: string) => Promise<boolean>
+type Caller = (name: string) => Promise<boolean>
 
 /** Calls at a steady rate, whether answers come or not, until the function that it returns is called. */
-async function call(ways: readonly Way[]): Promise<() => Promise<Called>> {
+async function call(ways: readonly Caller[]): Promise<() => Promise<CallResults>> {
   const calls: Promise<void>[] = []
   const failures: unknown[] = []
   const one = async (number: number): Promise<void> => {

@@ -7,24 +7,24 @@ import { join } from 'node:path'
 import { transformSync } from 'esbuild'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
-import { expect, freePorts, measured, root, until } from '../harness/index.ts'
+import { expect, freePorts, recordFigure, root, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
-import { onStage } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const project = 'empty/helloworld'
 const ending = 'typescript' in process.features && process.features.typescript ? 'ts' : 'js'
 
 export function ancestors(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section("Micro's hello world, and those of the other ancestors")
-  return onStage(cluster, directory, 'ancestors', async (stage) => {
+  return withFixture(cluster, directory, 'ancestors', async (fixture) => {
     const [port = 0] = await freePorts(1)
-    const door = stage.start('gateway', `gateway http --listen 127.0.0.1:${port} --dashboard-listen off`)
-    await Promise.all([stage.runner('m1'), door.wrote(/listening/)])
+    const door = fixture.start('gateway', `gateway http --listen 127.0.0.1:${port} --dashboard-listen off`)
+    await Promise.all([fixture.runner('m1'), door.wrote(/listening/)])
     const [gateway, endpoints] = [`localhost:${port}`, cluster.endpoints()]
-    if (!(await micro(report, stage, gateway, endpoints)) || isShort) return
-    if (await microAgain(report, stage, gateway)) await others(report, stage, gateway, endpoints)
+    if (!(await micro(report, fixture, gateway, endpoints)) || isShort) return
+    if (await microAgain(report, fixture, gateway)) await others(report, fixture, gateway, endpoints)
   })
 }
 
@@ -34,25 +34,30 @@ async function expectCurl(line: string, expected: string): Promise<void> {
 }
 
 /** Runs a command in a folder of the fixture, and returns its output, which must match. */
-async function printed(stage: RunStage, line: string, pattern: RegExp, folder = 'empty'): Promise<string> {
-  const out = await stage.ok(line, { cwd: join(stage.directory, folder) })
+async function printed(fixture: RunnerFixture, line: string, pattern: RegExp, folder = 'empty'): Promise<string> {
+  const out = await fixture.ok(line, { cwd: join(fixture.directory, folder) })
   expect(pattern.test(out), `nitrostate ${line} prints\n${out}`)
   return out
 }
 
-async function micro(report: Report, stage: RunStage, gateway: string, cluster: readonly string[]): Promise<boolean> {
-  const cwd = join(stage.directory, 'empty')
+async function micro(
+  report: Report,
+  fixture: RunnerFixture,
+  gateway: string,
+  cluster: readonly string[],
+): Promise<boolean> {
+  const cwd = join(fixture.directory, 'empty')
   mkdirSync(cwd)
   const isRunning = await report.check('the commands lead from new to an answered call', async () => {
     const startMs = performance.now()
-    await stage.ok('new helloworld', { cwd })
-    const told = await printed(stage, 'run .', /^release 1: \d+ files, [\d.]+ kB; .*1 of 1 ready$/, project)
-    await printed(stage, 'services', /^helloworld +running +1 of 1 /m)
-    await printed(stage, 'services helloworld', /^ +1 +\S+ +ready +1 +\d+ +0 /m)
-    await printed(stage, 'logs helloworld', /npm install/)
-    await printed(stage, 'helloworld call --name=Jane', /"msg": "Hello Jane"/)
+    await fixture.ok('new helloworld', { cwd })
+    const told = await printed(fixture, 'run .', /^release 1: \d+ files, [\d.]+ kB; .*1 of 1 ready$/, project)
+    await printed(fixture, 'services', /^helloworld +running +1 of 1 /m)
+    await printed(fixture, 'services helloworld', /^ +1 +\S+ +ready +1 +\d+ +0 /m)
+    await printed(fixture, 'logs helloworld', /npm install/)
+    await printed(fixture, 'helloworld call --name=Jane', /"msg": "Hello Jane"/)
     const seconds = (performance.now() - startMs) / 1000
-    return `${measured(reactions.firstAnswer, seconds)}; ${told}`
+    return `${recordFigure(reactions.firstAnswer, seconds)}; ${told}`
   })
   if (!isRunning) return false
   return report.check('curl and a client get the same', async () => {
@@ -63,15 +68,15 @@ async function micro(report: Report, stage: RunStage, gateway: string, cluster: 
   })
 }
 
-function microAgain(report: Report, stage: RunStage, gateway: string): Promise<boolean> {
+function microAgain(report: Report, fixture: RunnerFixture, gateway: string): Promise<boolean> {
   return report.check('run again updates it without installing, and service remove ends it', async () => {
-    const path = join(stage.directory, project, `src/service.${ending}`)
+    const path = join(fixture.directory, project, `src/service.${ending}`)
     writeFileSync(path, readFileSync(path, 'utf8').replace('`Hello ', '`Welcome '))
-    const told = await printed(stage, 'run .', /^release 2: .*1 of 1 ready, release 1 ended, \d+ s$/, project)
-    await printed(stage, 'helloworld call --name=Jane', /Welcome Jane/)
-    await printed(stage, 'logs helloworld', /packages that are installed already/)
-    await stage.ok('service remove helloworld')
-    expect(stage.processes().length === 0, 'a process is left')
+    const told = await printed(fixture, 'run .', /^release 2: .*1 of 1 ready, release 1 ended, \d+ s$/, project)
+    await printed(fixture, 'helloworld call --name=Jane', /Welcome Jane/)
+    await printed(fixture, 'logs helloworld', /packages that are installed already/)
+    await fixture.ok('service remove helloworld')
+    expect(fixture.processes().length === 0, 'a process is left')
     await expectCurl(`-o /dev/null -w '%{http_code}' ${gateway}/helloworld/call`, '404')
     return told
   })
@@ -84,9 +89,14 @@ function programOf(name: string, texts: Readonly<Record<string, string>>): strin
   return ending === 'ts' ? text : transformSync(text.replaceAll(".ts'", ".js'"), { loader: 'ts' }).code
 }
 
-async function others(report: Report, stage: RunStage, gateway: string, cluster: readonly string[]): Promise<void> {
+async function others(
+  report: Report,
+  fixture: RunnerFixture,
+  gateway: string,
+  cluster: readonly string[],
+): Promise<void> {
   const [port = 0] = await freePorts(1)
-  const texts = { '8080': String(port), '127.0.0.1:7401': cluster[0] ?? '', 'unix:run/': `unix:${stage.directory}/` }
+  const texts = { '8080': String(port), '127.0.0.1:7401': cluster[0] ?? '', 'unix:run/': `unix:${fixture.directory}/` }
   const running = (
     what: string,
     program: string,
@@ -100,11 +110,11 @@ async function others(report: Report, stage: RunStage, gateway: string, cluster:
         [`service.${ending}`]: programOf(program, texts),
         ...more,
       }
-      await stage.ok(['run', stage.folder(program, files), '--name', name])
+      await fixture.ok(['run', fixture.folder(program, files), '--name', name])
       try {
         await check()
       } finally {
-        await stage.ok(['service', 'remove', name])
+        await fixture.ok(['service', 'remove', name])
       }
     })
   await running('Micro 4', 'micro-service', 'helloworld', {}, () =>
@@ -117,13 +127,13 @@ async function others(report: Report, stage: RunStage, gateway: string, cluster:
     ),
   )
   await running('Nitro: service and call in one process', 'nitro', 'helloworld', {}, async () => {
-    await until('its call is in the log', async () => (await stage.ok('logs helloworld')).includes('Hello Alice'))
+    await until('its call is in the log', async () => (await fixture.ok('logs helloworld')).includes('Hello Alice'))
   })
   await running('Nitro: a service on a socket', 'nitro-socket', 'helloworld', {}, async () => {
-    const out = await stage.ok(['call', '--json', '{"name":"Alice"}', 'helloworld', 'Handler.Call'])
+    const out = await fixture.ok(['call', '--json', '{"name":"Alice"}', 'helloworld', 'Handler.Call'])
     expect(out.includes('Hello Alice'), `the call prints ${out}`)
   })
-  const manifest = readFileSync(join(stage.directory, project, 'package.json'), 'utf8')
+  const manifest = readFileSync(join(fixture.directory, project, 'package.json'), 'utf8')
   const { dependencies } = JSON.parse(manifest)
   const contract = {
     [`greeter.${ending}`]: programOf('greeter', {}),

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { expect, freePortsInRow, until } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'
-import type { RunStage } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 /** Occupies a port until it is released. */
 export async function takenPort(): Promise<{ readonly port: number; release(): void }> {
@@ -18,13 +18,13 @@ export async function takenPort(): Promise<{ readonly port: number; release(): v
  * cluster.
  */
 export async function startDev(
-  stage: RunStage,
+  fixture: RunnerFixture,
   args: readonly string[],
   port?: number,
 ): Promise<{ readonly dev: Daemon; readonly port: number }> {
   const first = port ?? (await freePortsInRow(3))[0] ?? 0
-  delete stage.environment['NITROSTATE_ENDPOINTS']
-  const dev = stage.start('dev', [
+  delete fixture.environment['NITROSTATE_ENDPOINTS']
+  const dev = fixture.start('dev', [
     'dev',
     '--port',
     String(first),
@@ -35,7 +35,7 @@ export async function startDev(
     ...args,
   ])
   await dev.wrote(/readyz/, 120_000)
-  for (const [, name = '', value] of dev.err.matchAll(/^ {2}export (\w+)=(.*)$/gm)) stage.environment[name] = value
+  for (const [, name = '', value] of dev.err.matchAll(/^ {2}export (\w+)=(.*)$/gm)) fixture.environment[name] = value
   return { dev, port: first }
 }
 

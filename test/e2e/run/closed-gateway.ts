@@ -6,12 +6,12 @@ import { allowCalls, createApp, isNitroError } from '../../../src/platform/servi
 import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { Closed } from '../trust/closed.ts'
+import { SecureCluster } from '../trust/closed.ts'
 import { peakMemory } from './daemon.ts'
-import { expectTold, gatewayOn, keepCalling } from './gateways.ts'
+import { expectResponse, gatewayOn, keepCalling } from './gateways.ts'
 import { runProgram } from './programs.ts'
-import { onStage } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const code = `import { createApp } from 'nitrostate/service'
 await createApp().handle({ call: (_input, { user }) => user, other: (_input, { user }) => user }).run()`
@@ -24,9 +24,9 @@ export async function closedGateway(
   isShort: boolean,
 ): Promise<void> {
   report.section('the gateway of an encrypted cluster')
-  const closed = await Closed.start({ directory: join(directory, 'closed-gateway') })
+  const closed = await SecureCluster.start({ directory: join(directory, 'closed-gateway') })
   try {
-    await onStage(closed.cluster, closed.directory, 'stage', (stage) => check(report, stage, closed, isShort))
+    await withFixture(closed.cluster, closed.directory, 'stage', (fixture) => check(report, fixture, closed, isShort))
   } finally {
     await closed.cluster.close()
   }
@@ -37,7 +37,7 @@ async function prepare({
   client: { auth, trust },
   cluster,
   directory,
-}: RunStage): Promise<Record<'ada' | 'eve' | 'nobody', string>> {
+}: RunnerFixture): Promise<Record<'ada' | 'eve' | 'nobody', string>> {
   const authority = await TestAuthority.found()
   const { certificate, key } = await authority.issue({ hosts: ['localhost'] })
   writeFileSync(join(directory, 'both.pem'), certificate + pkcs8(key))
@@ -56,36 +56,36 @@ async function prepare({
   return { ada: await login('ada'), eve: await login('eve'), nobody }
 }
 
-async function check(report: Report, stage: RunStage, closed: Closed, isShort: boolean): Promise<void> {
-  const { auth, trust } = stage.client
+async function check(report: Report, fixture: RunnerFixture, closed: SecureCluster, isShort: boolean): Promise<void> {
+  const { auth, trust } = fixture.client
   const inviteFor = async (service: string): Promise<string> => (await trust.invite({ service })).invite
-  const { ada, eve, nobody } = await prepare(stage)
-  const identity = join(stage.directory, 'gateway.json')
+  const { ada, eve, nobody } = await prepare(fixture)
+  const identity = join(fixture.directory, 'gateway.json')
   const own = ['--identity', identity, '--invite', await inviteFor('nitro/gateway'), '--cert-file', 'both.pem']
   const [gateway, chief] = await Promise.all([
-    gatewayOn(stage, own),
+    gatewayOn(fixture, own),
     closed.laptop('chief', 'root'),
-    stage.runner('m1', ['--invite', await inviteFor('nitro/runner')]),
+    fixture.runner('m1', ['--invite', await inviteFor('nitro/runner')]),
   ])
   const url = `https://localhost:${gateway.address.split(':')[1]}`
-  stage.environment['NITROSTATE_IDENTITY'] = chief.identityFile
-  await Promise.all([runProgram(stage, 'who', 'app', { code }), runProgram(stage, 'site', 'port')])
+  fixture.environment['NITROSTATE_IDENTITY'] = chief.identityFile
+  await Promise.all([runProgram(fixture, 'who', 'app', { code }), runProgram(fixture, 'site', 'port')])
 
   await report.check(
     'a user with the right is answered, one without gets 403, nobody 401; so for websites',
     async () => {
-      await expectTold(`${ada} ${url}/who`, '200 "ada"')
-      await expectTold(`${ada} ${url}/site/`, /^200 .*"PORT"/)
+      await expectResponse(`${ada} ${url}/who`, '200 "ada"')
+      await expectResponse(`${ada} ${url}/site/`, /^200 .*"PORT"/)
       for (const path of ['who', 'site/']) {
-        await expectTold(`${eve} ${url}/${path}`, /^403 .*eve may not call/)
-        await expectTold(`${nobody} ${url}/${path}`, /^401 /)
+        await expectResponse(`${eve} ${url}/${path}`, /^403 .*eve may not call/)
+        await expectResponse(`${nobody} ${url}/${path}`, /^401 /)
       }
     },
   )
   await report.check(
     "the gateway can't call as root: not by a header, not by its own word, not by a role of public",
     async () => {
-      await expectTold(`${nobody} -H 'Nitrostate-User: root' ${url}/who`, /^401 /)
+      await expectResponse(`${nobody} -H 'Nitrostate-User: root' ${url}/who`, /^401 /)
       await using cluster = await connect({ identity })
       await using app = createApp({ cluster, namespace: 'default' })
       const call = { service: 'who', endpoint: 'call', contentType: 'application/json', body: Buffer.from('{}') }
@@ -95,24 +95,24 @@ async function check(report: Report, stage: RunStage, closed: Closed, isShort: b
         expect(isNitroError(outcome, 'PermissionDenied'), `it has called as ${onBehalfOf}`)
       }
       await auth.userGrantRole('public', 'root')
-      await until('it is refused', () => expectTold(`${nobody} ${url}/who`, /^403 .*cannot call for public/))
+      await until('it is refused', () => expectResponse(`${nobody} ${url}/who`, /^403 .*cannot call for public/))
       await auth.userRevokeRole('public', 'root')
     },
   )
   await report.check('with the identity of a person it does not start', async () => {
-    const { code, err } = await stage.run('gateway http --listen 127.0.0.1:0')
+    const { code, err } = await fixture.run('gateway http --listen 127.0.0.1:0')
     expect(code === 2 && err.includes('invite --service nitro/gateway'), `exit code ${code}: ${err}`)
   })
   await report.check('with a role, public is answered', async () => {
     await auth.userGrantRole('public', 'staff')
-    await until('it is answered', () => expectTold(`${nobody} ${url}/who`, '200 "public"'))
+    await until('it is answered', () => expectResponse(`${nobody} ${url}/who`, '200 "public"'))
   })
   if (isShort) return
   await report.check('with two of three nodes stopped, calls and first calls of users go on', async () => {
     const stopCalling = keepCalling(`http://${gateway.address}/who`, 'POST', 500)
     const stopped = ['n2', 'n3']
     await Promise.all(stopped.map((name) => closed.cluster.server(name).kill()))
-    const first = sleep(8_000).then(() => expectTold(`${ada} ${url}/who/other`, '200 "ada"'))
+    const first = sleep(8_000).then(() => expectResponse(`${ada} ${url}/who/other`, '200 "ada"'))
     await first.catch(() => undefined)
     const calls = await stopCalling().finally(() =>
       stopped.forEach((name) => closed.cluster.start(name, { entry: [] })),

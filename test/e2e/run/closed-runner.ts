@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { Closed } from '../trust/closed.ts'
+import { SecureCluster } from '../trust/closed.ts'
 import { runProgram } from './programs.ts'
-import { onStage } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 /** Skipped with `--short`. Starts its own cluster, because the shared one has no authentication. */
 export async function closedRunner(
@@ -16,22 +16,22 @@ export async function closedRunner(
 ): Promise<void> {
   if (isShort) return
   report.section('a runner of an encrypted cluster')
-  const closed = await Closed.start({ directory: join(directory, 'closed-runner') })
+  const closed = await SecureCluster.start({ directory: join(directory, 'closed-runner') })
   try {
-    await onStage(closed.cluster, closed.directory, 'stage', (stage) => check(report, stage, closed))
+    await withFixture(closed.cluster, closed.directory, 'stage', (fixture) => check(report, fixture, closed))
   } finally {
     await closed.cluster.close()
   }
 }
 
-async function check(report: Report, stage: RunStage, closed: Closed): Promise<void> {
+async function check(report: Report, fixture: RunnerFixture, closed: SecureCluster): Promise<void> {
   const { owner, asOwner } = closed
   for (const namespace of ['shop', 'bank']) await owner.ok(`service namespace add ${namespace} ${asOwner}`)
   const [ada, eve] = [await closed.laptop('ada', 'shop/developer'), await closed.laptop('eve', 'bank/developer')]
 
   await report.check('without an identity, or with that of a person, it says what it needs', async () => {
     for (const args of [[], ['--identity', ada.identityFile]]) {
-      const runner = stage.startRunner('m1', args)
+      const runner = fixture.startRunner('m1', args)
       const { code } = await runner.ended
       expect(
         code === 2 && runner.err.includes('nitrostate invite --service nitro/runner'),
@@ -41,13 +41,13 @@ async function check(report: Report, stage: RunStage, closed: Closed): Promise<v
   })
   await report.check('it comes in by an invite, and needs none the next time', async () => {
     const invite = await owner.invite(`invite --service nitro/runner ${asOwner}`)
-    await (await stage.runner('m1', ['--invite', invite])).kill()
-    await stage.runner('m1')
+    await (await fixture.runner('m1', ['--invite', invite])).kill()
+    await fixture.runner('m1')
   })
-  stage.environment['NITROSTATE_IDENTITY'] = ada.identityFile
+  fixture.environment['NITROSTATE_IDENTITY'] = ada.identityFile
   await report.check('an app and a single service run as their own users', async () => {
-    await runProgram(stage, 'greeter', 'app', { args: ['--namespace', 'shop'] })
-    await runProgram(stage, 'mailer', 'worker', { args: ['--namespace', 'shop', '--single'] })
+    await runProgram(fixture, 'greeter', 'app', { args: ['--namespace', 'shop'] })
+    await runProgram(fixture, 'mailer', 'worker', { args: ['--namespace', 'shop', '--single'] })
   })
   await report.check('a developer reads the logs of her namespace, and of no other', async () => {
     expect(/ m1\/1 out +\d+ \d+$/m.test(await ada.ok('logs greeter --namespace shop')), 'there are no lines')

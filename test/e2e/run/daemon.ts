@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { appendFileSync, readFileSync } from 'node:fs'
-import { Failed, atExit, mainPath, until } from '../harness/index.ts'
+import { CheckFailed, atExit, mainPath, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
 export interface DaemonStart {
@@ -79,7 +79,7 @@ export class Daemon {
     const look = (): RegExpExecArray | null | undefined =>
       pattern.exec(this.err) ?? pattern.exec(this.out) ?? (this.exited === undefined ? undefined : null)
     const found = await until(`it writes ${pattern}`, look, { timeoutMs, everyMs: 10, why: () => this.tail() })
-    if (found === null) throw new Failed(`it ended without writing ${pattern}:\n${this.tail()}`)
+    if (found === null) throw new CheckFailed(`it ended without writing ${pattern}:\n${this.tail()}`)
     return found
   }
 

@@ -7,8 +7,8 @@ import type { Report } from '../harness/index.ts'
 import { attempts } from '../pages/attempts.ts'
 import { open } from '../pages/browser.ts'
 import { Page } from '../pages/page.ts'
-import { expectTold, told } from './gateways.ts'
-import type { StagedGateway } from './gateways.ts'
+import { expectResponse, responseOf } from './gateways.ts'
+import type { RunningGateway } from './gateways.ts'
 
 const refusedMin = 52
 
@@ -40,7 +40,7 @@ fetch('/result', { method: 'POST', body: JSON.stringify(got) })
 /** The gateway must serve metrics, and must allow the origin of `listed` under the name localhost. */
 export async function checkPages(
   report: Report,
-  gateway: StagedGateway,
+  gateway: RunningGateway,
   listed: Page,
   directory: string,
   isShort: boolean,
@@ -53,17 +53,17 @@ export async function checkPages(
     for (const host of isShort ? ['evil.example'] : ['evil.example', 'localhost']) {
       tried += (await (await Page.serve()).visit<string[]>(host, attempts, servers, directory)).length
     }
-    const counts = (await told(`${gateway.metrics}/metrics`)).matchAll(
+    const counts = (await responseOf(`${gateway.metrics}/metrics`)).matchAll(
       /^nitrostate_gateway_requests_total.*"403"\} (\d+)$/gm,
     )
     const refused = [...counts].reduce((sum, [, count]) => sum + Number(count), 0)
-    await expectTold(seen, '200 0')
+    await expectResponse(seen, '200 0')
     expect(refused >= refusedMin, `only ${refused} of ${tried} attempts have reached the gateway`)
     return `${tried} attempts, ${refused} refusals`
   })
   await report.check('the address bar does', async () => {
     const end = open(`http://localhost:${port}/victim/read?via=bar`, directory)
-    await until('the call', async () => (await told(seen)) === '200 1').finally(end)
+    await until('the call', async () => (await responseOf(seen)) === '200 1').finally(end)
   })
   await report.check('and a listed page, by fetch, EventSource and WebSocket', async () => {
     const got = JSON.stringify(await listed.visit('localhost', ways, [`http://${gateway.address}`], directory))

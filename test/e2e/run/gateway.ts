@@ -8,11 +8,11 @@ import type { Cluster, Report } from '../harness/index.ts'
 import { Page } from '../pages/page.ts'
 import { peakMemory } from './daemon.ts'
 import { checkPages } from './gateway-pages.ts'
-import { expectTold, gatewayOn, keepCalling, told } from './gateways.ts'
-import type { StagedGateway } from './gateways.ts'
+import { expectResponse, gatewayOn, keepCalling, responseOf } from './gateways.ts'
+import type { RunningGateway } from './gateways.ts'
 import { runProgram } from './programs.ts'
-import { onStage, signal } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture, signal } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const require = createRequire(import.meta.url)
 const hello = '200 {"msg":"Hello Jane"}'
@@ -50,30 +50,30 @@ await createApp()
 
 export async function gateway(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('apps through the gateway')
-  await onStage(cluster, directory, 'gateway', async (stage) => {
+  await withFixture(cluster, directory, 'gateway', async (fixture) => {
     const listed = await Page.serve()
-    const broken = join(stage.directory, 'broken')
+    const broken = join(fixture.directory, 'broken')
     const args = ['--metrics-listen', '127.0.0.1:0', '--allow-origin', `http://localhost:${listed.port}`]
-    const [gateway] = await Promise.all([gatewayOn(stage, args), stage.runner('m1')])
-    await runProgram(stage, 'victim', 'app', { code, args: ['--env', `BROKEN=${broken}`] })
+    const [gateway] = await Promise.all([gatewayOn(fixture, args), fixture.runner('m1')])
+    await runProgram(fixture, 'victim', 'app', { code, args: ['--env', `BROKEN=${broken}`] })
     await checkCalls(report, gateway)
-    await checkPages(report, gateway, listed, stage.directory, isShort)
-    if (!isShort) await checkDraining(report, stage)
-    await checkMinority(report, stage, gateway, isShort)
+    await checkPages(report, gateway, listed, fixture.directory, isShort)
+    if (!isShort) await checkDraining(report, fixture)
+    await checkMinority(report, fixture, gateway, isShort)
     await report.check('it answers 100 callers that call as fast as they can', async () => {
       const calls = await load(Number(gateway.address.split(':')[1]), 100, isShort ? 2_000 : 15_000)
       return `${calls} calls, ${peakMemory(gateway.daemon)}`
     })
-    await checkLoss(report, stage, gateway, broken)
+    await checkLoss(report, fixture, gateway, broken)
   })
 }
 
-async function checkCalls(report: Report, { address }: StagedGateway): Promise<void> {
+async function checkCalls(report: Report, { address }: RunningGateway): Promise<void> {
   await report.check('curl with -d, -F, --json and a query gets "Hello Jane"', async () => {
     const url = `${address.replace('127.0.0.1', 'localhost')}/victim/call`
     for (const how of ['-d name=Jane', '-F name=Jane', `--json '{"name":"Jane"}'`])
-      await expectTold(`${how} ${url}`, hello)
-    await expectTold(`'${url}?name=Jane'`, hello)
+      await expectResponse(`${how} ${url}`, hello)
+    await expectResponse(`'${url}?name=Jane'`, hello)
   })
   await report.check('a validator accepts /openapi.json, and finds all that it refers to', async () => {
     const { Validator } = require('@seriousme/openapi-schema-validator')
@@ -88,11 +88,11 @@ async function checkCalls(report: Report, { address }: StagedGateway): Promise<v
   })
 }
 
-async function checkDraining(report: Report, stage: RunStage): Promise<void> {
+async function checkDraining(report: Report, fixture: RunnerFixture): Promise<void> {
   await report.check('after SIGTERM it answers the call under way, and ends with 0', async () => {
-    const { daemon, address } = await gatewayOn(stage)
-    const logs = stage.start('logs', 'logs victim --follow')
-    const answer = told(`--json '{"ms":3000}' ${address}/victim/slow`)
+    const { daemon, address } = await gatewayOn(fixture)
+    const logs = fixture.start('logs', 'logs victim --follow')
+    const answer = responseOf(`--json '{"ms":3000}' ${address}/victim/slow`)
     await logs.wrote(/slow call of 3000/)
     const { code } = await daemon.stop()
     expect((await answer) === '200 "done"' && code === 0, `exit code ${code}, and ${await answer}`)
@@ -100,8 +100,13 @@ async function checkDraining(report: Report, stage: RunStage): Promise<void> {
   })
 }
 
-async function checkMinority(report: Report, stage: RunStage, gateway: StagedGateway, isShort: boolean): Promise<void> {
-  const { cluster } = stage
+async function checkMinority(
+  report: Report,
+  fixture: RunnerFixture,
+  gateway: RunningGateway,
+  isShort: boolean,
+): Promise<void> {
+  const { cluster } = fixture
   const names = cluster.running
   const leader = await cluster.whole(names)
   const stopped = [leader, ...names.filter((name) => name !== leader).slice(0, 1)]
@@ -117,11 +122,11 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
         await Promise.all(stopped.map((name) => cluster.server(name).kill()))
         // Longer than a permission decision is cached and, without `--short`, longer than leases last.
         await sleep(isShort ? 1_000 : 20_000)
-        await expectTold(`-X POST ${gateway.address}/unused`, '200 "first"')
-        await expectTold(`${gateway.address}/readyz`, /^200 /)
-        await expectTold(`${gateway.address}/victin`, /^404 .*did you mean victim/)
-        const late = await gatewayOn(stage)
-        await expectTold(`-d name=Jane ${late.address}/victim/call`, hello)
+        await expectResponse(`-X POST ${gateway.address}/unused`, '200 "first"')
+        await expectResponse(`${gateway.address}/readyz`, /^200 /)
+        await expectResponse(`${gateway.address}/victin`, /^404 .*did you mean victim/)
+        const late = await gatewayOn(fixture)
+        await expectResponse(`-d name=Jane ${late.address}/victim/call`, hello)
         await late.daemon.stop()
         await restart()
         // Apps that have given their leases up leave the registry now, and come back.
@@ -136,20 +141,25 @@ async function checkMinority(report: Report, stage: RunStage, gateway: StagedGat
   await restart()
 }
 
-async function checkLoss(report: Report, stage: RunStage, { address }: StagedGateway, broken: string): Promise<void> {
+async function checkLoss(
+  report: Report,
+  fixture: RunnerFixture,
+  { address }: RunningGateway,
+  broken: string,
+): Promise<void> {
   const line = `-d name=Jane ${address}/victim/call`
   await report.check('the loss of the last instance turns 200 into 503 with the reason', async () => {
-    const pid = (await stage.ready('victim'))[0]?.pid ?? 0
-    await expectTold(line, hello)
+    const pid = (await fixture.ready('victim'))[0]?.pid ?? 0
+    await expectResponse(line, hello)
     writeFileSync(broken, '')
     signal(pid, 'SIGKILL')
     await until('the process is gone', () => !existsSync(`/proc/${pid}`))
-    await expectTold(line, /^503 /)
-    const last = await until('the exit code is told', () => expectTold(line, /^503 .*0 of 1 ready: exit code 1/))
+    await expectResponse(line, /^503 /)
+    const last = await until('the exit code is told', () => expectResponse(line, /^503 .*0 of 1 ready: exit code 1/))
     return JSON.parse(last.slice(4)).message
   })
   await report.check('and remove turns that into 404', async () => {
-    await stage.ok('service remove victim')
-    await until('it is unknown', async () => (await told(line)).startsWith('404 '))
+    await fixture.ok('service remove victim')
+    await until('it is unknown', async () => (await responseOf(line)).startsWith('404 '))
   })
 }

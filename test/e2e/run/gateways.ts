@@ -3,9 +3,9 @@ import { Agent, request } from 'node:http'
 import { expect, sleep } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
 import type { Daemon } from './daemon.ts'
-import type { RunStage } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
-export interface StagedGateway {
+export interface RunningGateway {
   readonly daemon: Daemon
   readonly address: string
   /** Empty without `--metrics-listen`. */
@@ -13,8 +13,8 @@ export interface StagedGateway {
 }
 
 /** Starts a gateway on a free port, and waits until it listens. */
-export async function gatewayOn(stage: RunStage, args: readonly string[] = []): Promise<StagedGateway> {
-  const daemon = stage.start('gateway', [
+export async function gatewayOn(fixture: RunnerFixture, args: readonly string[] = []): Promise<RunningGateway> {
+  const daemon = fixture.start('gateway', [
     'gateway',
     'http',
     '--listen',
@@ -30,14 +30,14 @@ export async function gatewayOn(stage: RunStage, args: readonly string[] = []): 
 }
 
 /** Runs `curl`, and returns the response as `STATUS BODY`. */
-export async function told(line: string): Promise<string> {
+export async function responseOf(line: string): Promise<string> {
   const { out } = await curl(`-w '%{http_code}' ${line}`)
   return `${out.slice(-3)} ${out.slice(0, -3).trim()}`
 }
 
 /** Fails unless the response to `curl` matches. */
-export async function expectTold(line: string, wanted: string | RegExp): Promise<string> {
-  const got = await told(line)
+export async function expectResponse(line: string, wanted: string | RegExp): Promise<string> {
+  const got = await responseOf(line)
   expect(typeof wanted === 'string' ? got === wanted : wanted.test(got), `curl ${line}: ${got}`)
   return got
 }

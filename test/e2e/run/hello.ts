@@ -4,26 +4,26 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, measured, until, type Cluster, type Report } from '../harness/index.ts'
+import { expect, recordFigure, until, type Cluster, type Report } from '../harness/index.ts'
 import { answers, startDev, startedIn, takenPort, whoAmI } from './beside.ts'
 import { completed, shells } from './shells.ts'
-import { RunStage, onStage, signal } from './stage.ts'
+import { RunnerFixture, withFixture, signal } from './stage.ts'
 
 export async function hello(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('hello world')
-  await onStage(cluster, directory, 'hello', (stage) => plain(report, stage, isShort))
+  await withFixture(cluster, directory, 'hello', (fixture) => plain(report, fixture, isShort))
   if (isShort) return
-  await onStage(cluster, directory, 'hello-tls', (stage) => encrypted(report, stage))
-  await onStage(cluster, directory, 'hello-without', (stage) => without(report, stage))
+  await withFixture(cluster, directory, 'hello-tls', (fixture) => encrypted(report, fixture))
+  await withFixture(cluster, directory, 'hello-without', (fixture) => without(report, fixture))
 }
 
-async function plain(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
+async function plain(report: Report, fixture: RunnerFixture, isShort: boolean): Promise<void> {
   const taken = await takenPort()
   const args = ['--services-port', String(taken.port)]
-  const { dev, port } = await startDev(stage, args)
+  const { dev, port } = await startDev(fixture, args)
   const gateway = /Services answer at (\S+)\.\n/.exec(dev.err)?.[1] ?? ''
   const started = (name: string): readonly number[] =>
-    startedIn(readFileSync(join(stage.directory, `data/${name}.log`), 'utf8'))
+    startedIn(readFileSync(join(fixture.directory, `data/${name}.log`), 'utf8'))
 
   await report.check('dev takes another port for the gateway if its own is in use', () => {
     expect(gateway !== '' && !gateway.endsWith(`:${taken.port}`), dev.err)
@@ -36,10 +36,10 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
       .map(([, line = '']) => line)
     const beganMs = performance.now()
     let answer = ''
-    for (const line of lines) answer = await stage.ok(line)
+    for (const line of lines) answer = await fixture.ok(line)
     const tookMs = performance.now() - beganMs
     expect(answer === '{ "msg": "Hello Jane" }', `${lines.join('; ')}: ${answer}`)
-    return measured(reactions.firstAnswer, tookMs / 1000)
+    return recordFigure(reactions.firstAnswer, tookMs / 1000)
   })
 
   await report.check('so does its line for curl, and a query', async () => {
@@ -52,7 +52,9 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
   if (!isShort) {
     await report.check('services, logs and help know the service', async () => {
       const [list, one, help] = await Promise.all(
-        ['services', 'services helloworld', 'helloworld call --help', 'logs helloworld'].map((line) => stage.ok(line)),
+        ['services', 'services helloworld', 'helloworld call --help', 'logs helloworld'].map((line) =>
+          fixture.ok(line),
+        ),
       )
       expect(/^helloworld /m.test(list ?? '') && /m1 +ready/.test(one ?? ''), `${list}\n${one}`)
       expect(/--name <string> +who is greeted \(required\)/.test(help ?? ''), help ?? '')
@@ -78,19 +80,19 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
       // A completion lookup returns nothing after one second, which can happen on a busy machine.
       let got: readonly string[] = []
       const look = async (): Promise<boolean> =>
-        (got = await completed(stage, shell, Object.keys(wanted))).join() === Object.values(wanted).join()
+        (got = await completed(fixture, shell, Object.keys(wanted))).join() === Object.values(wanted).join()
       await until('all lines are completed', look, { timeoutMs: 45_000, why: () => got.join('\n') })
     })
   }
 
   if (!isShort) {
     await report.check('runner and gateway come back after kill -9, the gateway on its port', async () => {
-      const [before] = stage.processes('helloworld')
+      const [before] = fixture.processes('helloworld')
       for (const name of ['runner', 'gateway']) signal(started(name).at(-1) ?? 0, 'SIGKILL')
       await until('both are started again', () => started('runner').length === 2 && started('gateway').length === 2)
       await answers(`${gateway}/helloworld/call?name=Jo`, '{"msg":"Hello Jo"}')
       expect(
-        stage.processes('helloworld').some(({ pid }) => pid === before?.pid),
+        fixture.processes('helloworld').some(({ pid }) => pid === before?.pid),
         'the service has not lived on',
       )
     })
@@ -102,7 +104,7 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
     await until('dev has seen it', () => /runner \|.*starts again/.test(dev.err.slice(from)), { everyMs: 10 })
     dev.signal('SIGINT')
     expect((await dev.ended).code === 0, dev.tail())
-    const left = [...stage.processes().map(({ pid }) => pid), ...started('runner'), ...started('gateway')].filter(
+    const left = [...fixture.processes().map(({ pid }) => pid), ...started('runner'), ...started('gateway')].filter(
       (pid) => existsSync(`/proc/${pid}`),
     )
     expect(left.length === 0, `${left.join(', ')} still run`)
@@ -111,33 +113,33 @@ async function plain(report: Report, stage: RunStage, isShort: boolean): Promise
   if (isShort) return
 
   await report.check('with its directory, the next start runs the service again, until it is removed', async () => {
-    const { dev: next } = await startDev(stage, args, port)
+    const { dev: next } = await startDev(fixture, args, port)
     await answers(`http://127.0.0.1:${taken.port}/helloworld/call?name=Jo`, '{"msg":"Hello Jo"}')
-    await stage.ok('service remove helloworld')
-    expect((await stage.run('helloworld call --name Jane')).code === 3, 'a removed service is not "not found"')
-    await stage.ok(['run', stage.folder('who', whoAmI)])
+    await fixture.ok('service remove helloworld')
+    expect((await fixture.run('helloworld call --name Jane')).code === 3, 'a removed service is not "not found"')
+    await fixture.ok(['run', fixture.folder('who', whoAmI)])
     await next.kill()
-    await until('after kill -9 of dev nothing runs', () => stage.processes().length === 0)
+    await until('after kill -9 of dev nothing runs', () => fixture.processes().length === 0)
   })
 }
 
-async function encrypted(report: Report, stage: RunStage): Promise<void> {
-  const { dev } = await startDev(stage, ['--tls', '--services-port', '0'])
+async function encrypted(report: Report, fixture: RunnerFixture): Promise<void> {
+  const { dev } = await startDev(fixture, ['--tls', '--services-port', '0'])
   await report.check('with --tls a service runs, is called as root, and reads a secret', async () => {
-    await stage.ok(['run', stage.folder('who', whoAmI)])
-    expect((await stage.ok('-o value who call')) === 'root', 'the caller is not root')
-    await stage.ok('service config set who db.password 12345 --secret')
-    expect((await stage.ok('who setting --path db.password')) === '"12345"', 'the service reads another secret')
-    expect((await stage.ok('service config get who')).includes('"(secret)"'), 'the secret is shown')
+    await fixture.ok(['run', fixture.folder('who', whoAmI)])
+    expect((await fixture.ok('-o value who call')) === 'root', 'the caller is not root')
+    await fixture.ok('service config set who db.password 12345 --secret')
+    expect((await fixture.ok('who setting --path db.password')) === '"12345"', 'the service reads another secret')
+    expect((await fixture.ok('service config get who')).includes('"(secret)"'), 'the secret is shown')
     expect(!/^(?:runner|gateway) \|/m.test(dev.err), dev.err)
   })
   await dev.stop()
 }
 
-async function without(report: Report, stage: RunStage): Promise<void> {
+async function without(report: Report, fixture: RunnerFixture): Promise<void> {
   for (const flags of ['--no-services', '--consensus bft --nodes 1']) {
     await report.check(`dev ${flags} starts no runner and no gateway`, async () => {
-      const own = new RunStage(stage.cluster, stage.client, join(stage.directory, flags.slice(2, 4)))
+      const own = new RunnerFixture(fixture.cluster, fixture.client, join(fixture.directory, flags.slice(2, 4)))
       const { dev } = await startDev(own, flags.split(' '))
       await dev.stop()
       expect(!dev.err.includes('helloworld') && !existsSync(join(own.directory, 'data/runner.log')), dev.err)

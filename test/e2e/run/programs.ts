@@ -1,6 +1,6 @@
 /** Small services for the end-to-end tests of runners, and assertions about their output and processes. */
 import { expect } from '../harness/index.ts'
-import type { RunStage } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const manifest = { 'package.json': '{ "type": "module" }' }
 
@@ -24,13 +24,13 @@ spawn('sleep', ['3600'], { stdio: 'ignore' })`,
 
 /** Deploys the program of a kind, or other code, as a service. Resolves when the command has finished. */
 export function runProgram(
-  stage: RunStage,
+  fixture: RunnerFixture,
   name: string,
   kind: keyof typeof codes,
   { code = codes[kind], args = [] }: { readonly code?: string; readonly args?: readonly string[] } = {},
 ): Promise<string> {
-  const folder = stage.folder(`code/${name}`, { ...manifest, 'service.js': code })
-  return stage.ok(['run', folder, '--name', name, '--kind', kind, ...args])
+  const folder = fixture.folder(`code/${name}`, { ...manifest, 'service.js': code })
+  return fixture.ok(['run', folder, '--name', name, '--kind', kind, ...args])
 }
 
 /** Fails unless each process's lines count up from 1 without gaps or duplicates. Returns the number of lines. */
@@ -56,9 +56,9 @@ export function expectCounted(lines: readonly string[]): number {
 }
 
 /** Fails unless exactly the processes that runners report are running, apart from their children. */
-export async function expectOnlyReported(stage: RunStage): Promise<void> {
-  const reported = (await stage.reports()).map(({ pid }) => pid).sort((a, b) => a - b)
-  const running = stage.processes()
+export async function expectOnlyReported(fixture: RunnerFixture): Promise<void> {
+  const reported = (await fixture.reports()).map(({ pid }) => pid).sort((a, b) => a - b)
+  const running = fixture.processes()
   const groups = [...new Set(running.map(({ group }) => group))].sort((a, b) => a - b)
   const list = running.map(({ pid, group, name, command }) => `${pid} in ${group}: ${name}, ${command}`).join('\n')
   expect(String(groups) === String(reported), `reported are ${String(reported)}, but these run:\n${list}`)

@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { dirname } from 'node:path'
-import type { RunStage } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 interface Manifest extends Readonly<Record<string, unknown>> {
   readonly name: string
@@ -15,7 +15,7 @@ interface Manifest extends Readonly<Record<string, unknown>> {
 export class Registry {
   /** The paths that were asked for. */
   readonly asked: string[] = []
-  private readonly stage: RunStage
+  private readonly stage: RunnerFixture
   private readonly answers = new Map<string, string | Buffer>()
   private readonly server: Server = createServer(({ url = '' }, response) => {
     const answer = this.answers.get(decodeURIComponent(url))
@@ -24,7 +24,7 @@ export class Registry {
   })
 
   /** Starts a registry. All later commands of the fixture use it, with their own npm settings and cache. */
-  static async on(stage: RunStage): Promise<Registry> {
+  static async on(stage: RunnerFixture): Promise<Registry> {
     const registry = new Registry(stage)
     const { server } = registry
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -36,7 +36,7 @@ export class Registry {
     return registry
   }
 
-  private constructor(stage: RunStage) {
+  private constructor(stage: RunnerFixture) {
     this.stage = stage
   }
 

@@ -5,8 +5,8 @@
 import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { onStage } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const callsMin = 1_000
 const callers = 4
@@ -19,27 +19,31 @@ await createApp().handle({ say: () => '${word}' + (process.env.MARK ?? '') }).ru
 
 export function releases(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('releases')
-  return onStage(cluster, directory, 'releases', async (stage) => {
-    stage.folder('shop', saying('one'))
+  return withFixture(cluster, directory, 'releases', async (fixture) => {
+    fixture.folder('shop', saying('one'))
     await report.check('without a runner, run says so at once, and the first runner starts it', async () => {
-      await refused(stage, 'run shop --instances 2', /NoRoom: no runner is there/)
-      await stage.runner('m1', ['--label', 'zone=a', '--memory', '1G'])
-      await stage.ready('shop', 2)
+      await refused(fixture, 'run shop --instances 2', /NoRoom: no runner is there/)
+      await fixture.runner('m1', ['--label', 'zone=a', '--memory', '1G'])
+      await fixture.ready('shop', 2)
     })
-    await updates(report, stage, isShort)
+    await updates(report, fixture, isShort)
     await report.check('a release that fits nowhere is NoRoom, with the reason of each host', async () => {
-      await refused(stage, 'run shop --name far --on zone=b', /NoRoom: .*m1.*zone/)
-      const told = await refused(stage, 'service update far --anywhere --memory 2G', /NoRoom: .*m1/)
-      await stage.ok('service remove far')
+      await refused(fixture, 'run shop --name far --on zone=b', /NoRoom: .*m1.*zone/)
+      const told = await refused(fixture, 'service update far --anywhere --memory 2G', /NoRoom: .*m1/)
+      await fixture.ok('service remove far')
       return told
     })
-    if (!isShort) await others(report, stage)
+    if (!isShort) await others(report, fixture)
   })
 }
 
 /** Runs a command that must fail, and returns its error line. */
-export async function refused(stage: RunStage, line: string | readonly string[], pattern: RegExp): Promise<string> {
-  const { code, out, err } = await stage.run(line)
+export async function refused(
+  fixture: RunnerFixture,
+  line: string | readonly string[],
+  pattern: RegExp,
+): Promise<string> {
+  const { code, out, err } = await fixture.run(line)
   expect(code === 1 && pattern.test(err), `nitrostate ${String(line)}: exit code ${code}\n${out}${err}`)
   return /^error: (.*)/m.exec(err)?.[1] ?? ''
 }
@@ -49,10 +53,10 @@ export async function refused(stage: RunStage, line: string | readonly string[],
  * order.
  */
 async function underCalls(
-  stage: RunStage,
+  fixture: RunnerFixture,
   change: () => Promise<unknown>,
 ): Promise<{ count: number; answers: string }> {
-  await using app = createApp({ cluster: stage.cluster.endpoints() })
+  await using app = createApp({ cluster: fixture.cluster.endpoints() })
   const answers = new Set([await app.call<string>('shop', 'say')])
   const failures: unknown[] = []
   let [count, isOver] = [0, false]
@@ -76,15 +80,18 @@ async function underCalls(
   return { count, answers: [...answers].join() }
 }
 
-async function updates(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
+async function updates(report: Report, fixture: RunnerFixture, isShort: boolean): Promise<void> {
   const pids = async (): Promise<string> =>
-    (await stage.ready('shop', 2)).map(({ pid, release }) => `${pid} of ${release}`).join()
+    (await fixture.ready('shop', 2)).map(({ pid, release }) => `${pid} of ${release}`).join()
   const before = await pids()
   const failing = (name: string, files: Record<string, string>, pattern: RegExp): Promise<boolean> =>
     report.check(`${name} fails none of ${callsMin} calls, and the old release stays`, async () => {
-      stage.folder('shop', files)
+      fixture.folder('shop', files)
       let told = ''
-      const { count, answers } = await underCalls(stage, async () => (told = await refused(stage, 'run shop', pattern)))
+      const { count, answers } = await underCalls(
+        fixture,
+        async () => (told = await refused(fixture, 'run shop', pattern)),
+      )
       const after = await pids()
       expect(answers === 'one' && after === before, `answers were ${answers}; ${before} ran before, and ${after} run`)
       return `${count} calls; ${told}`
@@ -103,55 +110,55 @@ async function updates(report: Report, stage: RunStage, isShort: boolean): Promi
   )
   if (isShort) return
   await report.check('an update that holds fails no call, nor does going back', async () => {
-    stage.folder('shop', saying('two'))
-    const { count, answers } = await underCalls(stage, async () => {
-      await stage.ok('run shop')
-      await stage.ok('service update shop --to 1')
+    fixture.folder('shop', saying('two'))
+    const { count, answers } = await underCalls(fixture, async () => {
+      await fixture.ok('run shop')
+      await fixture.ok('service update shop --to 1')
     })
-    const last = await stage.ok('-o json shop say')
+    const last = await fixture.ok('-o json shop say')
     expect(answers === 'one,two' && last === '"one"', `answers were ${answers}, then ${last}`)
     return `${count} calls`
   })
 }
 
-async function others(report: Report, stage: RunStage): Promise<void> {
+async function others(report: Report, fixture: RunnerFixture): Promise<void> {
   const says = (word: string): Promise<unknown> =>
-    until(`it says ${word}`, async () => (await stage.ok('-o json shop say')) === `"${word}"`, { timeoutMs: 60_000 })
+    until(`it says ${word}`, async () => (await fixture.ok('-o json shop say')) === `"${word}"`, { timeoutMs: 60_000 })
   await report.check('stop ends the processes, and start brings them back', async () => {
-    await stage.ok('service stop shop')
-    expect(stage.processes().length === 0, 'a process is left')
-    await stage.ok('service update shop --instances 1 --env MARK=!')
-    expect(stage.processes().length === 0, 'an update has started it')
-    await stage.ok('service start shop')
+    await fixture.ok('service stop shop')
+    expect(fixture.processes().length === 0, 'a process is left')
+    await fixture.ok('service update shop --instances 1 --env MARK=!')
+    expect(fixture.processes().length === 0, 'an update has started it')
+    await fixture.ok('service start shop')
     await says('one!')
   })
   await report.check('--watch makes a release at each save, and goes on after one that fails', async () => {
-    const watching = stage.start('watch', 'run shop --watch')
+    const watching = fixture.start('watch', 'run shop --watch')
     await says('two!')
-    stage.folder('shop', { 'service.js': 'half a line (' })
+    fixture.folder('shop', { 'service.js': 'half a line (' })
     await watching.wrote(/ReleaseFailed[^]*SyntaxError/)
-    stage.folder('shop', { 'nitrostate.json': '{ "instanses": 1 }' })
+    fixture.folder('shop', { 'nitrostate.json': '{ "instanses": 1 }' })
     await watching.wrote(/unknown key/)
-    stage.folder('shop', { ...saying('three'), 'nitrostate.json': '{}' })
+    fixture.folder('shop', { ...saying('three'), 'nitrostate.json': '{}' })
     await says('three!')
     const { code } = await watching.stop()
     expect(code === 0, `it has ended with ${code}`)
-    await stage.ready('shop')
+    await fixture.ready('shop')
   })
   await report.check('a drained host hands its instances on without a failed call', async () => {
-    await stage.runner('m2')
-    const { count } = await underCalls(stage, () => stage.ok('service host drain m1'))
-    const hosts = stage.processes().map(({ host }) => host)
+    await fixture.runner('m2')
+    const { count } = await underCalls(fixture, () => fixture.ok('service host drain m1'))
+    const hosts = fixture.processes().map(({ host }) => host)
     expect(String(hosts) === 'm2', `processes run on ${String(hosts)}`)
-    await stage.ok('service host resume m1')
-    await stage.ok('service update shop --instances each')
-    await stage.ready('shop', 2)
+    await fixture.ok('service host resume m1')
+    await fixture.ok('service update shop --instances each')
+    await fixture.ready('shop', 2)
     return `${count} calls`
   })
   await report.check('drain warns of a service that fits nowhere else', async () => {
-    await stage.ok('service update shop --instances 1')
-    await stage.ok('service host drain m1')
-    const { err } = await stage.run('service host drain m2')
+    await fixture.ok('service update shop --instances 1')
+    await fixture.ok('service host drain m1')
+    const { err } = await fixture.run('service host drain m2')
     expect(/warning: default\/shop: .*m2 is drained/.test(err), `it says: ${err}`)
   })
 }

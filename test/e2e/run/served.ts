@@ -2,44 +2,44 @@
 import { existsSync } from 'node:fs'
 import { expect, freePorts, until, type Cluster, type Report } from '../harness/index.ts'
 import { startedIn, takenPort, whoAmI } from './beside.ts'
-import { onStage, signal, type RunStage } from './stage.ts'
+import { withFixture, signal, type RunnerFixture } from './stage.ts'
 
 export async function served(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('server --services')
-  await onStage(cluster, directory, 'served', (stage) => encrypted(report, stage, isShort))
-  if (!isShort) await onStage(cluster, directory, 'served-plain', (stage) => plain(report, stage))
+  await withFixture(cluster, directory, 'served', (fixture) => encrypted(report, fixture, isShort))
+  if (!isShort) await withFixture(cluster, directory, 'served-plain', (fixture) => plain(report, fixture))
 }
 
-async function lineOf(stage: RunStage, gatewayPort: number): Promise<string> {
-  delete stage.environment['NITROSTATE_ENDPOINTS']
+async function lineOf(fixture: RunnerFixture, gatewayPort: number): Promise<string> {
+  delete fixture.environment['NITROSTATE_ENDPOINTS']
   const [port] = await freePorts(1)
   const ports = `--listen 127.0.0.1:${port} --services-listen 127.0.0.1:${gatewayPort} --dashboard-listen 127.0.0.1:0`
   return `server --data-dir n1 --exit-with-parent --services ${ports}`
 }
 
-async function encrypted(report: Report, stage: RunStage, isShort: boolean): Promise<void> {
+async function encrypted(report: Report, fixture: RunnerFixture, isShort: boolean): Promise<void> {
   const taken = await takenPort()
-  const line = `${await lineOf(stage, taken.port)} --tls on`
-  let server = stage.start('server', line)
+  const line = `${await lineOf(fixture, taken.port)} --tls on`
+  let server = fixture.start('server', line)
   const status = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${taken.port}${path}`)).status
   const children = (): readonly number[] => [...startedIn(server.err, 'runner'), ...startedIn(server.err, 'gateway')]
   const haveEnded = (): boolean => children().every((pid) => !existsSync(`/proc/${pid}`))
   await server.wrote(/the runner is ready/)
 
   await report.check('login writes into the environment in use, which then holds for all commands', async () => {
-    const invite = await stage.ok('invite --user root --data-dir n1 -o value')
-    for (const one of ['env add prod', 'env use prod', `login ${invite}`]) await stage.ok(one)
-    const { code, err } = await stage.run('put greeting hello')
+    const invite = await fixture.ok('invite --user root --data-dir n1 -o value')
+    for (const one of ['env add prod', 'env use prod', `login ${invite}`]) await fixture.ok(one)
+    const { code, err } = await fixture.run('put greeting hello')
     expect(code === 0 && err === 'prod/default:\n', err)
-    expect(!existsSync(`${stage.directory}/config/nitrostate/identity.json`), 'local has got the identity')
+    expect(!existsSync(`${fixture.directory}/config/nitrostate/identity.json`), 'local has got the identity')
   })
 
   await report.check(
     'while the port of the gateway is in use, a service runs and answers; then the gateway takes it',
     async () => {
       await server.wrote(/"level":"warn".*"process":"gateway"/)
-      await stage.ok(['run', stage.folder('who', whoAmI)])
-      expect((await stage.ok('-o value call who call')) === 'root', 'the caller is not root')
+      await fixture.ok(['run', fixture.folder('who', whoAmI)])
+      expect((await fixture.ok('-o value call who call')) === 'root', 'the caller is not root')
       taken.release()
       await until('the gateway is ready', async () => (await status('/readyz')) === 200)
       expect(children().length === 2, 'a child was started again')
@@ -50,19 +50,19 @@ async function encrypted(report: Report, stage: RunStage, isShort: boolean): Pro
     await report.check(
       'after kill -9 of the server its children end, and the next start adopts the service',
       async () => {
-        const before = stage.processes('who').map(({ pid }) => pid)
+        const before = fixture.processes('who').map(({ pid }) => pid)
         await server.kill()
         await until('the children end', haveEnded)
-        server = stage.start('server', line)
+        server = fixture.start('server', line)
         await server.wrote(/the runner is ready/)
-        await until('the service answers', async () => (await stage.run('call who call')).code === 0, {
+        await until('the service answers', async () => (await fixture.run('call who call')).code === 0, {
           timeoutMs: 60_000,
         })
-        const after = stage.processes('who').map(({ pid }) => pid)
+        const after = fixture.processes('who').map(({ pid }) => pid)
         expect(before.length === 1 && before.join() === after.join(), `${before.join()} became ${after.join()}`)
       },
     )
-    await rights(report, stage)
+    await rights(report, fixture)
   }
 
   await report.check('children that end are started again, and stop with the server', async () => {
@@ -77,15 +77,15 @@ async function encrypted(report: Report, stage: RunStage, isShort: boolean): Pro
   if (isShort) return
 
   await report.check('on BFT it is refused', async () => {
-    const { code, err } = await stage.run('server --data-dir bft --services --consensus bft')
-    expect(code === 2 && err.includes('runs no services') && !existsSync(`${stage.directory}/bft`), err)
+    const { code, err } = await fixture.run('server --data-dir bft --services --consensus bft')
+    expect(code === 2 && err.includes('runs no services') && !existsSync(`${fixture.directory}/bft`), err)
   })
 }
 
-async function rights(report: Report, stage: RunStage): Promise<void> {
+async function rights(report: Report, fixture: RunnerFixture): Promise<void> {
   await report.check('a user with a password calls as itself, and only what it may', async () => {
-    const { identity = '' } = JSON.parse(await stage.ok('env list -o json'))[1] as { identity?: string }
-    const add = stage.start('commands', 'user add ada')
+    const { identity = '' } = JSON.parse(await fixture.ok('env list -o json'))[1] as { identity?: string }
+    const add = fixture.start('commands', 'user add ada')
     add.input('lovelace\n')
     await add.ended
     for (const one of [
@@ -93,33 +93,33 @@ async function rights(report: Report, stage: RunStage): Promise<void> {
       'role grant-permission caller read default/who/call --service',
       'user grant-role ada caller',
     ])
-      await stage.ok(one)
+      await fixture.ok(one)
     const ada = {
       environment: { NITROSTATE_USER: 'ada', NITROSTATE_PASSWORD: 'lovelace', NITROSTATE_IDENTITY: identity },
     }
-    expect((await stage.ok('-o value call who call', ada)) === 'ada', 'the caller is not ada')
-    const { code, err } = await stage.run('call who setting --path a', ada)
+    expect((await fixture.ok('-o value call who call', ada)) === 'ada', 'the caller is not ada')
+    const { code, err } = await fixture.run('call who setting --path a', ada)
     expect(code === 1 && err.includes('ada may not call default/who/setting'), err)
   })
   await report.check('outside local, a service is removed only with --yes', async () => {
-    expect((await stage.run('service remove who')).code === 2, 'it has not asked')
-    await stage.ok('service remove who --yes')
+    expect((await fixture.run('service remove who')).code === 2, 'it has not asked')
+    await fixture.ok('service remove who --yes')
   })
 }
 
-async function plain(report: Report, stage: RunStage): Promise<void> {
-  const server = stage.start('server', await lineOf(stage, 0))
+async function plain(report: Report, fixture: RunnerFixture): Promise<void> {
+  const server = fixture.start('server', await lineOf(fixture, 0))
   await server.wrote(/the runner is ready/)
   await report.check('when permissions come into force, runner and gateway get identities by themselves', async () => {
     for (const one of ['user add root --no-password', 'user grant-role root root', 'auth enable'])
-      await stage.ok(`${one} --data-dir n1`)
-    await stage.ok(`login ${await stage.ok('invite --user root --data-dir n1 -o value')}`)
+      await fixture.ok(`${one} --data-dir n1`)
+    await fixture.ok(`login ${await fixture.ok('invite --user root --data-dir n1 -o value')}`)
     await until(
       'both are started again',
       () => ['runner', 'gateway'].every((name) => startedIn(server.err, name).length > 1),
       { timeoutMs: 60_000, why: () => server.tail() },
     )
-    await stage.ok(['run', stage.folder('who', whoAmI)])
-    expect((await stage.ok('-o value call who call')) === 'root', 'the caller is not root')
+    await fixture.ok(['run', fixture.folder('who', whoAmI)])
+    expect((await fixture.ok('-o value call who call')) === 'root', 'the caller is not root')
   })
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { atExit, mainPath, until } from '../harness/index.ts'
-import type { RunStage } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 /** For each shell, the command that starts it without user settings, and the manual's line that enables completion. */
 export const shells = {
@@ -18,11 +18,11 @@ export const shells = {
  * them.
  */
 export async function completed(
-  stage: RunStage,
+  fixture: RunnerFixture,
   shell: keyof typeof shells,
   lines: readonly string[],
 ): Promise<readonly string[]> {
-  const home = stage.folder(shell, {
+  const home = fixture.folder(shell, {
     nitrostate: `#!/bin/sh
 case "$1" in completion | __complete) exec "${process.execPath}" "${mainPath}" "$@" ;; esac
 echo "$*" > "$HOME/run.new" && mv "$HOME/run.new" "$HOME/run"
@@ -31,7 +31,7 @@ echo "$*" > "$HOME/run.new" && mv "$HOME/run.new" "$HOME/run"
   chmodSync(join(home, 'nitrostate'), 0o755)
   const [start, source] = shells[shell]
   const env = {
-    ...stage.environment,
+    ...fixture.environment,
     HOME: home,
     PATH: `${home}:${process.env['PATH']}`,
     TERM: 'vt100',

@@ -4,8 +4,8 @@ import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Registry } from './registry.ts'
 import { refused } from './releases.ts'
-import { onStage } from './stage.ts'
-import type { RunStage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { RunnerFixture } from './stage.ts'
 
 const saying = (word: string): string => `import { createApp } from 'nitrostate/service'
 import { shout } from 'shout'
@@ -13,17 +13,17 @@ await createApp().handle({ say: () => shout('${word}') }).run()`
 
 export function sources(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('code from git and npm')
-  return onStage(cluster, directory, 'sources', async (stage) => {
-    const registry = await Registry.on(stage)
+  return withFixture(cluster, directory, 'sources', async (fixture) => {
+    const registry = await Registry.on(fixture)
     try {
-      await stage.runner('m1')
+      await fixture.runner('m1')
       const shout = registry.publish(
         { name: 'shout', version: '1.0.0', type: 'module', main: 'index.js' },
         { 'index.js': 'export const shout = (text) => text.toUpperCase()' },
       )
-      await fromGit(report, stage, shout)
-      await fromNpm(report, stage, registry, isShort)
-      if (!isShort) await building(report, stage, registry)
+      await fromGit(report, fixture, shout)
+      await fromNpm(report, fixture, registry, isShort)
+      if (!isShort) await building(report, fixture, registry)
       await report.check('the registry was not asked for nitrostate', () => {
         const { asked } = registry
         expect(
@@ -37,12 +37,12 @@ export function sources(report: Report, cluster: Cluster, directory: string, isS
   })
 }
 
-async function expectSaid(stage: RunStage, name: string, word: string): Promise<void> {
-  const out = await stage.ok(['-o', 'json', 'call', name, 'say'])
+async function expectSaid(fixture: RunnerFixture, name: string, word: string): Promise<void> {
+  const out = await fixture.ok(['-o', 'json', 'call', name, 'say'])
   expect(out === `"${word}"`, `${name} says ${out}`)
 }
 
-async function fromGit(report: Report, stage: RunStage, shout: { readonly resolved: string }): Promise<void> {
+async function fromGit(report: Report, fixture: RunnerFixture, shout: { readonly resolved: string }): Promise<void> {
   // The registry has `shout`, but neither `nitrostate` nor `linter`.
   const wants = { dependencies: { nitrostate: '^0.2.0', shout: '^1.0.0' }, devDependencies: { linter: '1.0.0' } }
   const missing = (name: string, version: string): object => ({
@@ -55,7 +55,7 @@ async function fromGit(report: Report, stage: RunStage, shout: { readonly resolv
     'node_modules/nitrostate': missing('nitrostate', '0.2.0'),
     'node_modules/linter': { ...missing('linter', '1.0.0'), dev: true },
   }
-  const cwd = stage.folder('repository', {
+  const cwd = fixture.folder('repository', {
     'api/package.json': JSON.stringify({ type: 'module', scripts: { prepare: 'linter' }, ...wants }),
     'api/package-lock.json': JSON.stringify({ lockfileVersion: 3, packages }),
     'api/nitrostate.json': '{ "name": "shop" }',
@@ -66,7 +66,7 @@ async function fromGit(report: Report, stage: RunStage, shout: { readonly resolv
       stdio: 'ignore',
     })
   const commit = (word: string): void => {
-    stage.folder('repository', { 'api/service.js': saying(word) })
+    fixture.folder('repository', { 'api/service.js': saying(word) })
     for (const line of ['add .', `commit -m ${word}`]) git(line)
   }
   const run = ['run', `file://${cwd}#v1:api`]
@@ -75,23 +75,23 @@ async function fromGit(report: Report, stage: RunStage, shout: { readonly resolv
     commit('one')
     git('tag v1')
     commit('two')
-    const told = await stage.ok(run)
-    await expectSaid(stage, 'shop', 'ONE')
+    const told = await fixture.ok(run)
+    await expectSaid(fixture, 'shop', 'ONE')
     return told
   })
   await report.check(
     'a tag that has moved counts with the next run, and npm ci runs once for the lockfile',
     async () => {
       git('tag --force v1')
-      await stage.ok(run)
-      await expectSaid(stage, 'shop', 'TWO')
-      const log = await stage.ok('logs shop')
+      await fixture.ok(run)
+      await expectSaid(fixture, 'shop', 'TWO')
+      const log = await fixture.ok('logs shop')
       expect(log.match(/npm ci --omit=dev/g)?.length === 1, `the log is\n${log}`)
     },
   )
 }
 
-async function fromNpm(report: Report, stage: RunStage, registry: Registry, isShort: boolean): Promise<void> {
+async function fromNpm(report: Report, fixture: RunnerFixture, registry: Registry, isShort: boolean): Promise<void> {
   const manifest = {
     name: '@acme/greeter',
     version: '1.2.3',
@@ -102,25 +102,25 @@ async function fromNpm(report: Report, stage: RunStage, registry: Registry, isSh
   }
   await report.check('a package runs with its dependencies', async () => {
     registry.publish(manifest, { 'greet.js': saying('three') })
-    const told = await stage.ok('run npm:@acme/greeter@^1')
+    const told = await fixture.ok('run npm:@acme/greeter@^1')
     expect(told.includes('@acme/greeter@1.2.3'), `run says ${told}`)
-    await expectSaid(stage, 'greeter', 'THREE')
+    await expectSaid(fixture, 'greeter', 'THREE')
     return told
   })
   if (isShort) return
   await report.check('a package that is not there is told with the words of npm', () =>
-    refused(stage, 'run npm:nothing@1', /BuildFailed: cannot fetch npm:nothing@1[^]*404/),
+    refused(fixture, 'run npm:nothing@1', /BuildFailed: cannot fetch npm:nothing@1[^]*404/),
   )
   await report.check('a host does not run another package of the same version', async () => {
-    await stage.ok('service remove greeter')
-    await refused(stage, 'run npm:@acme/greeter@1.2.3 --on zone=none', /NoRoom/)
+    await fixture.ok('service remove greeter')
+    await refused(fixture, 'run npm:@acme/greeter@1.2.3 --on zone=none', /NoRoom/)
     registry.publish(manifest, { 'greet.js': saying('other') })
-    await stage.runner('m2', ['--label', 'zone=b'])
-    return refused(stage, 'service update greeter --on zone=b', /BuildFailed[^]*has another @acme\/greeter@1.2.3/)
+    await fixture.runner('m2', ['--label', 'zone=b'])
+    return refused(fixture, 'service update greeter --on zone=b', /BuildFailed[^]*has another @acme\/greeter@1.2.3/)
   })
 }
 
-async function building(report: Report, stage: RunStage, registry: Registry): Promise<void> {
+async function building(report: Report, fixture: RunnerFixture, registry: Registry): Promise<void> {
   const compiler = `#!/usr/bin/env node
 const fs = require('node:fs')
 fs.writeFileSync('built.js', fs.readFileSync('code.txt', 'utf8').replace('WORD', 'built'))`
@@ -132,15 +132,15 @@ fs.writeFileSync('built.js', fs.readFileSync('code.txt', 'utf8').replace('WORD',
   }
   await report.check('a dependency that is not there is BuildFailed, with the words of npm', () => {
     const devDependencies = { compiler: '2' }
-    stage.folder('built', {
+    fixture.folder('built', {
       'package.json': JSON.stringify({ ...manifest, devDependencies }),
       'code.txt': saying('WORD'),
     })
-    return refused(stage, 'run built --kind app', /BuildFailed[^]*No matching version found for compiler@2/)
+    return refused(fixture, 'run built --kind app', /BuildFailed[^]*No matching version found for compiler@2/)
   })
   await report.check('a build script has the packages for development', async () => {
-    stage.folder('built', { 'package.json': JSON.stringify({ ...manifest, devDependencies: { compiler: '1' } }) })
-    await stage.ok('run built')
-    await expectSaid(stage, 'built', 'BUILT')
+    fixture.folder('built', { 'package.json': JSON.stringify({ ...manifest, devDependencies: { compiler: '1' } }) })
+    await fixture.ok('run built')
+    await expectSaid(fixture, 'built', 'BUILT')
   })
 }

@@ -36,7 +36,7 @@ type Line = string | readonly string[]
 
 const wordsOf = (line: Line): readonly string[] => (typeof line === 'string' ? line.split(' ') : line)
 
-export class RunStage {
+export class RunnerFixture {
   readonly cluster: Cluster
   /** A client with all permissions. */
   readonly client: Client
@@ -128,9 +128,9 @@ export class RunStage {
   }
 
   /** Waits until a service has exactly `count` instances, all of them ready. */
-  ready(name: string, count = 1, namespace = 'default'): ReturnType<RunStage['reports']> {
+  ready(name: string, count = 1, namespace = 'default'): ReturnType<RunnerFixture['reports']> {
     let last = ''
-    const look = async (): Promise<Awaited<ReturnType<RunStage['reports']>> | false> => {
+    const look = async (): Promise<Awaited<ReturnType<RunnerFixture['reports']>> | false> => {
       const reports = await this.reports(name, namespace)
       last = reports.map((one) => JSON.stringify(one)).join('\n')
       return reports.length === count && reports.every(({ state }) => state === 'ready') && reports
@@ -179,16 +179,16 @@ export function signal(pid: number, name: NodeJS.Signals): void {
 }
 
 /** Runs a part with its own fixture. The part must leave a majority of the servers running. */
-export async function onStage(
+export async function withFixture(
   cluster: Cluster,
   directory: string,
   part: string,
-  run: (stage: RunStage) => Promise<void>,
+  run: (fixture: RunnerFixture) => Promise<void>,
 ): Promise<void> {
-  const stage = new RunStage(cluster, await cluster.client(), join(directory, part))
+  const fixture = new RunnerFixture(cluster, await cluster.client(), join(directory, part))
   try {
-    await run(stage)
+    await run(fixture)
   } finally {
-    await stage.close()
+    await fixture.close()
   }
 }

@@ -3,9 +3,9 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { Closed } from '../trust/closed.ts'
+import { SecureCluster } from '../trust/closed.ts'
 import { refused } from './releases.ts'
-import { RunStage } from './stage.ts'
+import { RunnerFixture } from './stage.ts'
 
 const secret = 'postgres://ada:the-password-of-the-shop@db'
 const code = {
@@ -26,56 +26,56 @@ export async function teams(report: Report, _cluster: Cluster, directory: string
   report.section('a team on an encrypted cluster')
   const place = join(directory, 'teams')
   mkdirSync(place, { recursive: true })
-  const closed = await Closed.start({ directory: place })
-  const stage = new RunStage(closed.cluster, await closed.root(), join(place, 'stage'))
+  const closed = await SecureCluster.start({ directory: place })
+  const fixture = new RunnerFixture(closed.cluster, await closed.root(), join(place, 'stage'))
   try {
-    await check(report, closed, stage)
+    await check(report, closed, fixture)
   } finally {
-    await stage.close()
+    await fixture.close()
     await closed.cluster.close()
   }
 }
 
-async function check(report: Report, closed: Closed, stage: RunStage): Promise<void> {
+async function check(report: Report, closed: SecureCluster, fixture: RunnerFixture): Promise<void> {
   const { owner, asOwner } = closed
-  const invite = async (wish: object): Promise<string> => (await stage.client.trust.invite(wish)).invite
+  const invite = async (wish: object): Promise<string> => (await fixture.client.trust.invite(wish)).invite
   await owner.ok(`service namespace add shop ${asOwner}`)
-  await stage.runner('m1', ['--invite', await invite({ service: 'nitro/runner' })])
-  stage.environment['NITROSTATE_IDENTITY'] = (await closed.laptop('ada', 'shop/developer')).identityFile
-  stage.folder('billing', code)
+  await fixture.runner('m1', ['--invite', await invite({ service: 'nitro/runner' })])
+  fixture.environment['NITROSTATE_IDENTITY'] = (await closed.laptop('ada', 'shop/developer')).identityFile
+  fixture.folder('billing', code)
   const inShop = (line: string): string => `${line} --namespace shop`
   await report.check('a setting that is missing is named', () =>
     refused(
-      stage,
+      fixture,
       inShop('run billing --env DB=config:db.url'),
       /BuildFailed[^]*DB refers to a setting that is missing/,
     ),
   )
   await report.check('a service has its secret and an identity, with rights in its namespace alone', async () => {
-    await stage.ok(inShop(`service config set billing db.url ${secret} --secret`))
-    await stage.ok(inShop('run billing'))
-    const facts = await stage.ok('call -o json --namespace shop billing facts')
+    await fixture.ok(inShop(`service config set billing db.url ${secret} --secret`))
+    await fixture.ok(inShop('run billing'))
+    const facts = await fixture.ok('call -o json --namespace shop billing facts')
     expect(facts === `"shop/billing ada ${secret} yes PermissionDenied"`, `it says ${facts}`)
   })
   await report.check('releases, lists and logs hold the reference, not the secret', async () => {
     const lines = ['services billing --releases', 'services billing -o json', 'logs billing']
-    const { entries } = await stage.client.store.range({ prefix: '\0n' })
+    const { entries } = await fixture.client.store.range({ prefix: '\0n' })
     const texts = [
-      ...(await Promise.all(lines.map((line) => stage.ok(inShop(line))))),
+      ...(await Promise.all(lines.map((line) => fixture.ok(inShop(line))))),
       ...entries.map((entry) => entry.text()),
-      readFileSync(join(stage.directory, 'm1.log'), 'utf8'),
+      readFileSync(join(fixture.directory, 'm1.log'), 'utf8'),
     ]
     expect(texts[0]?.includes('DB=config:db.url') === true, `the releases are\n${texts[0]}`)
     expect(!texts.some((text) => text.includes(secret)), 'the secret is there')
   })
   await report.check('a developer sees the hosts, but drains none and runs nothing in another namespace', async () => {
     const [hosts, told] = await Promise.all([
-      stage.ok('service host list'),
-      refused(stage, 'run billing', /PermissionDenied: ada is no developer of the namespace default/),
-      refused(stage, 'service host drain m1', /PermissionDenied: only root/),
+      fixture.ok('service host list'),
+      refused(fixture, 'run billing', /PermissionDenied: ada is no developer of the namespace default/),
+      refused(fixture, 'service host drain m1', /PermissionDenied: only root/),
     ])
     expect(/^m1 +up +1 /m.test(hosts), `the hosts are\n${hosts}`)
-    await stage.ok(inShop('service remove billing'))
+    await fixture.ok(inShop('service remove billing'))
     return told
   })
 }

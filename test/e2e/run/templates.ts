@@ -6,24 +6,25 @@ import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { Failed, expect, root, type Cluster, type Report } from '../harness/index.ts'
-import { onStage } from './stage.ts'
+import { CheckFailed, expect, root, type Cluster, type Report } from '../harness/index.ts'
+import { withFixture } from './stage.ts'
 
 export async function templates(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('templates')
-  await onStage(cluster, directory, 'templates', async (stage) => {
+  await withFixture(cluster, directory, 'templates', async (fixture) => {
     for (const template of ['app', 'http', 'worker']) {
       for (const flags of isShort && template !== 'app' ? [[]] : [[], ['--javascript']]) {
         await report.check(
           `new --template ${[template, ...flags].join(' ')}: its types are right, and its test passes`,
           async () => {
-            const folder = join(stage.directory, `${template}${flags.length}`)
+            const folder = join(fixture.directory, `${template}${flags.length}`)
             const run = (command: string, ...args: string[]): Promise<string> =>
-              promisify(execFile)(command, args, { cwd: folder, env: stage.environment }).then(
+              promisify(execFile)(command, args, { cwd: folder, env: fixture.environment }).then(
                 ({ stdout }) => stdout,
-                (error: Error & { stdout: string }) => Promise.reject(new Failed(`${error.message}${error.stdout}`)),
+                (error: Error & { stdout: string }) =>
+                  Promise.reject(new CheckFailed(`${error.message}${error.stdout}`)),
               )
-            await stage.ok(['new', folder, '--template', template, ...flags])
+            await fixture.ok(['new', folder, '--template', template, ...flags])
             if (isShort) {
               mkdirSync(join(folder, 'node_modules'))
               for (const name of ['zod', '@types'])

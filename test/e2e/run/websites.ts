@@ -6,9 +6,9 @@ import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { expectTold, gatewayOn, keepCalling } from './gateways.ts'
+import { expectResponse, gatewayOn, keepCalling } from './gateways.ts'
 import { runProgram } from './programs.ts'
-import { onStage } from './stage.ts'
+import { withFixture } from './stage.ts'
 
 const callsPerSecond = 500
 
@@ -28,20 +28,20 @@ server.listen(process.env.PORT, process.env.HOST)`
 
 export async function websites(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('websites through the gateway')
-  await onStage(cluster, directory, 'websites', async (stage) => {
+  await withFixture(cluster, directory, 'websites', async (fixture) => {
     const [near, far, first] = await Promise.all([
-      gatewayOn(stage, ['--host', 'm1']),
-      gatewayOn(stage),
-      stage.runner('m1'),
-      stage.runner('m2'),
+      gatewayOn(fixture, ['--host', 'm1']),
+      gatewayOn(fixture),
+      fixture.runner('m1'),
+      fixture.runner('m2'),
     ])
     let runner = first
-    await runProgram(stage, 'site', 'port', { code, args: ['--domain', 'shop.example', '--instances', 'each'] })
+    await runProgram(fixture, 'site', 'port', { code, args: ['--domain', 'shop.example', '--instances', 'each'] })
 
     await report.check('requests and WebSockets arrive below /site, and at its domain', async () => {
       for (const { address } of [near, far]) {
-        await expectTold(`-X PUT -d text '${address}/site/a?b=1'`, '200 PUT /a?b=1 /site text')
-        await expectTold(`-H 'Host: shop.example' ${address}/site/a`, '200 GET /site/a -')
+        await expectResponse(`-X PUT -d text '${address}/site/a?b=1'`, '200 PUT /a?b=1 /site text')
+        await expectResponse(`-H 'Host: shop.example' ${address}/site/a`, '200 GET /site/a -')
         const socket = new WebSocket(`ws://${address}/site/room`)
         expect(String((await once(socket, 'message'))[0]) === 'hi', 'the WebSocket got another text')
         socket.terminate()
@@ -54,7 +54,7 @@ export async function websites(report: Report, cluster: Cluster, directory: stri
     const restart = async (end: () => Promise<unknown>, awayMs = 0): Promise<void> => {
       await end()
       await sleep(awayMs)
-      runner = await stage.runner('m1')
+      runner = await fixture.runner('m1')
     }
     await report.check(
       `kill -9 of a runner fails none of ${callsPerSecond} POST a second on its host, nor GET elsewhere`,
@@ -65,9 +65,9 @@ export async function websites(report: Report, cluster: Cluster, directory: stri
         during(both('POST'), () => restart(() => runner.stop())),
       )
       await report.check('nor does an update', () =>
-        during(both('POST'), () => stage.ok('service update site --env LEVEL=debug')),
+        during(both('POST'), () => fixture.ok('service update site --env LEVEL=debug')),
       )
-      await stage.ok('service host drain m2')
+      await fixture.ok('service host drain m2')
       await report.check(
         'the only instance is reached on its host while its runner stays away for longer than its lease',
         () => during([[near.address, 'POST']], () => restart(() => runner.kill(), 20_000)),
@@ -76,19 +76,19 @@ export async function websites(report: Report, cluster: Cluster, directory: stri
         await runner.kill()
         const line = `-d text ${far.address}/site/`
         const sinceMs = performance.now()
-        await expectTold(line, /^503 .*none can be reached.*"executed":"no"/)
+        await expectResponse(line, /^503 .*none can be reached.*"executed":"no"/)
         expect(performance.now() - sinceMs >= 5_000, 'it did not wait')
         // On a busy machine a runner can take longer than that to start.
-        const starting = stage.runner('m1')
-        await until('it is answered', () => expectTold(line, '200 POST / /site text'))
+        const starting = fixture.runner('m1')
+        await until('it is answered', () => expectResponse(line, '200 POST / /site text'))
         runner = await starting
       })
     }
     await report.check('a website that was stopped is 503, one that was removed 404', async () => {
-      await stage.ok('service stop site')
-      await expectTold(`-H 'Host: shop.example' ${near.address}`, /^503 .*it was stopped/)
-      await stage.ok('service remove site')
-      await expectTold(`${far.address}/site/`, /^404 /)
+      await fixture.ok('service stop site')
+      await expectResponse(`-H 'Host: shop.example' ${near.address}`, /^503 .*it was stopped/)
+      await fixture.ok('service remove site')
+      await expectResponse(`${far.address}/site/`, /^404 /)
     })
   })
 }

@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { atExit, expect, Failed, root, until } from '../harness/index.ts'
+import { atExit, expect, CheckFailed, root, until } from '../harness/index.ts'
 import type { Exit } from '../harness/index.ts'
 
 /** Inside the project, so that `nitrostate/service` resolves to its build. */
@@ -22,7 +22,7 @@ export async function compileApps(folder = new URL('apps', import.meta.url)): Pr
 }
 
 /** On a busy machine Node alone takes seconds to start. */
-const patienceMs = 60_000
+const hangTimeoutMs = 60_000
 
 export interface AppStart {
   readonly args?: readonly string[]
@@ -75,18 +75,18 @@ export class AppProcess {
   }
 
   /** Waits for output that matches. Fails at once if the app exits first. */
-  async prints(pattern: RegExp, timeoutMs = patienceMs): Promise<string> {
+  async prints(pattern: RegExp, timeoutMs = hangTimeoutMs): Promise<string> {
     const found = await until(
       `${this.name} prints ${pattern}`,
       () => pattern.exec(this.out)?.[0] ?? (this.running ? undefined : ''),
       { timeoutMs, everyMs: 5, why: () => this.told },
     )
-    if (found === '') throw new Failed(`${this.name} has ended without printing ${pattern}:\n${this.told}`)
+    if (found === '') throw new CheckFailed(`${this.name} has ended without printing ${pattern}:\n${this.told}`)
     return found
   }
 
   /** Waits until it has ended by itself, without an error. */
-  async ends(timeoutMs = patienceMs): Promise<void> {
+  async ends(timeoutMs = hangTimeoutMs): Promise<void> {
     await until(`${this.name} ends`, () => !this.running, { timeoutMs, everyMs: 5, why: () => this.told })
     expect(
       this.exit?.code === 0,
@@ -110,7 +110,7 @@ export class AppProcess {
   ask<T>(): Promise<T> {
     return new Promise((resolve, reject) => {
       this.child.once('message', (answer) => resolve(answer as T))
-      void this.ended.then(() => reject(new Failed(`${this.name} has ended:\n${this.told}`)))
+      void this.ended.then(() => reject(new CheckFailed(`${this.name} has ended:\n${this.told}`)))
       this.child.send('tell')
     })
   }

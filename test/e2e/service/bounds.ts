@@ -5,11 +5,11 @@ import type { IncomingMessage } from 'node:http'
 import { apps as limits } from '../../../bench/budgets/limits.ts'
 import { record } from '../../../bench/harness/budget.ts'
 import { median } from '../../../bench/harness/spread.ts'
-import { measured, sleep } from '../harness/index.ts'
+import { recordFigure, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
-import { onStage } from './stage.ts'
-import type { Stage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { AppFixture } from './stage.ts'
 
 const attempts = 5
 /** How long memory is watched. */
@@ -17,12 +17,12 @@ const settleMs = 2_000
 
 export async function bounds(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('time and memory of apps')
-  await onStage(cluster, directory, 'bounds', async (stage) => {
+  await withFixture(cluster, directory, 'bounds', async (fixture) => {
     await report.check('a first call among 1,000 services is answered', async () => {
-      const thousand = await stage.ready('thousand')
+      const thousand = await fixture.ready('thousand')
       const times: number[] = []
       for (let attempt = 0; attempt < attempts; attempt++) {
-        const caller = stage.start('first-call', { args: [String(attempt * 199)] })
+        const caller = fixture.start('first-call', { args: [String(attempt * 199)] })
         times.push(Number((await caller.prints(/^after [\d.]+ ms$/m)).split(' ')[1]))
         await caller.ends()
       }
@@ -31,10 +31,10 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
       return `${median(times).toFixed(0)} ms`
     })
 
-    const flood = await stage.ready('flood')
+    const flood = await fixture.ready('flood')
     await report.check('a service streams to a caller that stops reading', async () => {
       const before = ownBytes(flood.pid)
-      const reader = stage.start('flood-reader')
+      const reader = fixture.start('flood-reader')
       await reader.prints(/took/)
       return growth(flood, before)
     })
@@ -46,17 +46,17 @@ export async function bounds(report: Report, cluster: Cluster, directory: string
       return told
     })
     await report.check('a caller streams to a service that stops reading', async () => {
-      const writer = stage.start('flood-writer')
+      const writer = fixture.start('flood-writer')
       await writer.prints(/sends/)
       await flood.prints(/took/)
       return growth(writer, ownBytes(writer.pid))
     })
 
-    const bare = await resting(stage, 'bare')
+    const bare = await idleMemory(fixture, 'bare')
     await report.check('apps with a node in memory start and rest', async () =>
-      above(bare, await resting(stage, 'idle', { NITROSTATE_APP_ENDPOINTS: '' })),
+      above(bare, await idleMemory(fixture, 'idle', { NITROSTATE_APP_ENDPOINTS: '' })),
     )
-    await report.check('so do apps of a cluster', async () => above(bare, await resting(stage, 'idle')))
+    await report.check('so do apps of a cluster', async () => above(bare, await idleMemory(fixture, 'idle')))
   })
 }
 
@@ -76,16 +76,16 @@ function ownBytes(pid: number): number {
 async function growth(sender: AppProcess, before: number): Promise<string> {
   await sleep(settleMs)
   const grown = ownBytes(sender.pid) - before
-  return `${measured(limits.stoppedReader, grown / 1e6, 'the most of three ways to call')} more`
+  return `${recordFigure(limits.stoppedReader, grown / 1e6, 'the most of three ways to call')} more`
 }
 
 /** The median of the memory of several processes that have nothing to do. */
-async function resting(
-  stage: Stage,
+async function idleMemory(
+  fixture: AppFixture,
   name: string,
   environment: Readonly<Record<string, string>> = {},
 ): Promise<number> {
-  const apps = await Promise.all(Array.from({ length: attempts }, () => stage.ready(name, { environment })))
+  const apps = await Promise.all(Array.from({ length: attempts }, () => fixture.ready(name, { environment })))
   await sleep(settleMs)
   const resident = apps.map(({ pid }) => ownBytes(pid))
   await Promise.all(apps.map((app) => app.kill()))

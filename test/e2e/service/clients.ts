@@ -18,7 +18,7 @@ import { protoService } from '../../../bench/harness/proto.ts'
 import { hasPackages } from '../etcd/packages.ts'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { onStage } from './stage.ts'
+import { withFixture } from './stage.ts'
 
 const proto = fileURLToPath(new URL('guide.proto', import.meta.url))
 const pythonProgram = fileURLToPath(new URL('guide_client.py', import.meta.url))
@@ -46,8 +46,8 @@ const expected = ['Hello Ada', '1 2 3', 'Hello Ada, Hello Bob']
 export async function clients(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('clients made from a .proto file')
   const { forConnect, forGrpc } = protoService<Guide>(proto, 'greet.v1.Guide')
-  await onStage(cluster, directory, 'clients', async (stage) => {
-    const service = stage.start('guide', { args: [proto] })
+  await withFixture(cluster, directory, 'clients', async (fixture) => {
+    const service = fixture.start('guide', { args: [proto] })
     const [, , address = ''] = (await service.prints(/^listens on \S+$/m)).split(' ')
     const baseUrl = `http://${address}`
     const transports: Readonly<Record<string, Transport>> = {

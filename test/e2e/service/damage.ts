@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { memory } from '../../../bench/budgets/limits.ts'
-import { atExit, expect, measured } from '../harness/index.ts'
+import { atExit, expect, recordFigure } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 
 const program = fileURLToPath(new URL('../../service/wire/damage.ts', import.meta.url))
@@ -21,6 +21,6 @@ export async function damage(report: Report): Promise<void> {
     forget()
     expect(code === 0, () => `it ended with ${String(code)}:\n${out.slice(-4_000)}`)
     const grownMb = Number(/memory grew by (-?\d+) MB/.exec(out)?.[1])
-    return `memory grew by ${measured(memory.damagedFrames, grownMb)}`
+    return `memory grew by ${recordFigure(memory.damagedFrames, grownMb)}`
   })
 }

@@ -1,9 +1,9 @@
 /** Tests that apps keep calling each other while all servers of the cluster are down. */
 import { served } from '../../../bench/budgets/limits.ts'
-import { expect, measured, sleep, until } from '../harness/index.ts'
+import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { LoadReport } from './apps/load.ts'
-import { onStage } from './stage.ts'
+import { withFixture } from './stage.ts'
 
 const perSecond = 500
 /** Longer than an instance's registry entry lasts without renewal. */
@@ -12,9 +12,9 @@ const outageMs = 12_000
 export async function outage(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section('all servers stop')
   const names = [...cluster.places.keys()]
-  await onStage(cluster, directory, 'outage', async (stage) => {
-    await Promise.all([stage.ready('worker'), stage.ready('worker')])
-    const load = await stage.ready('load', { args: [String(perSecond)] })
+  await withFixture(cluster, directory, 'outage', async (fixture) => {
+    await Promise.all([fixture.ready('worker'), fixture.ready('worker')])
+    const load = await fixture.ready('load', { args: [String(perSecond)] })
     const inState = (state: string): Promise<LoadReport> =>
       until(`the list of instances is ${state}`, async () => {
         const told = await load.ask<LoadReport>()
@@ -32,7 +32,7 @@ export async function outage(report: Report, cluster: Cluster, directory: string
       })
       expect(after.failures.length === 0, () => `calls failed: ${JSON.stringify(after.failures.slice(0, 5))}`)
       expect(after.state === 'stale' && after.instances === 2, `the list is ${after.state}, with ${after.instances}`)
-      const share = measured(served.withoutServers, (100 * during) / ((perSecond * outageMs) / 1000))
+      const share = recordFigure(served.withoutServers, (100 * during) / ((perSecond * outageMs) / 1000))
       return `${during} calls without a server, ${share} of the rate`
     })
     await report.check('when the servers are back, the list is live again', async () => {

@@ -1,10 +1,10 @@
 /** Tests calls to a service under load while its instances restart, and while one is killed. */
 import { reactions, served } from '../../../bench/budgets/limits.ts'
-import { expect, measured, until } from '../harness/index.ts'
+import { expect, recordFigure, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
 import type { Failure, LoadReport } from './apps/load.ts'
-import { onStage } from './stage.ts'
+import { withFixture } from './stage.ts'
 
 const instances = 3
 const rounds = 10
@@ -14,22 +14,22 @@ const avoidedMs = 2_000
 
 export async function restarts(report: Report, cluster: Cluster, directory: string): Promise<void> {
   report.section(`${instances} instances under ${perSecond} calls a second`)
-  await onStage(cluster, directory, 'restarts', async (stage) => {
-    const workers = await Promise.all(Array.from({ length: instances }, () => stage.ready('worker')))
-    const load = await stage.ready('load', { args: [String(perSecond)] })
+  await withFixture(cluster, directory, 'restarts', async (fixture) => {
+    const workers = await Promise.all(Array.from({ length: instances }, () => fixture.ready('worker')))
+    const load = await fixture.ready('load', { args: [String(perSecond)] })
     await report.check(`they restart one after the other, ${rounds} times, and no call fails`, async () => {
       const startMs = performance.now()
       const before = await load.ask<LoadReport>()
       for (let round = 0; round < rounds; round++) {
         for (const [at, worker] of workers.entries()) {
           await worker.stop()
-          workers[at] = await stage.ready('worker')
+          workers[at] = await fixture.ready('worker')
         }
       }
       const after = await load.ask<LoadReport>()
       expect(after.failures.length === 0, () => `${after.failures.length} calls failed: ${shown(after.failures)}`)
       const rate = ((after.answered - before.answered) / (performance.now() - startMs)) * 1000
-      return `${after.answered} calls, ${measured(served.duringRestarts, (100 * rate) / perSecond)} of the rate`
+      return `${after.answered} calls, ${recordFigure(served.duringRestarts, (100 * rate) / perSecond)} of the rate`
     })
     await report.check('after kill -9 only calls under way there fail, and none that may be repeated', () =>
       killed(load, workers),
@@ -57,7 +57,7 @@ async function killed(load: AppProcess, [victim]: readonly AppProcess[]): Promis
   expect(wrong.length === 0, () => `${wrong.length} of ${failed.length} should not have failed so: ${shown(wrong)}`)
   expect(failed.length > 0, 'no call was under way there, which is too little to tell')
   const lastMs = Math.max(killedMs, offeredMs[victim.pid] ?? 0, ...failed.map(({ startMs }) => startMs))
-  const noticed = measured(reactions.deadInstance, lastMs - killedMs)
+  const noticed = recordFigure(reactions.deadInstance, lastMs - killedMs)
   return `${failed.length} of ${answered} calls failed; the last choice with it ${noticed} after its end`
 }
 

@@ -10,7 +10,7 @@ import type { Cluster } from '../harness/index.ts'
 import { AppProcess } from './app-process.ts'
 import type { AppStart } from './app-process.ts'
 
-export class Stage {
+export class AppFixture {
   readonly directory: string
   readonly endpoints: readonly string[]
   private readonly apps: AppProcess[] = []
@@ -55,16 +55,16 @@ export class Stage {
 }
 
 /** Runs a part with its own fixture. */
-export async function onStage(
+export async function withFixture(
   cluster: Cluster,
   directory: string,
   part: string,
-  run: (stage: Stage) => Promise<void>,
+  run: (fixture: AppFixture) => Promise<void>,
 ): Promise<void> {
-  const stage = new Stage(cluster, directory, part)
+  const fixture = new AppFixture(cluster, directory, part)
   try {
-    await run(stage)
+    await run(fixture)
   } finally {
-    await stage.close()
+    await fixture.close()
   }
 }

@@ -8,8 +8,8 @@ import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
 import type { Neighbours } from './apps/neighbour.ts'
-import { onStage } from './stage.ts'
-import type { Stage } from './stage.ts'
+import { withFixture } from './stage.ts'
+import type { AppFixture } from './stage.ts'
 
 const broadcast = '127.255.255.255'
 const randomPackets = 2_000
@@ -26,35 +26,35 @@ export async function subnet(report: Report, cluster: Cluster, directory: string
     socket.bind(0, broadcast)
     await once(socket, 'listening')
     socket.setBroadcast(true)
-    await onStage(cluster, directory, 'subnet', (stage) => neighbours(report, stage, socket))
+    await withFixture(cluster, directory, 'subnet', (fixture) => neighbours(report, fixture, socket))
   } finally {
     socket.close()
   }
 }
 
-async function neighbours(report: Report, stage: Stage, socket: Socket): Promise<void> {
+async function neighbours(report: Report, fixture: AppFixture, socket: Socket): Promise<void> {
   const { port } = socket.address()
   const start = async (): Promise<AppProcess> => {
-    const app = stage.startAlone('neighbour', { args: [String(port)] })
+    const app = fixture.startAlone('neighbour', { args: [String(port)] })
     await app.prints(/^ready$/m)
     return app
   }
   const announced = announcement(socket)
   const [first, second, third] = await Promise.all([start(), start(), start()])
 
-  await report.check('three find and call each other', () => know([first, second, third]))
+  await report.check('three find and call each other', () => waitForDiscovery([first, second, third]))
 
   await report.check('one that ends leaves the lists at once', async () => {
     await third.stop()
-    await know([first, second], goodbyeMs)
+    await waitForDiscovery([first, second], goodbyeMs)
   })
 
   const seed = Math.floor(Math.random() * 2 ** 31)
   await report.check(`strange packets end nobody, and a new one is found after them (seed ${seed})`, async () => {
-    const packets = [...strangePackets(await announced, seed)]
+    const packets = [...malformedPackets(await announced, seed)]
     for (const packet of packets) await new Promise((resolve) => socket.send(packet, port, broadcast, resolve))
     for (const app of [first, second]) await until('it has read them', () => app.err.includes('packet of the subnet'))
-    await know([first, second, await start()])
+    await waitForDiscovery([first, second, await start()])
     return `${packets.length} packets`
   })
 
@@ -67,7 +67,7 @@ async function neighbours(report: Report, stage: Stage, socket: Socket): Promise
 }
 
 /** Waits until each app lists and reaches exactly these apps. */
-async function know(apps: readonly AppProcess[], timeoutMs?: number): Promise<void> {
+async function waitForDiscovery(apps: readonly AppProcess[], timeoutMs?: number): Promise<void> {
   const pids = apps.map(({ pid }) => pid).sort((one, other) => one - other)
   const wanted = JSON.stringify({ listed: pids, answered: pids } satisfies Neighbours)
   for (const app of apps) {
@@ -87,7 +87,7 @@ function announcement(socket: Socket): Promise<Buffer> {
 }
 
 /** Yields every truncation of an announcement, then random packets. */
-function* strangePackets(whole: Buffer, seed: number): Generator<Uint8Array> {
+function* malformedPackets(whole: Buffer, seed: number): Generator<Uint8Array> {
   for (let end = 0; end < whole.length; end++) yield whole.subarray(0, end)
   const random = seededRandom(seed)
   for (let i = 0; i < randomPackets; i++) {

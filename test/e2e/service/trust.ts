@@ -6,7 +6,7 @@ import { copyFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { Closed } from '../trust/closed.ts'
+import { SecureCluster } from '../trust/closed.ts'
 import { EtcdFiles } from '../trust/etcd-files.ts'
 import type { Machine } from '../trust/machine.ts'
 import { Relay } from '../trust/relay.ts'
@@ -25,7 +25,7 @@ export async function trust(report: Report, _cluster: Cluster, directory: string
   report.section('apps of an encrypted cluster')
   const place = join(directory, 'trust')
   mkdirSync(place, { recursive: true })
-  const closed = await Closed.start({ directory: place })
+  const closed = await SecureCluster.start({ directory: place })
   const apps = new Apps(closed)
   try {
     await check(report, closed, apps)
@@ -37,10 +37,10 @@ export async function trust(report: Report, _cluster: Cluster, directory: string
 
 /** Programs with the identities of services. */
 class Apps {
-  private readonly closed: Closed
+  private readonly closed: SecureCluster
   private readonly started: AppProcess[] = []
 
-  constructor(closed: Closed) {
+  constructor(closed: SecureCluster) {
     this.closed = closed
   }
 
@@ -68,7 +68,7 @@ class Apps {
   }
 }
 
-async function check(report: Report, closed: Closed, apps: Apps): Promise<void> {
+async function check(report: Report, closed: SecureCluster, apps: Apps): Promise<void> {
   const { owner, asOwner, directory } = closed
   await owner.ok(`role add callers ${asOwner}`)
   await owner.ok(`role grant-permission callers read default/helloworld --service ${asOwner}`)

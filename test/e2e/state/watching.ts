@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { atExit, expect, mainPath, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 
-interface Watching {
+interface WatchProcess {
   /** Its standard error so far. */
   err(): string
   kill(signal: NodeJS.Signals): void
@@ -16,7 +16,7 @@ interface Watching {
 }
 
 /** Starts `nitrostate watch`. */
-function startWatch(args: readonly string[]): Watching {
+function startWatch(args: readonly string[]): WatchProcess {
   const child = spawn(process.execPath, [mainPath, 'watch', ...args], { stdio: ['ignore', 'ignore', 'pipe'] })
   let err = ''
   child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text))

@@ -10,12 +10,12 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { Settings } from '../../../src/platform/service/index.ts'
 import { Ctl } from '../etcd/ctl.ts'
-import { expect, measured, until } from '../harness/index.ts'
+import { expect, recordFigure, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { AppProcess } from '../service/app-process.ts'
-import { onStage } from '../service/stage.ts'
-import type { Stage } from '../service/stage.ts'
-import { Closed, names } from '../trust/closed.ts'
+import { withFixture } from '../service/stage.ts'
+import type { AppFixture } from '../service/stage.ts'
+import { SecureCluster, names } from '../trust/closed.ts'
 
 const secret = 'correct-horse-battery-staple'
 const open = 'everybody-may-read-this-motto'
@@ -28,7 +28,7 @@ export async function config(report: Report, cluster: Cluster, directory: string
   report.section('configurations')
   const operator = createApp({ name: 'shop', cluster: cluster.endpoints() })
   try {
-    await onStage(cluster, directory, 'config', (stage) => changes(report, stage, operator.settings()))
+    await withFixture(cluster, directory, 'config', (fixture) => changes(report, fixture, operator.settings()))
   } finally {
     await operator.close()
   }
@@ -61,7 +61,7 @@ class Shops {
     await change()
     const doneMs = Date.now()
     const ms = Math.max(0, (await this.have(changed)) - doneMs)
-    return measured(reactions.settings, ms)
+    return recordFigure(reactions.settings, ms)
   }
 
   /** Makes an invalid change. Every app must report why it rejects it, and keep its values. */
@@ -74,11 +74,11 @@ class Shops {
   }
 }
 
-async function changes(report: Report, stage: Stage, settings: Settings): Promise<void> {
-  const apps = [1, 2, 3].map(() => stage.start('config-shop'))
+async function changes(report: Report, fixture: AppFixture, settings: Settings): Promise<void> {
+  const apps = [1, 2, 3].map(() => fixture.start('config-shop'))
   const shops = new Shops(apps)
-  const ctl = new Ctl(stage.endpoints)
-  const path = join(stage.directory, 'shop.json')
+  const ctl = new Ctl(fixture.endpoints)
+  const path = join(fixture.directory, 'shop.json')
   const replace = (motto: string) => (): void => {
     writeFileSync(`${path}.new`, JSON.stringify({ motto }))
     renameSync(`${path}.new`, path)
@@ -112,7 +112,7 @@ async function changes(report: Report, stage: Stage, settings: Settings): Promis
 async function sealed(directory: string): Promise<string> {
   const place = join(directory, 'secrets')
   mkdirSync(place, { recursive: true })
-  const closed = await Closed.start({ directory: place })
+  const closed = await SecureCluster.start({ directory: place })
   let shop: AppProcess | undefined
   try {
     const invite = await closed.owner.invite(`invite --service default/shop ${closed.asOwner}`)

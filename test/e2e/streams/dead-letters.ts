@@ -3,7 +3,7 @@ import { createApp } from '../../../src/platform/service/index.ts'
 import type { App } from '../../../src/platform/service/index.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { onStage } from '../service/stage.ts'
+import { withFixture } from '../service/stage.ts'
 
 const attempts = 5
 
@@ -11,8 +11,8 @@ export async function deadLetters(report: Report, cluster: Cluster, directory: s
   report.section('dead letters')
   const app = createApp({ cluster: cluster.endpoints() })
   try {
-    await onStage(cluster, directory, 'dead-letters', async (stage) => {
-      let eater = stage.start('picky')
+    await withFixture(cluster, directory, 'dead-letters', async (fixture) => {
+      let eater = fixture.start('picky')
       let before = ''
       const printed = (line: string): number => `${before}${eater.out}`.split('\n').filter((one) => one === line).length
       const serve = async (meal: string, reason: RegExp): Promise<string> => {
@@ -20,7 +20,7 @@ export async function deadLetters(report: Report, cluster: Cluster, directory: s
         const isOver = (): boolean => {
           if (eater.running) return printed(`after ${meal}`) > 0
           before += eater.out
-          eater = stage.start('picky')
+          eater = fixture.start('picky')
           return false
         }
         await until(`what follows ${meal} is handled`, isOver, { timeoutMs: 60_000, why: () => eater.told })

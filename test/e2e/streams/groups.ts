@@ -7,11 +7,11 @@ import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import type { App, Stream } from '../../../src/platform/service/index.ts'
-import { expect, measured, sleep, until } from '../harness/index.ts'
+import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from '../service/app-process.ts'
-import { onStage } from '../service/stage.ts'
-import type { Stage } from '../service/stage.ts'
+import { withFixture } from '../service/stage.ts'
+import type { AppFixture } from '../service/stage.ts'
 
 interface Plan {
   readonly events: number
@@ -28,7 +28,7 @@ const short: Plan = { events: 3_000, appendMs: 9_000, killsMax: 3, everyMs: 3_00
 const keys = 200
 
 /** One process of a consumer, from its start to its exit. */
-interface Life {
+interface ConsumerRun {
   readonly process: AppProcess
   readonly diary: string
   isKilled: boolean
@@ -39,14 +39,14 @@ export async function groups(report: Report, cluster: Cluster, directory: string
   report.section(`${plan.events} events, four consumers, one killed every ${plan.everyMs / 1000} s`)
   const app = createApp({ cluster: cluster.endpoints() })
   try {
-    await onStage(cluster, directory, 'groups', async (stage) => {
-      const lives: Life[] = []
+    await withFixture(cluster, directory, 'groups', async (fixture) => {
+      const runs: ConsumerRun[] = []
       await report.check('both groups get to the end', () =>
-        run(stage, app.stream('amounts', { partitions: 32 }), plan, lives),
+        run(fixture, app.stream('amounts', { partitions: 32 }), plan, runs),
       )
       await report.check('a sum kept by txn() is exact, and the order of each key holds', () => checkSums(app, plan))
       await report.check('without txn(), only what a killed consumer has handled is seen again', () =>
-        checkRepeats(lives, plan),
+        checkRepeats(runs, plan),
       )
     })
   } finally {
@@ -56,11 +56,11 @@ export async function groups(report: Report, cluster: Cluster, directory: string
 
 const amountOf = (at: number): number => 1 + ((at * 7_919) % 1_000)
 
-async function run(stage: Stage, amounts: Stream, plan: Plan, lives: Life[]): Promise<string> {
-  const start = (): Life => {
-    const diary = join(stage.directory, `diary-${lives.length}`)
-    const life = { process: stage.start('summer', { args: [diary, String(plan.ttlMs)] }), diary, isKilled: false }
-    lives.push(life)
+async function run(fixture: AppFixture, amounts: Stream, plan: Plan, runs: ConsumerRun[]): Promise<string> {
+  const start = (): ConsumerRun => {
+    const diary = join(fixture.directory, `diary-${runs.length}`)
+    const life = { process: fixture.start('summer', { args: [diary, String(plan.ttlMs)] }), diary, isKilled: false }
+    runs.push(life)
     return life
   }
   const consumers = Array.from({ length: 4 }, start)
@@ -74,7 +74,7 @@ async function run(stage: Stage, amounts: Stream, plan: Plan, lives: Life[]): Pr
       const passedMs = performance.now() - fromMs
       expect(passedMs < 12 * plan.appendMs, `the groups do not get to the end: ${JSON.stringify(both)}`)
       if (kills < plan.killsMax && passedMs >= (kills + 0.5) * plan.everyMs) {
-        const life = consumers[kills % 4] as Life
+        const life = consumers[kills % 4] as ConsumerRun
         expect(life.process.running, () => `a consumer has ended by itself:\n${life.process.told}`)
         life.isKilled = true
         await life.process.kill()
@@ -115,7 +115,7 @@ async function checkSums(app: App, { events }: Plan): Promise<string> {
 }
 
 interface Handling {
-  readonly life: Life
+  readonly life: ConsumerRun
   readonly begunMs: number
   endedMs: number
 }
@@ -124,10 +124,10 @@ interface Handling {
  * Measures how far back redelivery reaches for each killed process: from the end of its first repeated event to the
  * start of its last event, by its own clock.
  */
-function checkRepeats(lives: readonly Life[], { events }: Plan): string {
+function checkRepeats(runs: readonly ConsumerRun[], { events }: Plan): string {
   const handlings = new Map<number, Handling[]>()
-  const lastMs = new Map<Life, number>()
-  for (const life of lives) {
+  const lastMs = new Map<ConsumerRun, number>()
+  for (const life of runs) {
     for (const line of existsSync(life.diary) ? readFileSync(life.diary, 'utf8').split('\n') : []) {
       const [what, sequence, ms] = line.split(' ')
       const known = handlings.get(Number(sequence)) ?? []
@@ -148,6 +148,6 @@ function checkRepeats(lives: readonly Life[], { events }: Plan): string {
   )
   const oldestMs = Math.max(0, ...agesMs)
   expect(oldestMs < Infinity, 'an event was handled twice by consumers that were not killed')
-  const oldest = measured(reactions.repeatedEvents, oldestMs)
+  const oldest = recordFigure(reactions.repeatedEvents, oldestMs)
   return `${agesMs.length} events were seen again, the oldest ${oldest} before the last of its process`
 }

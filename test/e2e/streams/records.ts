@@ -6,8 +6,8 @@ import { deepStrictEqual, rejects } from 'node:assert'
 import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
 import type { App, PostgresPool } from '../../../src/platform/service/index.ts'
 import { engineRecords } from '../../../src/platform/service/records/engine.ts'
-import { RecordScene, recordCases } from '../../compliance/records/index.ts'
-import type { RecordPlace } from '../../compliance/records/index.ts'
+import { RecordFixture, recordCases } from '../../compliance/records/index.ts'
+import type { RecordBackend } from '../../compliance/records/index.ts'
 import { ids } from '../../compliance/records/scene.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
@@ -20,7 +20,7 @@ export async function records(report: Report, cluster: Cluster): Promise<void> {
   try {
     await report.check('apps that begin at once on an empty database make its tables', () => begin(postgres))
     await suite(report, cluster, postgres)
-    await report.check('an index that is declared while twenty write has all records', () => crowd(postgres))
+    await report.check('an index that is declared while twenty write has all records', () => indexUnderLoad(postgres))
     await report.check('a write that has waited for the declaration of an index keeps that index', () =>
       waited(postgres),
     )
@@ -47,7 +47,7 @@ async function suite(report: Report, cluster: Cluster, postgres: Postgres): Prom
   const client = await cluster.client()
   const store = postgresRecords(postgres.pool())
   const strict = postgres.pool({ options: '-c default_transaction_isolation=repeatable\\ read' })
-  const places: Readonly<Record<string, RecordPlace>> = {
+  const places: Readonly<Record<string, RecordBackend>> = {
     engine: {
       store: engineRecords(client.store),
       app: ({ clock, ...others }) => createApp({ ...others, cluster: client, ports: { clock } }),
@@ -58,7 +58,7 @@ async function suite(report: Report, cluster: Cluster, postgres: Postgres): Prom
   for (const [at, one] of recordCases.entries()) {
     await report.check(one.name, async () => {
       const runs = Object.entries(places).map(([name, place]) =>
-        new RecordScene(place, `${name}-${at}`).run(one).catch((error: unknown) => {
+        new RecordFixture(place, `${name}-${at}`).run(one).catch((error: unknown) => {
           throw new Error(`on ${name}: ${error instanceof Error ? error.stack : String(error)}`)
         }),
       )
@@ -78,7 +78,7 @@ async function begin(postgres: Postgres): Promise<void> {
 }
 
 /** Builds an index while writers hold overlapping locks. They keep writing until the index is complete. */
-async function crowd(postgres: Postgres): Promise<string> {
+async function indexUnderLoad(postgres: Postgres): Promise<string> {
   const [old, young] = [appOn(postgres.pool({ max: 20 })), appOn(postgres.pool())]
   const indexed = young.records<{ n: number }>('crowd', { indexes: ['n'] })
   const recordsMax = 5_000

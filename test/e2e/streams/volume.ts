@@ -3,30 +3,30 @@
  */
 import { memory } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
-import { expect, measured } from '../harness/index.ts'
+import { expect, recordFigure } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { onStage } from '../service/stage.ts'
-import type { Stage } from '../service/stage.ts'
+import { withFixture } from '../service/stage.ts'
+import type { AppFixture } from '../service/stage.ts'
 
-const underWay = 2_000
+const inFlightMax = 2_000
 
 export async function volume(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   // Even with `--short`, there are more events than revisions in the watch history.
   const [each, away] = isShort ? [2_000, 120_000] : [100_000, 1_000_000]
   report.section('many events')
-  await onStage(cluster, directory, 'volume', async (stage) => {
-    await report.check(`a node keeps 100 streams of ${each} events of 100 bytes`, () => keep(stage, each))
+  await withFixture(cluster, directory, 'volume', async (fixture) => {
+    await report.check(`a node keeps 100 streams of ${each} events of 100 bytes`, () => measureMemory(fixture, each))
   })
   await report.check(`a watch that was away for ${away} events resumes`, () => resumes(cluster, away))
 }
 
-async function keep(stage: Stage, each: number): Promise<string> {
-  const keeper = stage.startAlone('keeper', { args: [String(each)] })
+async function measureMemory(fixture: AppFixture, each: number): Promise<string> {
+  const keeper = fixture.startAlone('keeper', { args: [String(each)] })
   await keeper.ends(900_000)
   const { kept, held, resident } = JSON.parse(keeper.out) as Record<'kept' | 'held' | 'resident', number>
   const found = `heap and buffers ${(held / 1e6).toFixed(1)} MB; resident after the load ${(resident / 1e6).toFixed(0)} MB`
   expect(kept === 100 * each, `the streams have ${kept} events`)
-  measured(memory.streams, held / 1e6, found)
+  recordFigure(memory.streams, held / 1e6, found)
   return found
 }
 
@@ -41,7 +41,7 @@ async function resumes(cluster: Cluster, events: number): Promise<string> {
   const append = async (): Promise<void> => {
     while (left-- > 0) await stream.append(value)
   }
-  await Promise.all(Array.from({ length: underWay }, append))
+  await Promise.all(Array.from({ length: inFlightMax }, append))
   const { last } = await stream.status()
   await app.close()
   await client.store.put('watched', 'after')

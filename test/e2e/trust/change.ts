@@ -4,7 +4,7 @@ import { ownerOf } from '../../../src/index.ts'
 import { Cluster, expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { names } from './closed.ts'
-import { Crowd } from './crowd.ts'
+import { ClientGroup } from './crowd.ts'
 import { Machine } from './machine.ts'
 
 export async function change(report: Report, directory: string, isShort: boolean): Promise<void> {
@@ -19,7 +19,13 @@ export async function change(report: Report, directory: string, isShort: boolean
   const cluster = await Cluster.make({ directory: join(directory, 'change'), founders: names, args, entering })
   const owner = new Machine(directory, 'owner-of-change')
   const asOwner = `--data-dir ${dataDir(names[0] ?? '')}`
-  const crowd = new Crowd({ kind: 'ours', clients, endpoints: cluster.endpoints(), prefix: 'shop/', pauseMs: 100 })
+  const crowd = new ClientGroup({
+    kind: 'ours',
+    clients,
+    endpoints: cluster.endpoints(),
+    prefix: 'shop/',
+    pauseMs: 100,
+  })
   const restart = async (mode: string): Promise<void> => {
     args.splice(0, args.length, '--tls', mode)
     for (const name of names) {

@@ -11,7 +11,7 @@ import { Machine } from './machine.ts'
 
 export const names: readonly string[] = ['n1', 'n2', 'n3']
 
-export interface ClosedOptions {
+export interface SecureClusterOptions {
   readonly directory: string
   /** Further arguments of every server. */
   readonly args?: readonly string[]
@@ -19,7 +19,7 @@ export interface ClosedOptions {
   readonly advertised?: Readonly<Record<string, (cluster: Cluster) => Promise<string>>>
 }
 
-export class Closed {
+export class SecureCluster {
   readonly cluster: Cluster
   /** The machine of the first member, where its owner types. */
   readonly owner: Machine
@@ -28,7 +28,7 @@ export class Closed {
   invite = ''
 
   /** Starts three voters. */
-  static async start({ directory, args = [], advertised = {} }: ClosedOptions): Promise<Closed> {
+  static async start({ directory, args = [], advertised = {} }: SecureClusterOptions): Promise<SecureCluster> {
     const entering = async (): Promise<{ owner: Awaited<ReturnType<typeof ownerOf>> }> => ({
       owner: await ownerOf(cluster.at('n1').dataDir),
     })
@@ -40,7 +40,7 @@ export class Closed {
       args: ['--tls', 'on', ...args],
       entering,
     })
-    const closed = new Closed(cluster, directory)
+    const closed = new SecureCluster(cluster, directory)
     try {
       await closed.begin(advertised)
       return closed
@@ -56,7 +56,7 @@ export class Closed {
     this.owner = new Machine(directory, 'owner')
   }
 
-  private async begin(advertised: NonNullable<ClosedOptions['advertised']>): Promise<void> {
+  private async begin(advertised: NonNullable<SecureClusterOptions['advertised']>): Promise<void> {
     const { cluster, owner } = this
     const [first = '', ...others] = names
     cluster.start(first, { entry: [] })

@@ -10,7 +10,7 @@ import type { Identity } from '../../../src/client/index.ts'
 import { identityBy } from './identity.ts'
 
 /** The process's argument, as JSON. */
-export interface CrowdOptions {
+export interface ClientGroupOptions {
   readonly kind: 'ours' | 'etcd3'
   readonly clients: number
   readonly endpoints: readonly string[]
@@ -21,7 +21,7 @@ export interface CrowdOptions {
 }
 
 /** A command to the process. */
-export type Order =
+export type GroupCommand =
   /** Connect, by an invite or in plain text; clients that write go on with the new connection. */
   | { readonly kind: 'connect'; readonly invite?: string; readonly identities: 'one' | 'each' }
   | { readonly kind: 'write' }
@@ -30,10 +30,10 @@ export type Order =
   | { readonly kind: 'stop' }
 
 /** A message from the process: a failure, or the completion of a command. */
-export type Told =
+export type GroupEvent =
   | { readonly kind: 'wrong'; readonly what: string }
   | {
-      readonly kind: Order['kind']
+      readonly kind: GroupCommand['kind']
       readonly requests: number
       readonly worstMs: number
       /** The CPU time that this process has used meanwhile. */
@@ -46,7 +46,7 @@ interface Writer {
   close(): Promise<void> | void
 }
 
-const options = JSON.parse(process.argv[2] ?? '{}') as CrowdOptions
+const options = JSON.parse(process.argv[2] ?? '{}') as ClientGroupOptions
 const { clients, endpoints, prefix, pauseMs } = options
 const atOnce = 20
 const connectTimeoutMs = 30_000
@@ -56,11 +56,11 @@ let lanes: Promise<void>[] = []
 let requests = 0
 let worstMs = 0
 
-function tell(told: Told): void {
+function emit(told: GroupEvent): void {
   process.send?.(told)
 }
 
-async function opened(identity: Identity | undefined): Promise<Writer> {
+async function openWriter(identity: Identity | undefined): Promise<Writer> {
   if (options.kind === 'ours') {
     const { store, close } = await ours(identity)
     return { put: (key, value) => store.put(key, value), close }
@@ -85,13 +85,13 @@ async function ours(identity: Identity | undefined) {
   return { store: client.store, close: () => client.close() }
 }
 
-async function connectAll({ invite, identities }: Extract<Order, { kind: 'connect' }>): Promise<void> {
+async function connectAll({ invite, identities }: Extract<GroupCommand, { kind: 'connect' }>): Promise<void> {
   const shared = invite === undefined || identities === 'each' ? undefined : await identityBy(invite)
   let next = 0
   const lane = async (): Promise<void> => {
     for (let at = next++; at < clients; at = next++) {
       const identity = invite === undefined ? undefined : (shared ?? (await identityBy(invite)))
-      const writer = await opened(identity)
+      const writer = await openWriter(identity)
       // Clients of etcd connect with their first request.
       await writer.put(`${prefix}${at}`, 'connected')
       const before = writers[at]
@@ -113,14 +113,14 @@ async function write(at: number): Promise<void> {
       worstMs = Math.max(worstMs, performance.now() - startedMs)
     } catch (error) {
       const told = isNitroError(error) ? `${error.code} (executed: ${error.executed}) ${error.message}` : String(error)
-      tell({ kind: 'wrong', what: `client ${at}, after ${(performance.now() - startedMs).toFixed(0)} ms: ${told}` })
+      emit({ kind: 'wrong', what: `client ${at}, after ${(performance.now() - startedMs).toFixed(0)} ms: ${told}` })
     }
     await delay(pauseMs)
   }
 }
 
 /** Retries a request until it succeeds, since etcd clients get errors while there is no leader. */
-async function served(at: number): Promise<void> {
+async function requestUntilServed(at: number): Promise<void> {
   const startedMs = performance.now()
   while (!isStopping) {
     try {
@@ -134,25 +134,25 @@ async function served(at: number): Promise<void> {
   }
 }
 
-async function obey(order: Order): Promise<void> {
+async function handleCommand(order: GroupCommand): Promise<void> {
   const all = Array.from({ length: clients }, (_, at) => at)
   const before = process.cpuUsage()
   if (order.kind === 'connect') await connectAll(order)
   else if (order.kind === 'write') lanes = all.map(write)
   else if (order.kind === 'ask') {
     worstMs = 0
-    await Promise.all(all.map(served))
+    await Promise.all(all.map(requestUntilServed))
   } else {
     isStopping = true
     await Promise.all(lanes)
   }
   const { user, system } = process.cpuUsage(before)
-  tell({ kind: order.kind, requests, worstMs, processorMs: (user + system) / 1000 })
+  emit({ kind: order.kind, requests, worstMs, processorMs: (user + system) / 1000 })
 }
 
-process.on('message', (order: Order) => {
-  obey(order).catch((error: unknown) => {
-    tell({ kind: 'wrong', what: `${order.kind}: ${messageOf(error)}` })
+process.on('message', (order: GroupCommand) => {
+  handleCommand(order).catch((error: unknown) => {
+    emit({ kind: 'wrong', what: `${order.kind}: ${messageOf(error)}` })
     process.exit(1)
   })
 })

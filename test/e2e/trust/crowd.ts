@@ -2,38 +2,38 @@
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { atExit, expect, Failed, until } from '../harness/index.ts'
-import type { CrowdOptions, Order, Told } from './crowd-process.ts'
+import { atExit, expect, CheckFailed, until } from '../harness/index.ts'
+import type { ClientGroupOptions, GroupCommand, GroupEvent } from './crowd-process.ts'
 
 const program = fileURLToPath(new URL('crowd-process.ts', import.meta.url))
 const shownMax = 5
 
-type Done = Extract<Told, { requests: number }>
+type Completion = Extract<GroupEvent, { requests: number }>
 
-export class Crowd {
+export class ClientGroup {
   /** Requests that failed. */
   readonly wrongs: string[] = []
   private readonly child: ChildProcess
-  private readonly done: Done[] = []
+  private readonly done: Completion[] = []
   private readonly kill: () => void
 
-  constructor(options: CrowdOptions) {
+  constructor(options: ClientGroupOptions) {
     this.child = fork(program, [JSON.stringify(options)])
     this.kill = atExit(() => void this.child.kill('SIGKILL'))
-    this.child.on('message', (told: Told) => {
+    this.child.on('message', (told: GroupEvent) => {
       if (told.kind === 'wrong') this.wrongs.push(`${new Date().toISOString()} ${told.what}`)
       else this.done.push(told)
     })
   }
 
   /** Sends a command, and waits until it is done. */
-  async order(order: Order, timeoutMs = 120_000): Promise<Done> {
+  async order(order: GroupCommand, timeoutMs = 120_000): Promise<Completion> {
     const before = this.done.length
     this.child.send(order)
     return until(
       `the clients ${order.kind}`,
       () => {
-        if (this.child.exitCode !== null) throw new Failed(`they ended with ${this.child.exitCode}`)
+        if (this.child.exitCode !== null) throw new CheckFailed(`they ended with ${this.child.exitCode}`)
         return this.done[before]
       },
       { timeoutMs, everyMs: 20, why: () => this.wrongs.slice(0, shownMax).join('\n') },

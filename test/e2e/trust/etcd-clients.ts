@@ -11,12 +11,12 @@ import type { CliRun, Report } from '../harness/index.ts'
 import { hasPackages } from '../etcd/packages.ts'
 import { EtcdFiles } from './etcd-files.ts'
 import { GrpcClient, field } from './grpc-client.ts'
-import type { Scenery } from './lines.ts'
+import type { SharedSetup } from './lines.ts'
 
 const emptyName = 'user name is empty'
 const program = fileURLToPath(new URL('python_tls.py', import.meta.url))
 
-export async function etcdClients(report: Report, { laptop }: Scenery): Promise<void> {
+export async function etcdClients(report: Report, { laptop }: SharedSetup): Promise<void> {
   report.section('clients of etcd over TLS')
   const files = await EtcdFiles.write(laptop)
   const [address = ''] = files.endpoints

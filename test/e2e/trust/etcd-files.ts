@@ -7,10 +7,10 @@ import type { CliRun } from '../harness/index.ts'
 import type { Machine } from './machine.ts'
 
 const variable = /(ETCDCTL_\w+)=('[^']*'|\S+)/g
-const patience = ['--dial-timeout=10s', '--command-timeout=10s']
+const timeoutFlags = ['--dial-timeout=10s', '--command-timeout=10s']
 
 /** A running `etcdctl` command. */
-export interface Running {
+export interface RunningCtl {
   readonly out: () => string
   readonly ended: Promise<CliRun>
   readonly kill: () => void
@@ -70,9 +70,9 @@ export class EtcdFiles {
     return out.trimEnd()
   }
 
-  start(args: readonly string[]): Running {
+  start(args: readonly string[]): RunningCtl {
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('ETCDCTL_'))
-    const child = spawn('etcdctl', [...patience, ...args], {
+    const child = spawn('etcdctl', [...timeoutFlags, ...args], {
       env: { ...Object.fromEntries(inherited), ...this.variables },
       stdio: ['ignore', 'pipe', 'pipe'],
     })

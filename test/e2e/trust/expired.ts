@@ -2,13 +2,13 @@
 import { join } from 'node:path'
 import { expect, sleep } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { Closed, names } from './closed.ts'
+import { SecureCluster, names } from './closed.ts'
 
 const certificateMs = 5_000
 
 export async function expired(report: Report, directory: string): Promise<void> {
   report.section('all certificates have ended while all members were down')
-  const { cluster, owner, asOwner } = await Closed.start({
+  const { cluster, owner, asOwner } = await SecureCluster.start({
     directory: join(directory, 'expired'),
     args: ['--certificate-ttl-ms', String(certificateMs)],
   })

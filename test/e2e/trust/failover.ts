@@ -1,10 +1,10 @@
 /** Tests failover with a thousand TLS clients, which all reconnect to the surviving members at once. */
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, measured, sleep, until } from '../harness/index.ts'
+import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { Closed, names } from './closed.ts'
-import { Crowd } from './crowd.ts'
+import { SecureCluster, names } from './closed.ts'
+import { ClientGroup } from './crowd.ts'
 import { EtcdFiles } from './etcd-files.ts'
 
 /** How long after the kill the cluster is watched for further elections. */
@@ -15,13 +15,13 @@ const processClients = 450
 export async function failover(report: Report, directory: string, isShort: boolean): Promise<void> {
   const [count, grpcCount] = isShort ? [200, 20] : [1_000, 100]
   report.section(`the leader is killed with ${count} clients, ${grpcCount} of them gRPC's`)
-  const closed = await Closed.start({ directory: join(directory, 'failover') })
+  const closed = await SecureCluster.start({ directory: join(directory, 'failover') })
   const { cluster, owner, asOwner } = closed
   const shared = { endpoints: cluster.endpoints(), pauseMs: 0 } as const
-  const crowds = [new Crowd({ ...shared, kind: 'etcd3', clients: grpcCount, prefix: 'shop/grpc/' })]
+  const crowds = [new ClientGroup({ ...shared, kind: 'etcd3', clients: grpcCount, prefix: 'shop/grpc/' })]
   for (let left = count - grpcCount, at = 0; left > 0; left -= processClients, at++) {
     crowds.push(
-      new Crowd({ ...shared, kind: 'ours', clients: Math.min(left, processClients), prefix: `shop/ours-${at}/` }),
+      new ClientGroup({ ...shared, kind: 'ours', clients: Math.min(left, processClients), prefix: `shop/ours-${at}/` }),
     )
   }
   try {
@@ -49,7 +49,7 @@ export async function failover(report: Report, directory: string, isShort: boole
       const told =
         `ours took ${Math.max(...others).toFixed(0)} ms, gRPC's ${grpc?.toFixed(0)} ms, ` +
         `with ${processorMs.toFixed(0)} ms of processor time in the clients`
-      measured(reactions.encryptedFailover, tookMs, told)
+      recordFigure(reactions.encryptedFailover, tookMs, told)
       return told
     })
     const leaderMs = await leading

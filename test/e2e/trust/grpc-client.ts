@@ -11,7 +11,7 @@ import { parseAddress } from '../../../net/index.ts'
 const prefixBytes = 5
 
 /** A client's TLS credentials. */
-export interface Shown {
+export interface TlsCredentials {
   readonly authority: Buffer
   readonly certificate?: Buffer
   readonly key?: Buffer
@@ -27,7 +27,7 @@ export class GrpcClient {
   private readonly session: ClientHttp2Session
   private readonly socket: TLSSocket
 
-  constructor(address: string, { authority, certificate, key }: Shown) {
+  constructor(address: string, { authority, certificate, key }: TlsCredentials) {
     this.socket = connectTls({
       ...parseAddress(address),
       ca: authority,

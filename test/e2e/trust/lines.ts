@@ -9,7 +9,7 @@ import { decodeInvite, readIdentityFile } from '../../../src/identity/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import { expect, freePorts, ServerProcess, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { Closed, names } from './closed.ts'
+import { SecureCluster, names } from './closed.ts'
 import { identityBy } from './identity.ts'
 import type { Machine } from './machine.ts'
 import { EtcdFiles } from './etcd-files.ts'
@@ -19,8 +19,8 @@ const [key, value, password] = ['app/salary-of-ada', 'forty-two thousand', 'corr
 const written = { 'a key': key, 'a value': value, 'a password': password }
 
 /** The setup that later parts reuse. */
-export interface Scenery {
-  readonly closed: Closed
+export interface SharedSetup {
+  readonly closed: SecureCluster
   /** Ada's laptop. She may read and write below `app/`. */
   readonly laptop: Machine
   /** A relay in front of the third member. */
@@ -28,12 +28,12 @@ export interface Scenery {
 }
 
 /** Leaves the cluster running for later parts. */
-export async function lines(report: Report, directory: string): Promise<Scenery> {
+export async function lines(report: Report, directory: string): Promise<SharedSetup> {
   report.section('the lines that people type, on three machines, a laptop and for a service')
   const [memberPort = 0, clientPort = 0] = await freePorts(2)
   const portOf = (address: string): number => Number(address.split(':')[1])
   const relays: Relay[] = []
-  const closed = await Closed.start({
+  const closed = await SecureCluster.start({
     directory,
     advertised: {
       n3: async (cluster) => {

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { startIssuer } from '../../support/issuer.ts'
-import type { TokenWish } from '../../support/issuer.ts'
+import type { TokenOptions } from '../../support/issuer.ts'
 import { expect, freePorts, nitrostate, root, ServerProcess } from '../harness/index.ts'
 import { Page } from './page.ts'
 
@@ -71,7 +71,7 @@ export async function logins(address: string, dataDir: string, directory: string
       statusOf(`https://${own}/v3/kv/put`, authority, token, { key: btoa('logins/x'), value: btoa('1') })
 
     expect((await put(await issuer.token('ada'))) === 200, "a token of the company's service does not log ada in")
-    const wrong: Readonly<Record<string, readonly [string, TokenWish]>> = {
+    const wrong: Readonly<Record<string, readonly [string, TokenOptions]>> = {
       audience: ['ada', { audience: 'other' }],
       signature: ['ada', { by: 'a stranger' }],
       algorithm: ['ada', { by: 'a shared secret' }],

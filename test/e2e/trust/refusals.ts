@@ -16,7 +16,7 @@ import type { Report } from '../harness/index.ts'
 import { names } from './closed.ts'
 import { identityBy } from './identity.ts'
 import { EtcdFiles } from './etcd-files.ts'
-import type { Scenery } from './lines.ts'
+import type { SharedSetup } from './lines.ts'
 import { Machine } from './machine.ts'
 import { Relay } from './relay.ts'
 
@@ -24,12 +24,12 @@ import { Relay } from './relay.ts'
 const briefMs = 3_000
 const invited = /nitrostate invite --user/
 
-export async function refusals(report: Report, scenery: Scenery): Promise<void> {
+export async function refusals(report: Report, setup: SharedSetup): Promise<void> {
   report.section('those who have to stay out')
-  const { closed, laptop, memberRelay } = scenery
+  const { closed, laptop, memberRelay } = setup
   const { cluster, owner, asOwner, directory } = closed
-  const brief = await Other.start(directory, 'brief', ['--certificate-ttl-ms', String(briefMs)])
-  const other = await Other.start(directory, 'other')
+  const brief = await ForeignServer.start(directory, 'brief', ['--certificate-ttl-ms', String(briefMs)])
+  const other = await ForeignServer.start(directory, 'other')
   try {
     await report.check('a certificate that has expired', async () => {
       await sleep(briefMs)
@@ -154,11 +154,11 @@ async function answerOf(server: TlsOptions, client: ConnectionOptions): Promise<
 }
 
 /** A server with a different certificate authority, and one of its users. */
-class Other {
+class ForeignServer {
   readonly server: ServerProcess
   readonly guest: Machine
 
-  static async start(directory: string, name: string, more: readonly string[] = []): Promise<Other> {
+  static async start(directory: string, name: string, more: readonly string[] = []): Promise<ForeignServer> {
     const [port = 0] = await freePorts(1)
     const dataDir = join(directory, name)
     const guest = new Machine(directory, `guest-of-${name}`)
@@ -170,7 +170,7 @@ class Other {
     const owner = new Machine(directory, `owner-of-${name}`)
     const invite = await until('it makes an invite', () => owner.invite(`invite --user guest --data-dir ${dataDir}`))
     await guest.ok(`login ${invite}`)
-    return new Other(server, guest)
+    return new ForeignServer(server, guest)
   }
 
   private constructor(server: ServerProcess, guest: Machine) {

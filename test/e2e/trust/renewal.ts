@@ -1,22 +1,22 @@
 /** Tests certificate renewal: clients keep writing for longer than their certificates are valid. */
 import { join } from 'node:path'
 import { served } from '../../../bench/budgets/limits.ts'
-import { expect, measured, sleep } from '../harness/index.ts'
+import { expect, recordFigure, sleep } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { Closed } from './closed.ts'
-import { Crowd } from './crowd.ts'
+import { SecureCluster } from './closed.ts'
+import { ClientGroup } from './crowd.ts'
 
 const certificateMs = 10_000
 
 export async function renewal(report: Report, directory: string, isShort: boolean): Promise<void> {
   const [clients, seconds] = isShort ? [40, 15] : [200, 60]
   report.section(`${clients} clients write for ${seconds} s with certificates that count for ${certificateMs / 1000} s`)
-  const closed = await Closed.start({
+  const closed = await SecureCluster.start({
     directory: join(directory, 'renewal'),
     args: ['--certificate-ttl-ms', String(certificateMs)],
   })
   const { cluster, owner, asOwner } = closed
-  const crowd = new Crowd({
+  const crowd = new ClientGroup({
     kind: 'ours',
     clients,
     endpoints: cluster.endpoints(),
@@ -34,7 +34,7 @@ export async function renewal(report: Report, directory: string, isShort: boolea
       const { requests, worstMs } = await crowd.order({ kind: 'stop' })
       crowd.check()
       expect(requests > 0, 'no request was made')
-      measured(served.duringRenewals, requests / clients / seconds)
+      recordFigure(served.duringRenewals, requests / clients / seconds)
       return `${requests} requests, the longest took ${worstMs.toFixed(0)} ms`
     })
   } finally {

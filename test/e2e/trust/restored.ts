@@ -2,9 +2,9 @@
 import { join } from 'node:path'
 import { expect, freePorts, ServerProcess, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import type { Scenery } from './lines.ts'
+import type { SharedSetup } from './lines.ts'
 
-export async function restored(report: Report, { closed, laptop }: Scenery): Promise<void> {
+export async function restored(report: Report, { closed, laptop }: SharedSetup): Promise<void> {
   const { cluster, directory, owner, asOwner } = closed
   report.section('a backup becomes another cluster')
   const backup = join(directory, 'trust.snap')

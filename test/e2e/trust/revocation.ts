@@ -3,13 +3,13 @@ import type { ClientHttp2Stream } from 'node:http2'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { expect, measured, until } from '../harness/index.ts'
+import { expect, recordFigure, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { identityBy } from './identity.ts'
 import { GrpcClient, field } from './grpc-client.ts'
-import type { Scenery } from './lines.ts'
+import type { SharedSetup } from './lines.ts'
 
-export async function revocation(report: Report, { closed }: Scenery): Promise<void> {
+export async function revocation(report: Report, { closed }: SharedSetup): Promise<void> {
   report.section('a revocation while watches are open')
   const { cluster } = closed
   await using root = await closed.root()
@@ -17,12 +17,12 @@ export async function revocation(report: Report, { closed }: Scenery): Promise<v
   const identity = await identityBy(invite)
   const { certificates, key } = identity.credentials
   const shown = { authority: Buffer.from(identity.authorityPem), certificate: Buffer.from(certificates) }
-  const open: Open[] = []
+  const open: OpenWatch[] = []
   try {
     for (const address of cluster.endpoints()) {
       const client = await connect({ endpoints: [address], identity, followLeader: false })
-      open.push(await ours(client, address))
-      open.push(await etcds(new GrpcClient(address, { ...shown, key: Buffer.from(key) }), address))
+      open.push(await openNativeWatch(client, address))
+      open.push(await openEtcdWatch(new GrpcClient(address, { ...shown, key: Buffer.from(key) }), address))
     }
     await report.check('watches of both kinds end on every member', async () => {
       await root.store.put('app/watched', 'x')
@@ -35,7 +35,7 @@ export async function revocation(report: Report, { closed }: Scenery): Promise<v
         why: () => `open are ${open.flatMap((one) => (one.endedMs() === undefined ? [one.name] : [])).join(', ')}`,
       })
       const tookMs = Math.max(...open.map((one) => one.endedMs() ?? 0)) - startMs
-      return `${open.length} watches, the last after ${measured(reactions.revocation, tookMs)}; the command took ${revokedMs.toFixed(0)} ms`
+      return `${open.length} watches, the last after ${recordFigure(reactions.revocation, tookMs)}; the command took ${revokedMs.toFixed(0)} ms`
     })
     await report.check('they hear nothing of later writes', async () => {
       const before = open.map((one) => one.seen())
@@ -53,7 +53,7 @@ export async function revocation(report: Report, { closed }: Scenery): Promise<v
 }
 
 /** A watch that is open until it is ended from outside. */
-interface Open {
+interface OpenWatch {
   readonly name: string
   /** How many events or messages it has got. */
   readonly seen: () => number
@@ -61,7 +61,7 @@ interface Open {
   readonly close: () => Promise<void>
 }
 
-async function ours(client: Client, address: string): Promise<Open> {
+async function openNativeWatch(client: Client, address: string): Promise<OpenWatch> {
   let seen = 0
   let endedMs: number | undefined
   const watch = client.store.watch({ prefix: 'app/' })
@@ -82,7 +82,7 @@ async function ours(client: Client, address: string): Promise<Open> {
   return { name: `ours at ${address}`, seen: () => seen, endedMs: () => endedMs, close }
 }
 
-async function etcds(client: GrpcClient, address: string): Promise<Open> {
+async function openEtcdWatch(client: GrpcClient, address: string): Promise<OpenWatch> {
   let messages = 0
   let endedMs: number | undefined
   const stream: ClientHttp2Stream = client.begin('Watch/Watch', field(1, field(1, 'app/watched')))

@@ -5,9 +5,9 @@
 import { join } from 'node:path'
 import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
-import { Cluster, Load, Promises, expect, until, writeCounterProgram } from '../harness/index.ts'
+import { Cluster, Load, ExpectedState, expect, until, writeCounterProgram } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { Rolling } from './rolling.ts'
+import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
 
 const names = ['n1', 'n2', 'n3', 'n4']
@@ -27,8 +27,8 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
     ['the old release again', old],
     ['this build', { build: builds.current, args: bft }],
   ]
-  const rolling = new Rolling(cluster, args, builds.released)
-  const promises = new Promises()
+  const rolling = new RollingUpgrade(cluster, args, builds.released)
+  const promises = new ExpectedState()
   let running: Load | undefined
   try {
     report.section(`a BFT cluster of ${builds.version}`)

@@ -7,11 +7,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect, isNitroError } from 'nitrostate/client'
 import type { Client } from 'nitrostate/client'
 import { hold } from './holder.ts'
-import type { Order, Told, Wrong } from './messages.ts'
-import { Numbers } from './numbers.ts'
+import type { GroupCommand, GroupEvent, ReportViolation } from './messages.ts'
+import { SequenceChecker } from './numbers.ts'
 
 /** The process's argument, as JSON. */
-export interface CrowdOptions {
+export interface ClientGroupOptions {
   readonly endpoints: readonly string[]
   /** The prefix of the keys that these clients write. */
   readonly own: string
@@ -27,17 +27,17 @@ const lockCount = 10
 const writePauseMs = 400
 const lockPauseMs = 2_000
 
-const { endpoints, own, watched, clients, holders } = JSON.parse(process.argv[2] ?? '{}') as CrowdOptions
+const { endpoints, own, watched, clients, holders } = JSON.parse(process.argv[2] ?? '{}') as ClientGroupOptions
 let isStopping = false
 let requests = 0
 let grants = 0
 let worstMs = 0
 
-function tell(told: Told): void {
+function emit(told: GroupEvent): void {
   process.send?.(told)
 }
 
-const wrong: Wrong = (about, what) => tell({ kind: 'wrong', about, what })
+const wrong: ReportViolation = (about, what) => emit({ kind: 'wrong', about, what })
 
 /** Retries a request until it succeeds. Each failure is a violation, since the client already retries by itself. */
 async function ask<T>(what: string, request: () => Promise<T>, isTimed = true): Promise<T> {
@@ -56,10 +56,10 @@ async function ask<T>(what: string, request: () => Promise<T>, isTimed = true): 
   }
 }
 
-class Member {
+class LoadClient {
   /** The last acknowledged number. */
   last = 0
-  readonly seen: Numbers
+  readonly seen: SequenceChecker
   private readonly client: Client
   private readonly name: string
   private readonly watchedPrefix: string
@@ -69,7 +69,7 @@ class Member {
     this.client = client
     this.name = `${own}/${at}`
     this.watchedPrefix = `${watched}/${at}/`
-    this.seen = new Numbers(`the watch of ${this.name} on ${this.watchedPrefix}`, wrong)
+    this.seen = new SequenceChecker(`the watch of ${this.name} on ${this.watchedPrefix}`, wrong)
   }
 
   /** Resolves when the watch is open. */
@@ -136,12 +136,12 @@ class Member {
 const members = await Promise.all(
   Array.from(
     { length: clients },
-    async (_, at) => new Member(await connect({ endpoints, name: `${own}-${at}`, connectTimeoutMs: 30_000 }), at),
+    async (_, at) => new LoadClient(await connect({ endpoints, name: `${own}-${at}`, connectTimeoutMs: 30_000 }), at),
   ),
 )
 await Promise.all(members.map((member) => member.watch()))
 
-async function obey(order: Order): Promise<void> {
+async function handleCommand(order: GroupCommand): Promise<void> {
   switch (order.kind) {
     case 'write':
       for (const member of members) member.start()
@@ -149,21 +149,21 @@ async function obey(order: Order): Promise<void> {
     case 'stop':
       isStopping = true
       await Promise.all(members.map((member) => member.stop()))
-      tell({ kind: 'stopped', last: members.map(({ last }) => last), requests, grants, worstMs })
+      emit({ kind: 'stopped', last: members.map(({ last }) => last), requests, grants, worstMs })
       return
     case 'check': {
       const { lastWatched } = order
       await Promise.all(members.map(({ seen }, at) => seen.reach(lastWatched[at] ?? 0)))
       await Promise.all(members.map((member) => member.readAll()))
       const [events, repeated] = [members.map(({ seen }) => seen.count), members.map(({ seen }) => seen.repeated)]
-      tell({ kind: 'checked', events: sum(events), repeated: sum(repeated) })
+      emit({ kind: 'checked', events: sum(events), repeated: sum(repeated) })
     }
   }
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
-process.on('message', (order: Order) => void obey(order))
+process.on('message', (order: GroupCommand) => void handleCommand(order))
 // Exit with the parent script.
 process.once('disconnect', () => process.exit(0))
-tell({ kind: 'open' })
+emit({ kind: 'open' })

@@ -4,18 +4,18 @@ import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import type { Build } from '../../compat/builds.ts'
-import { atExit, Failed, root, until } from '../harness/index.ts'
-import type { CrowdOptions } from './clients.ts'
-import type { Order, Told, Wrong } from './messages.ts'
+import { atExit, CheckFailed, root, until } from '../harness/index.ts'
+import type { ClientGroupOptions } from './clients.ts'
+import type { GroupCommand, GroupEvent, ReportViolation } from './messages.ts'
 
 /** Clients of one release. */
-export class Crowd {
+export class ClientGroup {
   private readonly child: ChildProcess
   private readonly name: string
-  private readonly told = new Map<Told['kind'], Told>()
+  private readonly told = new Map<GroupEvent['kind'], GroupEvent>()
 
   /** Puts the program into the project that the release is installed in, and starts it there. */
-  static async start({ project }: Build, options: CrowdOptions, wrong: Wrong): Promise<Crowd> {
+  static async start({ project }: Build, options: ClientGroupOptions, wrong: ReportViolation): Promise<ClientGroup> {
     const program = join(project, 'clients.mjs')
     await build({
       entryPoints: [join(root, 'test/e2e/upgrade/clients.ts')],
@@ -26,32 +26,32 @@ export class Crowd {
       format: 'esm',
       packages: 'external',
     })
-    return new Crowd(program, options, wrong)
+    return new ClientGroup(program, options, wrong)
   }
 
-  private constructor(program: string, options: CrowdOptions, wrong: Wrong) {
+  private constructor(program: string, options: ClientGroupOptions, wrong: ReportViolation) {
     this.name = options.own
     this.child = fork(program, [JSON.stringify(options)], { execArgv: [] })
     const forget = atExit(() => void this.child.kill('SIGKILL'))
     this.child.once('exit', forget)
-    this.child.on('message', (told: Told) => {
+    this.child.on('message', (told: GroupEvent) => {
       if (told.kind === 'wrong') wrong(told.about, told.what)
       else this.told.set(told.kind, told)
     })
   }
 
-  order(order: Order): void {
+  order(order: GroupCommand): void {
     this.child.send(order)
   }
 
   /** Waits for a message of this kind from the process. */
-  next<K extends Told['kind']>(kind: K, timeoutMs = 90_000): Promise<Extract<Told, { kind: K }>> {
+  next<K extends GroupEvent['kind']>(kind: K, timeoutMs = 90_000): Promise<Extract<GroupEvent, { kind: K }>> {
     return until(
       `the clients ${this.name} are ${kind}`,
       () => {
-        const told = this.told.get(kind) as Extract<Told, { kind: K }> | undefined
+        const told = this.told.get(kind) as Extract<GroupEvent, { kind: K }> | undefined
         if (told === undefined && this.child.exitCode !== null)
-          throw new Failed(`they ended with ${this.child.exitCode}`)
+          throw new CheckFailed(`they ended with ${this.child.exitCode}`)
         return told
       },
       { timeoutMs },

@@ -10,7 +10,7 @@ import type { Client } from '../../../src/client/index.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster } from '../harness/index.ts'
 
-const patienceMs = 60_000
+const hangTimeoutMs = 60_000
 const key = 'notes/upgrade'
 
 export class Documents {
@@ -49,9 +49,9 @@ export class Documents {
   /** Checks that the cluster now accepts documents, and receives the device's changes. */
   async used(): Promise<string> {
     const client = await this.cluster.client(this.names)
-    const note = await until('there is a document', () => client.store.doc(key), { timeoutMs: patienceMs })
+    const note = await until('there is a document', () => client.store.doc(key), { timeoutMs: hangTimeoutMs })
     await this.change(note).anchored()
-    await until('the device has sent its changes', () => this.note?.open === 0, { timeoutMs: patienceMs })
+    await until('the device has sent its changes', () => this.note?.open === 0, { timeoutMs: hangTimeoutMs })
     return this.compare()
   }
 

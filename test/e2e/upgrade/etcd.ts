@@ -6,7 +6,7 @@ import { EtcdLockFailedError, Etcd3 } from 'etcd3'
 import { sleep, until } from '../harness/index.ts'
 import { Etcdctl } from './etcdctl.ts'
 import { hold } from './holder.ts'
-import { Lane } from './lane.ts'
+import { EtcdWriter } from './lane.ts'
 import type { EtcdOptions } from './lane.ts'
 
 const pauseMs = 300
@@ -15,8 +15,8 @@ const pauseMs = 300
 export class EtcdClients {
   private readonly options: EtcdOptions
   private readonly client: Etcd3
-  private readonly npm: Lane
-  private readonly shell: Lane
+  private readonly npm: EtcdWriter
+  private readonly shell: EtcdWriter
   private readonly seen: number[] = []
   private watch: Etcdctl | undefined
   private watching: Promise<void> = Promise.resolve()
@@ -30,8 +30,8 @@ export class EtcdClients {
   constructor(options: EtcdOptions) {
     this.options = options
     this.client = new Etcd3({ hosts: options.address })
-    this.npm = new Lane('etcd3', options)
-    this.shell = new Lane('etcdctl', options)
+    this.npm = new EtcdWriter('etcd3', options)
+    this.shell = new EtcdWriter('etcdctl', options)
   }
 
   /** Requests that were refused while the member was away. */

@@ -4,7 +4,7 @@ import type { ChildProcess } from 'node:child_process'
 import { atExit } from '../harness/index.ts'
 
 /** The default of two seconds is too short on a busy machine, and while a member starts. */
-const patience = ['--dial-timeout=20s', '--command-timeout=20s']
+const timeoutFlags = ['--dial-timeout=20s', '--command-timeout=20s']
 
 /** A command that starts when it is constructed. */
 export class Etcdctl {
@@ -15,7 +15,7 @@ export class Etcdctl {
   private readonly child: ChildProcess
 
   constructor(address: string, words: readonly string[]) {
-    const child = spawn('etcdctl', [`--endpoints=${address}`, ...patience, ...words], {
+    const child = spawn('etcdctl', [`--endpoints=${address}`, ...timeoutFlags, ...words], {
       env: { ...process.env, ETCDCTL_API: '3' },
       stdio: ['ignore', 'pipe', 'pipe'],
     })

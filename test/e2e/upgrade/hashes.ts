@@ -8,7 +8,7 @@ import { expect, sleep } from '../harness/index.ts'
 const everyMs = 50
 
 /** Collects and compares the hashes that members report. */
-export class Hashes {
+export class HashMonitor {
   /** How often two members reported the same index. */
   compared = 0
   private readonly wrongs: string[] = []

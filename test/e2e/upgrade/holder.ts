@@ -4,12 +4,12 @@
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Wrong } from './messages.ts'
+import type { ReportViolation } from './messages.ts'
 
 const holdMs = 5
 
 /** Creates the file, and removes it after a moment. */
-export async function hold(file: string, who: string, wrong: Wrong): Promise<void> {
+export async function hold(file: string, who: string, wrong: ReportViolation): Promise<void> {
   try {
     writeFileSync(file, who, { flag: 'wx' })
   } catch {

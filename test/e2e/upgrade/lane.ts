@@ -3,7 +3,7 @@
  * errors.
  */
 import { messageOf } from '../../../base/index.ts'
-import type { About, Wrong } from './messages.ts'
+import type { ViolationKind, ReportViolation } from './messages.ts'
 
 /** The member that the etcd clients use, and where they report violations. */
 export interface EtcdOptions {
@@ -11,7 +11,7 @@ export interface EtcdOptions {
   readonly address: string
   /** A folder in which the holder of a lock creates a file. */
   readonly holders: string
-  readonly wrong: Wrong
+  readonly wrong: ReportViolation
   /** Whether the member was away at some time between two moments. */
   readonly wasAway: (fromMs: number, toMs: number) => boolean
   /** Whether the member ran the old release before or after its latest downtime. */
@@ -19,7 +19,7 @@ export interface EtcdOptions {
 }
 
 /** One writer of rising numbers under one key. */
-export class Lane {
+export class EtcdWriter {
   /** Acknowledged numbers. */
   readonly written: number[] = []
   refused = 0
@@ -71,7 +71,7 @@ export class Lane {
     if (missing.length > 0) this.wrong('watches', `the watch missed ${missing.slice(0, 10).join(', ')}`)
   }
 
-  wrong(about: About, what: string): void {
+  wrong(about: ViolationKind, what: string): void {
     this.options.wrong(about, `${this.what} at ${this.options.name}: ${what}`)
   }
 }

@@ -1,13 +1,13 @@
 /** The IPC messages between the `upgrade` scenario and its client processes. */
 
 /** The categories of violation. */
-export type About = 'requests' | 'writes' | 'watches' | 'locks'
+export type ViolationKind = 'requests' | 'writes' | 'watches' | 'locks'
 
 /** Reports a violation. */
-export type Wrong = (about: About, what: string) => void
+export type ReportViolation = (about: ViolationKind, what: string) => void
 
 /** A command to a client process. */
-export type Order =
+export type GroupCommand =
   | { readonly kind: 'write' }
   /** No new requests. */
   | { readonly kind: 'stop' }
@@ -15,9 +15,9 @@ export type Order =
   | { readonly kind: 'check'; readonly lastWatched: readonly number[] }
 
 /** A message from a client process. */
-export type Told =
+export type GroupEvent =
   | { readonly kind: 'open' }
-  | { readonly kind: 'wrong'; readonly about: About; readonly what: string }
+  | { readonly kind: 'wrong'; readonly about: ViolationKind; readonly what: string }
   | {
       readonly kind: 'stopped'
       /** The last acknowledged number of each client. */

@@ -6,17 +6,17 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { isSince } from '../../compat/builds.ts'
 import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
-import { Cluster, expect, measured, nitrostate, sleep, until } from '../harness/index.ts'
+import { Cluster, expect, recordFigure, nitrostate, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { Crowd } from './crowd.ts'
+import { ClientGroup } from './crowd.ts'
 import { Documents } from './documents.ts'
 import { EtcdClients } from './etcd.ts'
 import { Features } from './features.ts'
-import { Hashes } from './hashes.ts'
+import { HashMonitor } from './hashes.ts'
 import { refusal } from './refusal.ts'
-import { Rolling } from './rolling.ts'
+import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
-import { Wrongs } from './wrongs.ts'
+import { Violations } from './wrongs.ts'
 
 interface UpgradeOptions {
   readonly directory: string
@@ -46,8 +46,8 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
 
   const args: string[] = []
   const cluster = await Cluster.make({ directory, founders: names, others: [newcomer], args })
-  const rolling = new Rolling(cluster, args, released)
-  const wrongs = new Wrongs()
+  const rolling = new RollingUpgrade(cluster, args, released)
+  const wrongs = new Violations()
   const holders = join(directory, 'holders')
   mkdirSync(holders)
   const closing: (() => Promise<void>)[] = []
@@ -57,8 +57,8 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     await cluster.startWhole(names)
     const shared = { endpoints: cluster.endpoints(names), clients: clientsEach, holders }
     const crowds = await Promise.all([
-      Crowd.start(released, { ...shared, own: 'old', watched: 'new' }, wrongs.add),
-      Crowd.start(current, { ...shared, own: 'new', watched: 'old' }, wrongs.add),
+      ClientGroup.start(released, { ...shared, own: 'old', watched: 'new' }, wrongs.add),
+      ClientGroup.start(current, { ...shared, own: 'new', watched: 'old' }, wrongs.add),
     ])
     closing.push(...crowds.map((crowd) => () => crowd.close()))
     const etcd = names.map((name) => {
@@ -72,7 +72,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
       await Promise.all([...crowds.map((crowd) => crowd.next('open')), ...etcd.map((clients) => clients.start())])
     })
     for (const crowd of crowds) crowd.order({ kind: 'write' })
-    const hashes = new Hashes(cluster, names)
+    const hashes = new HashMonitor(cluster, names)
     const documents = new Documents(cluster, names, directory)
     closing.push(() => documents.close())
     const features = hasFeatures ? new Features(cluster, join(directory, 'features')) : undefined
@@ -97,7 +97,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
         await report.check(`${name} is ready again`, async () => {
           const tookMs = await rolling.replace(name, by)
           await cluster.whole(names)
-          return measured(reactions.replacement, tookMs)
+          return recordFigure(reactions.replacement, tookMs)
         })
         if (features !== undefined) {
           await report.check(`${name} goes on with the document, stream, draws and module`, () => features.use(name))

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import type { Cluster, Report } from '../harness/index.ts'
 import { expect, until } from '../harness/index.ts'
 import { contentsOf, differences } from './directory.ts'
-import type { Replacement, Rolling } from './rolling.ts'
+import type { Replacement, RollingUpgrade } from './rolling.ts'
 
 export interface RefusalOptions {
   readonly cluster: Cluster
-  readonly rolling: Rolling
+  readonly rolling: RollingUpgrade
   /** All members. */
   readonly names: readonly string[]
   /** The name of a server that is not a member yet. */

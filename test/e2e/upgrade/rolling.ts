@@ -13,7 +13,7 @@ export interface Replacement {
   readonly args: readonly string[]
 }
 
-interface Absence {
+interface Downtime {
   readonly name: string
   /** Whether the old release ran before, during or after this downtime. */
   readonly isOld: boolean
@@ -22,14 +22,14 @@ interface Absence {
 }
 
 /** Restarts members, and keeps the history of their downtimes. */
-export class Rolling {
+export class RollingUpgrade {
   /** The time from SIGTERM to ready, for each replacement. */
   readonly tookMs: number[] = []
   private readonly cluster: Cluster
   /** The argument array that the cluster passes to each server. It is changed in place. */
   private readonly args: string[]
   private readonly old: Build
-  private readonly absences: Absence[] = []
+  private readonly absences: Downtime[] = []
   /** The build that each replaced member runs. */
   private readonly running = new Map<string, Build>()
 
@@ -62,7 +62,7 @@ export class Rolling {
 
   /** Runs an action that restarts a member, waits until the member serves again, and records the downtime. */
   async away(name: string, isOld: boolean, run: () => Promise<void>): Promise<void> {
-    const absence: Absence = { name, isOld, fromMs: performance.now(), toMs: Infinity }
+    const absence: Downtime = { name, isOld, fromMs: performance.now(), toMs: Infinity }
     this.absences.push(absence)
     await run()
     const { address } = this.cluster.at(name)

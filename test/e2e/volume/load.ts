@@ -4,9 +4,9 @@
 import { randomBytes } from 'node:crypto'
 import { messageOf } from '../../../base/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { Failed } from '../harness/index.ts'
+import { CheckFailed } from '../harness/index.ts'
 
-const patienceMs = 120_000
+const hangTimeoutMs = 120_000
 const lanesPerClient = 256
 /** Values are slices of this random text, so that the database cannot compress them much. */
 const noise = randomBytes(48 * 1024).toString('base64')
@@ -61,11 +61,11 @@ export class VolumeLoad {
   private async put(client: Client, key: number): Promise<void> {
     const round = this.rounds[key] ?? 0
     try {
-      await client.store.put(keyName(key), this.value(key, round), { timeoutMs: patienceMs })
+      await client.store.put(keyName(key), this.value(key, round), { timeoutMs: hangTimeoutMs })
       this.rounds[key] = round + 1
       this.acknowledged++
     } catch (error) {
-      throw new Failed(`put number ${this.acknowledged}, of key ${key}: ${messageOf(error)}`)
+      throw new CheckFailed(`put number ${this.acknowledged}, of key ${key}: ${messageOf(error)}`)
     }
   }
 }

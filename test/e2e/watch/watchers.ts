@@ -106,7 +106,7 @@ export class Watchers {
     for await (const batch of watch) {
       watcher.through = batch.revision
       watcher.events += batch.events.length
-      if (batch.events.length > 0) watcher.got.push(batch.revision, sumOf(batch.events.map(shown)))
+      if (batch.events.length > 0) watcher.got.push(batch.revision, checksumOf(batch.events.map(shown)))
       if (watcher.keepsAll) this.keep(watcher, batch)
       if (watcher.isSlow && !this.stopping && watcher.got.length % (2 * slow.afterBatches) === 0) await this.pause()
     }
@@ -193,7 +193,7 @@ function expectedSequence(
     for (const revision of revisionsOf(record, history, until, known)) {
       const events = history.of(revision, record)
       const due = record.prev ? events : events.map((event) => ({ ...event, previous: undefined }))
-      if (due.length > 0) sequence.push(revision, sumOf(due))
+      if (due.length > 0) sequence.push(revision, checksumOf(due))
     }
     known.set(name, sequence)
   }
@@ -233,7 +233,7 @@ const recordOf = (entry: Entry | undefined): SeenRecord | undefined =>
   }
 
 /** A checksum over all fields of the events. */
-function sumOf(events: readonly SeenEvent[]): number {
+function checksumOf(events: readonly SeenEvent[]): number {
   let sum = 0x811c9dc5
   const add = (text: string): void => {
     for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), 0x01000193)

@@ -35,7 +35,7 @@ export function writeSeveralProgram(path: string): string {
 }
 
 /** The effect of one write, as far as its writer knows it. */
-type Written =
+type WriteEffect =
   | { readonly kind: 'changes'; readonly changes: readonly Change[] }
   /** Deleted every key that had this prefix at that moment. */
   | { readonly kind: 'deleteAll'; readonly prefix: string; readonly count: number }
@@ -47,7 +47,7 @@ export const prefixName = (at: number): string => `p/${String(at).padStart(2, '0
 export class Writes {
   /** When the write of a revision was acknowledged, by `performance.now()`. */
   readonly acknowledgedMs = new Map<number, number>()
-  private readonly byRevision = new Map<number, Written>()
+  private readonly byRevision = new Map<number, WriteEffect>()
   private readonly prefixes: number
   private readonly wrongs: string[] = []
   private stopping = false
@@ -62,7 +62,7 @@ export class Writes {
     return this.byRevision.size
   }
 
-  private note(revision: number, written: Written): void {
+  private note(revision: number, written: WriteEffect): void {
     const before = this.byRevision.get(revision)
     if (before !== undefined) this.wrongs.push(`revision ${revision} was given to two writes`)
     this.byRevision.set(revision, written)

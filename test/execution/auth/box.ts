@@ -9,7 +9,7 @@ import {
 } from '../../../execution/index.ts'
 import type { Access, Caller, Principal, SessionHeader } from '../../../execution/index.ts'
 import { activateCommand } from '../../support/activation.ts'
-import { Box, codeOf } from '../harness.ts'
+import { MachineHarness, codeOf } from '../harness.ts'
 import type { Disk, Options } from '../harness.ts'
 
 export const signingKey = new Uint8Array(32).fill(7)
@@ -19,7 +19,7 @@ type Parts = readonly (string | Uint8Array)[]
 /** A principal, or a user name at the current auth revision. `owner` is the owner of the process. */
 export type Name = Principal | string
 
-export class AuthBox extends Box {
+export class AuthHarness extends MachineHarness {
   constructor(options: Options = {}, disk: Disk = new Map()) {
     super({ ...options, activate: false }, disk)
     if (this.machine.activation.flagOn(authFlag)) return

@@ -32,7 +32,7 @@ import {
 import type { AcquireRequest, Access, Condition, Operation, PutOperation, Txn } from '../../../execution/index.ts'
 import { acquireId, resource } from '../sync-box.ts'
 import { payloadOf } from '../harness.ts'
-import { AuthBox, command, noArgs } from './box.ts'
+import { AuthHarness, command, noArgs } from './box.ts'
 
 type Need = readonly [access: 'read' | 'write', key: string, rangeEnd?: string]
 
@@ -188,41 +188,45 @@ const refusals = ['UserEmpty', 'AuthOldRevision', 'PermissionDenied']
 const known = (code: string): string => (refusals.includes(code) ? code : 'let through')
 
 /** A machine whose user `u` has all required permissions except the one at index `without`. */
-function boxFor({ needs }: Path, without = -1): AuthBox {
-  const box = new AuthBox({ programs: [bank] })
+function harnessFor({ needs }: Path, without = -1): AuthHarness {
+  const harness = new AuthHarness({ programs: [bank] })
   for (const key of ['k', 'leased', 'd', 'm'])
-    box.run(command('owner', 'kv', 'put', encodePutArgs(utf8(key), utf8('v'))))
-  box.for('owner', 'lease', 'grant', encodeLeaseGrantArgs(7, 60_000))
-  box.for('owner', 'kv', 'write', encodeWriteArgs(putOf('leased', { lease: 7 })))
-  for (const name of ['root', 'u', 'nobody']) box.addUser(name)
+    harness.run(command('owner', 'kv', 'put', encodePutArgs(utf8(key), utf8('v'))))
+  harness.for('owner', 'lease', 'grant', encodeLeaseGrantArgs(7, 60_000))
+  harness.for('owner', 'kv', 'write', encodeWriteArgs(putOf('leased', { lease: 7 })))
+  for (const name of ['root', 'u', 'nobody']) harness.addUser(name)
   for (const [at, [access, key, rangeEnd]] of needs.entries()) {
     if (at === without) continue
     const isSame = (one: Need, i: number): boolean => i !== at && i !== without && one[1] === key && one[2] === rangeEnd
-    box.grant('u', needs.some(isSame) ? 'readwrite' : access, key, rangeEnd)
+    harness.grant('u', needs.some(isSame) ? 'readwrite' : access, key, rangeEnd)
   }
-  box.enable()
-  return box
+  harness.enable()
+  return harness
 }
 
 describe.each([
-  ['command', commands, (box: AuthBox) => box.for.bind(box)],
-  ['query', queries, (box: AuthBox) => box.ask.bind(box)],
+  ['command', commands, (harness: AuthHarness) => harness.for.bind(harness)],
+  ['query', queries, (harness: AuthHarness) => harness.ask.bind(harness)],
 ] as const)('every %s', (_, paths, doorOf) => {
   test.each(paths.map((one) => [one.name, one] as const))('%s is refused and let through', (_, one) => {
     const { program, method, args, needs } = one
-    const ask = (box: AuthBox, caller: Parameters<AuthBox['for']>[0]) =>
-      known(doorOf(box)(caller, program, method, args))
-    const box = boxFor(one)
-    const { revision } = box.machine
-    const authRevision = box.machine.auth.revision
-    expect(ask(box, anonymous)).toBe('UserEmpty')
-    expect(ask(box, 'nobody')).toBe('PermissionDenied')
-    expect(ask(box, 'stranger')).toBe('PermissionDenied')
-    expect(ask(box, { user: 'u', authRevision: box.machine.auth.revision - 1 })).toBe('AuthOldRevision')
-    expect([box.machine.revision, box.get('k'), box.machine.auth.revision]).toEqual([revision, 'v', authRevision])
-    for (const without of needs.keys()) expect(ask(boxFor(one, without), 'u')).toBe('PermissionDenied')
-    for (const caller of ['u', 'root', 'owner']) expect(ask(boxFor(one), caller)).toBe('let through')
-    const off = boxFor(one)
+    const ask = (harness: AuthHarness, caller: Parameters<AuthHarness['for']>[0]) =>
+      known(doorOf(harness)(caller, program, method, args))
+    const harness = harnessFor(one)
+    const { revision } = harness.machine
+    const authRevision = harness.machine.auth.revision
+    expect(ask(harness, anonymous)).toBe('UserEmpty')
+    expect(ask(harness, 'nobody')).toBe('PermissionDenied')
+    expect(ask(harness, 'stranger')).toBe('PermissionDenied')
+    expect(ask(harness, { user: 'u', authRevision: harness.machine.auth.revision - 1 })).toBe('AuthOldRevision')
+    expect([harness.machine.revision, harness.get('k'), harness.machine.auth.revision]).toEqual([
+      revision,
+      'v',
+      authRevision,
+    ])
+    for (const without of needs.keys()) expect(ask(harnessFor(one, without), 'u')).toBe('PermissionDenied')
+    for (const caller of ['u', 'root', 'owner']) expect(ask(harnessFor(one), caller)).toBe('let through')
+    const off = harnessFor(one)
     off.manage('disable')
     for (const caller of [anonymous, 'nobody']) expect(ask(off, caller)).toBe('let through')
   })
@@ -230,8 +234,8 @@ describe.each([
 
 describe('without users there is', () => {
   it('no difference, whoever a command says it is for', () => {
-    const plain = new AuthBox()
-    const marked = new AuthBox()
+    const plain = new AuthHarness()
+    const marked = new AuthHarness()
     expect(plain.for(anonymous, 'kv', 'put', encodePutArgs(utf8('k'), utf8('v')))).toBe('ok')
     expect(marked.for('owner', 'kv', 'put', encodePutArgs(utf8('k'), utf8('v')))).toBe('ok')
     expect(plain.hash()).toBe(marked.hash())
@@ -240,91 +244,91 @@ describe('without users there is', () => {
 
 describe('root alone', () => {
   it('compacts and manages users, at whatever auth revision it was identified', () => {
-    const box = boxFor(path('', '', noArgs))
-    box.grant('u', 'readwrite', '\0', '\0')
+    const harness = harnessFor(path('', '', noArgs))
+    harness.grant('u', 'readwrite', '\0', '\0')
     const old = { user: 'root', authRevision: 1 }
     for (const [program, method, args] of [
       ['kv', 'compact', encodeCompactArgs(1)],
       ['auth', 'roleAdd', encodeAuthArgs(['r'])],
     ] as const) {
-      expect(box.for('u', program, method, args)).toBe('PermissionDenied')
-      expect(box.for(anonymous, program, method, args)).toBe('UserEmpty')
-      expect(known(box.for(old, program, method, args))).toBe('let through')
+      expect(harness.for('u', program, method, args)).toBe('PermissionDenied')
+      expect(harness.for(anonymous, program, method, args)).toBe('UserEmpty')
+      expect(known(harness.for(old, program, method, args))).toBe('let through')
     }
-    expect(box.ask('u', 'auth', 'status', noArgs)).toBe('PermissionDenied')
-    expect(box.ask('u', 'auth', 'userList', noArgs)).toBe('PermissionDenied')
-    expect(box.ask(old, 'auth', 'roleList', noArgs)).toBe('ok')
+    expect(harness.ask('u', 'auth', 'status', noArgs)).toBe('PermissionDenied')
+    expect(harness.ask('u', 'auth', 'userList', noArgs)).toBe('PermissionDenied')
+    expect(harness.ask(old, 'auth', 'roleList', noArgs)).toBe('ok')
   })
 })
 
 test('root, too, must have been identified at the current auth revision, except to revoke a lease, as in etcd', () => {
-  const box = boxFor(path('', '', noArgs))
-  const old = { user: 'root', authRevision: box.machine.auth.revision - 1 }
-  expect(box.for(old, 'kv', 'put', encodePutArgs(utf8('k'), emptyBytes))).toBe('AuthOldRevision')
-  expect(box.ask(old, 'kv', 'get', utf8('k'))).toBe('AuthOldRevision')
-  expect(box.for(old, 'lease', 'revoke', encodeLeaseRevokeArgs(7))).toBe('ok')
+  const harness = harnessFor(path('', '', noArgs))
+  const old = { user: 'root', authRevision: harness.machine.auth.revision - 1 }
+  expect(harness.for(old, 'kv', 'put', encodePutArgs(utf8('k'), emptyBytes))).toBe('AuthOldRevision')
+  expect(harness.ask(old, 'kv', 'get', utf8('k'))).toBe('AuthOldRevision')
+  expect(harness.for(old, 'lease', 'revoke', encodeLeaseRevokeArgs(7))).toBe('ok')
 })
 
 describe('users', () => {
   it('see themselves and the roles they have', () => {
-    const box = boxFor(path('', '', noArgs))
-    const ask = (method: string, name: string) => box.ask('u', 'auth', method, encodeAuthArgs([name]))
+    const harness = harnessFor(path('', '', noArgs))
+    const ask = (method: string, name: string) => harness.ask('u', 'auth', method, encodeAuthArgs([name]))
     expect([ask('userGet', 'u'), ask('roleGet', 'u')]).toEqual(['ok', 'ok'])
     expect([ask('userGet', 'nobody'), ask('roleGet', 'nobody')]).toEqual(['PermissionDenied', 'PermissionDenied'])
-    expect(box.ask(anonymous, 'auth', 'userGet', encodeAuthArgs(['']))).toBe('UserEmpty')
+    expect(harness.ask(anonymous, 'auth', 'userGet', encodeAuthArgs(['']))).toBe('UserEmpty')
   })
 
   it('and nobody else open sessions and look at leases; the log itself takes leases from anybody', () => {
-    const box = boxFor(path('', '', noArgs))
+    const harness = harnessFor(path('', '', noArgs))
     const session = new Uint8Array(16)
-    expect(box.for(anonymous, 'session', 'open', session)).toBe('UserEmpty')
-    expect(box.for('stranger', 'session', 'open', session)).toBe('PermissionDenied')
-    expect(box.for('nobody', 'session', 'open', session)).toBe('ok')
-    expect(box.for(anonymous, 'lease', 'grant', encodeLeaseGrantArgs(9, 60_000))).toBe('ok')
-    expect(box.for(anonymous, 'lease', 'keepAlive', encodeKeepAliveArgs([9]))).toBe('ok')
-    expect(box.for(anonymous, 'lease', 'revoke', encodeLeaseRevokeArgs(9))).toBe('ok')
-    expect(box.ask(anonymous, 'lease', 'list', noArgs)).toBe('UserEmpty')
-    expect(box.ask(anonymous, 'lease', 'timeToLive', encodeTimeToLiveArgs(7, false))).toBe('UserEmpty')
-    expect(box.ask('nobody', 'lease', 'timeToLive', encodeTimeToLiveArgs(7, false))).toBe('ok')
+    expect(harness.for(anonymous, 'session', 'open', session)).toBe('UserEmpty')
+    expect(harness.for('stranger', 'session', 'open', session)).toBe('PermissionDenied')
+    expect(harness.for('nobody', 'session', 'open', session)).toBe('ok')
+    expect(harness.for(anonymous, 'lease', 'grant', encodeLeaseGrantArgs(9, 60_000))).toBe('ok')
+    expect(harness.for(anonymous, 'lease', 'keepAlive', encodeKeepAliveArgs([9]))).toBe('ok')
+    expect(harness.for(anonymous, 'lease', 'revoke', encodeLeaseRevokeArgs(9))).toBe('ok')
+    expect(harness.ask(anonymous, 'lease', 'list', noArgs)).toBe('UserEmpty')
+    expect(harness.ask(anonymous, 'lease', 'timeToLive', encodeTimeToLiveArgs(7, false))).toBe('UserEmpty')
+    expect(harness.ask('nobody', 'lease', 'timeToLive', encodeTimeToLiveArgs(7, false))).toBe('ok')
   })
 
   it('list leases if they may read every attached key', () => {
-    const box = boxFor(path('', '', noArgs))
-    expect(box.ask('u', 'lease', 'list', noArgs)).toBe('PermissionDenied')
-    box.grant('u', 'read', 'leased')
-    expect(box.ask('u', 'lease', 'list', noArgs)).toBe('ok')
+    const harness = harnessFor(path('', '', noArgs))
+    expect(harness.ask('u', 'lease', 'list', noArgs)).toBe('PermissionDenied')
+    harness.grant('u', 'read', 'leased')
+    expect(harness.ask('u', 'lease', 'list', noArgs)).toBe('ok')
   })
 
   it('revoke leases that hold locks only if they may write the locks', () => {
-    const box = boxFor(path('', '', noArgs))
-    box.for('owner', 'lease', 'grant', encodeLeaseGrantArgs(8, 60_000))
-    box.for('owner', 'sync', 'acquire', encodeAcquireArgs({ ...acquiring, lease: 8 }))
-    expect(box.for('u', 'lease', 'revoke', encodeLeaseRevokeArgs(8))).toBe('PermissionDenied')
-    box.grant('u', 'write', 'app/lock')
-    expect(box.for('u', 'lease', 'revoke', encodeLeaseRevokeArgs(8))).toBe('ok')
+    const harness = harnessFor(path('', '', noArgs))
+    harness.for('owner', 'lease', 'grant', encodeLeaseGrantArgs(8, 60_000))
+    harness.for('owner', 'sync', 'acquire', encodeAcquireArgs({ ...acquiring, lease: 8 }))
+    expect(harness.for('u', 'lease', 'revoke', encodeLeaseRevokeArgs(8))).toBe('PermissionDenied')
+    harness.grant('u', 'write', 'app/lock')
+    expect(harness.for('u', 'lease', 'revoke', encodeLeaseRevokeArgs(8))).toBe('ok')
   })
 })
 
 describe('a refusal', () => {
   it('changes nothing, and its answer is kept like any other', () => {
-    const box = boxFor(path('', '', noArgs))
+    const harness = harnessFor(path('', '', noArgs))
     const session = new Uint8Array(16).fill(1)
-    box.for('owner', 'session', 'open', session)
+    harness.for('owner', 'session', 'open', session)
     const header = { session, seq: 1, answeredUpTo: 0 }
-    const denied = command(box.user('nobody'), 'kv', 'put', encodePutArgs(utf8('k'), utf8('x')), header)
-    expect(box.for('nobody', 'kv', 'put', encodePutArgs(utf8('k'), utf8('x')), header)).toBe('PermissionDenied')
-    box.manage('disable')
-    expect(() => payloadOf(box.run(denied))).toThrow(expect.objectContaining({ code: 'PermissionDenied' }))
-    expect(box.get('k')).toBe('v')
+    const denied = command(harness.user('nobody'), 'kv', 'put', encodePutArgs(utf8('k'), utf8('x')), header)
+    expect(harness.for('nobody', 'kv', 'put', encodePutArgs(utf8('k'), utf8('x')), header)).toBe('PermissionDenied')
+    harness.manage('disable')
+    expect(() => payloadOf(harness.run(denied))).toThrow(expect.objectContaining({ code: 'PermissionDenied' }))
+    expect(harness.get('k')).toBe('v')
   })
 })
 
 describe('a change in the same entry', () => {
   it('holds from the next command on', () => {
-    const box = boxFor(path('', '', noArgs))
+    const harness = harnessFor(path('', '', noArgs))
     const put = encodePutArgs(utf8('k'), utf8('x'))
-    const asNow = command(box.user('root'), 'kv', 'put', put)
-    const codes = box
+    const asNow = command(harness.user('root'), 'kv', 'put', put)
+    const codes = harness
       .apply([
         ...[asNow, command('owner', 'auth', 'disable', noArgs), command(anonymous, 'kv', 'put', put)],
         ...[command('owner', 'auth', 'enable', encodeAuthArgs([new Uint8Array(32)])), asNow],
@@ -336,33 +340,33 @@ describe('a change in the same entry', () => {
 })
 
 describe('a watch', () => {
-  const watch = (box: AuthBox, caller: Parameters<AuthBox['user']>[0], start: string, end?: string) =>
-    box.machine.gate.watch(box.user(caller), start, end)?.code
+  const watch = (harness: AuthHarness, caller: Parameters<AuthHarness['user']>[0], start: string, end?: string) =>
+    harness.machine.gate.watch(harness.user(caller), start, end)?.code
 
   it('needs to read its keys, and goes on over changes of others', () => {
-    const box = boxFor(path('', '', noArgs, ['read', 'a', 'c']))
-    expect([watch(box, 'u', 'a', 'c'), watch(box, 'u', 'a', 'd'), watch(box, '', 'a', 'c')]).toEqual([
+    const harness = harnessFor(path('', '', noArgs, ['read', 'a', 'c']))
+    expect([watch(harness, 'u', 'a', 'c'), watch(harness, 'u', 'a', 'd'), watch(harness, '', 'a', 'c')]).toEqual([
       ...[undefined, 'PermissionDenied', 'UserEmpty'],
     ])
-    const opened = box.user('u')
-    box.manage('roleAdd', 'other')
-    expect(box.machine.gate.watch(opened, 'a', 'c')).toBeUndefined()
-    box.manage('userChangePassword', 'u', utf8('new'))
-    expect(box.machine.gate.watch(opened, 'a', 'c')?.code).toBe('AuthOldRevision')
-    box.manage('userDelete', 'u')
-    expect(box.machine.gate.watch(opened, 'a', 'c')?.code).toBe('PermissionDenied')
+    const opened = harness.user('u')
+    harness.manage('roleAdd', 'other')
+    expect(harness.machine.gate.watch(opened, 'a', 'c')).toBeUndefined()
+    harness.manage('userChangePassword', 'u', utf8('new'))
+    expect(harness.machine.gate.watch(opened, 'a', 'c')?.code).toBe('AuthOldRevision')
+    harness.manage('userDelete', 'u')
+    expect(harness.machine.gate.watch(opened, 'a', 'c')?.code).toBe('PermissionDenied')
   })
 
   it('of a lock counts as one of its name', () => {
-    const box = boxFor(path('', '', noArgs, ['read', 'app/lock']))
+    const harness = harnessFor(path('', '', noArgs, ['read', 'app/lock']))
     const { start, end = emptyBytes } = syncRange(lock)
     const cell = latin1(syncCellKey(lock))
-    expect(watch(box, 'u', latin1(start), latin1(end))).toBeUndefined()
-    expect(watch(box, 'u', cell, `${cell}\0`)).toBeUndefined()
-    expect(watch(box, 'u', latin1(start), `${latin1(end)}\0`)).toBe('PermissionDenied')
-    expect(watch(box, 'u', latin1(syncRange(resource('lock2')).start), latin1(end))).toBe('PermissionDenied')
-    expect(watch(box, 'u', '\0s', '\0t')).toBe('PermissionDenied')
-    expect(watch(box, 'u', latin1(concatBytes([start, fromLatin1('\xff')])), undefined)).toBe('PermissionDenied')
+    expect(watch(harness, 'u', latin1(start), latin1(end))).toBeUndefined()
+    expect(watch(harness, 'u', cell, `${cell}\0`)).toBeUndefined()
+    expect(watch(harness, 'u', latin1(start), `${latin1(end)}\0`)).toBe('PermissionDenied')
+    expect(watch(harness, 'u', latin1(syncRange(resource('lock2')).start), latin1(end))).toBe('PermissionDenied')
+    expect(watch(harness, 'u', '\0s', '\0t')).toBe('PermissionDenied')
+    expect(watch(harness, 'u', latin1(concatBytes([start, fromLatin1('\xff')])), undefined)).toBe('PermissionDenied')
   })
 })
 
@@ -370,10 +374,10 @@ const everyAccess: readonly Access[] = ['read', 'write', 'readwrite']
 
 test('each access allows what it says and nothing else', () => {
   for (const access of everyAccess) {
-    const box = boxFor(path('', '', noArgs))
-    box.grant('u', access, 'k')
-    const read = known(box.ask('u', 'kv', 'get', utf8('k')))
-    const write = known(box.for('u', 'kv', 'put', encodePutArgs(utf8('k'), emptyBytes)))
+    const harness = harnessFor(path('', '', noArgs))
+    harness.grant('u', access, 'k')
+    const read = known(harness.ask('u', 'kv', 'get', utf8('k')))
+    const write = known(harness.for('u', 'kv', 'put', encodePutArgs(utf8('k'), emptyBytes)))
     expect([read === 'let through', write === 'let through']).toEqual([access !== 'write', access !== 'read'])
   }
 })

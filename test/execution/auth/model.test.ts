@@ -14,7 +14,7 @@ import {
 } from '../../../execution/index.ts'
 import type { Access, Caller, Operation } from '../../../execution/index.ts'
 import { activateCommand } from '../../support/activation.ts'
-import { Box, codeOf } from '../harness.ts'
+import { MachineHarness, codeOf } from '../harness.ts'
 import { command, noArgs } from './box.ts'
 
 const letters = ['a', 'b', 'c', 'd', 'e'] as const
@@ -248,10 +248,10 @@ test('permissions are what a look at every key says, and the same on a member th
   fc.assert(
     fc.property(fc.array(action, { minLength: 10, maxLength: 80 }), fc.boolean(), (actions, early) => {
       const model = new Model()
-      const box = new Box({ activate: false })
-      const other = new Box({ activate: false })
+      const harness = new MachineHarness({ activate: false })
+      const other = new MachineHarness({ activate: false })
       const both = (bytes: Uint8Array): string => {
-        const result = box.run(bytes)
+        const result = harness.run(bytes)
         expect(other.run(bytes)).toEqual(result)
         return codeOf(result)
       }
@@ -274,55 +274,60 @@ test('permissions are what a look at every key says, and the same on a member th
         : []
       for (const one of [...setUp, ...actions]) {
         if (one.do === 'flush' || one.do === 'restart') {
-          box.flush()
-          if (one.do === 'restart') box.restart()
-          expect(box.hash()).toBe(other.hash())
+          harness.flush()
+          if (one.do === 'restart') harness.restart()
+          expect(harness.hash()).toBe(other.hash())
           continue
         }
         if (one.do === 'read') {
           const caller = model.caller(one.by, one.lag)
-          const code = codeOf(box.machine.query('kv', 'range', encodeRangeArgs(coded(one.range)), 0, caller))
+          const code = codeOf(harness.machine.query('kv', 'range', encodeRangeArgs(coded(one.range)), 0, caller))
           expect([one, code]).toEqual([one, model.decide(caller, 'read', one.range)])
           continue
         }
         const wanted = expected(model, one)
         if (wanted === undefined) continue
         expect([one, both(wanted.bytes)]).toEqual([one, wanted.code])
-        expect([box.machine.auth.revision, box.machine.auth.enabled]).toEqual([model.revision, model.enabled])
+        expect([harness.machine.auth.revision, harness.machine.auth.enabled]).toEqual([model.revision, model.enabled])
       }
-      expect(box.hash()).toBe(other.hash())
+      expect(harness.hash()).toBe(other.hash())
     }),
     { numRuns: 300 },
   )
 })
 
 test('users, roles and permissions are there again after a restart and in a snapshot, or the state is refused', () => {
-  const box = new Box({ activate: false })
-  box.run(activateCommand({ programs: [], flags: [authFlag] }))
+  const harness = new MachineHarness({ activate: false })
+  harness.run(activateCommand({ programs: [], flags: [authFlag] }))
   const owner = (method: string, ...parts: (string | Uint8Array)[]) =>
-    codeOf(box.run(command('owner', 'auth', method, encodeAuthArgs(parts))))
+    codeOf(harness.run(command('owner', 'auth', method, encodeAuthArgs(parts))))
   for (const name of ['root', 'u']) owner('userAdd', name, utf8('x'))
   owner('userGrantRole', 'root', 'root')
   owner('enable', new Uint8Array(32).fill(3))
-  box.flush()
-  const older = new Map(box.disk)
+  harness.flush()
+  const older = new Map(harness.disk)
   owner('userDelete', 'u')
   owner('userChangePassword', 'root', utf8('y'))
-  box.flush()
-  const { hash, disk } = { hash: box.hash(), disk: new Map(box.disk) }
-  box.restart()
-  expect(box.hash()).toBe(hash)
-  expect([...box.machine.auth.users.keys(), box.machine.auth.signingKey]).toEqual(['root', new Uint8Array(32).fill(3)])
-  expect(codeOf(box.run(command(undefined, 'kv', 'put', encodePutArgs(utf8('k'), noArgs))))).toBe('UserEmpty')
+  harness.flush()
+  const { hash, disk } = { hash: harness.hash(), disk: new Map(harness.disk) }
+  harness.restart()
+  expect(harness.hash()).toBe(hash)
+  expect([...harness.machine.auth.users.keys(), harness.machine.auth.signingKey]).toEqual([
+    'root',
+    new Uint8Array(32).fill(3),
+  ])
+  expect(codeOf(harness.run(command(undefined, 'kv', 'put', encodePutArgs(utf8('k'), noArgs))))).toBe('UserEmpty')
   for (const key of [...disk.keys()].filter((one) => one.startsWith('a'))) {
     const lost = new Map(disk)
     lost.delete(key)
-    expect(() => new Box({}, lost)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+    expect(() => new MachineHarness({}, lost)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
     const value = Uint8Array.from(disk.get(key) as Uint8Array)
     value[3] = (value[3] as number) ^ 1
     // The record is intact but stale.
     const stale = new Map(disk).set(key, older.get(key) as Uint8Array)
-    expect(() => new Box({}, stale)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
-    expect(() => new Box({}, new Map(disk).set(key, value))).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+    expect(() => new MachineHarness({}, stale)).toThrow(expect.objectContaining({ code: 'StateDamaged' }))
+    expect(() => new MachineHarness({}, new Map(disk).set(key, value))).toThrow(
+      expect.objectContaining({ code: 'StateDamaged' }),
+    )
   }
 })

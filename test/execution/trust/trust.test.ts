@@ -7,7 +7,7 @@ import { decodeValue, emptyBytes, utf8 } from '../../../base/index.ts'
 import { decodeResult, encodePutArgs, encodeTrustArgs } from '../../../execution/index.ts'
 import type { InviteArgs } from '../../../execution/index.ts'
 import { activateCommand } from '../../support/activation.ts'
-import { AuthBox, command, signingKey } from '../auth/box.ts'
+import { AuthHarness, command, signingKey } from '../auth/box.ts'
 import type { Disk } from '../harness.ts'
 
 const hash = new Uint8Array(32).fill(5)
@@ -16,7 +16,7 @@ const found = { epoch: 1, certificate: utf8('ca'), key: utf8('key'), required: t
 const admit = { number: 1, hash, taker: utf8('a'), endMs: 1_000, device: emptyBytes }
 const ada: InviteArgs = { kind: 'user', name: 'ada', hash, uses: 1, ttlMs: 3_600_000, role: '', learner: false }
 
-class TrustBox extends AuthBox {
+class TrustHarness extends AuthHarness {
   constructor(disk: Disk = new Map()) {
     super({}, disk)
     if (!this.machine.activation.flagOn(3)) this.run(activateCommand({ programs: [], flags: [1, 2, 3] }))
@@ -32,78 +32,78 @@ class TrustBox extends AuthBox {
   }
 }
 
-function foundedBox(more: object = {}): TrustBox {
-  const box = new TrustBox()
-  expect(box.trust('found', { ...found, ...more })).toEqual({ epoch: 1 })
-  return box
+function foundedHarness(more: object = {}): TrustHarness {
+  const harness = new TrustHarness()
+  expect(harness.trust('found', { ...found, ...more })).toEqual({ epoch: 1 })
+  return harness
 }
 
 describe('the authority', () => {
   test('comes once: a second one of the same epoch changes nothing', () => {
-    const box = foundedBox()
-    expect(box.trust('found', { ...found, certificate: utf8('other') })).toEqual({ epoch: 1 })
-    expect(box.machine.trust.authority?.certificate).toEqual(utf8('ca'))
+    const harness = foundedHarness()
+    expect(harness.trust('found', { ...found, certificate: utf8('other') })).toEqual({ epoch: 1 })
+    expect(harness.machine.trust.authority?.certificate).toEqual(utf8('ca'))
   })
 
   test('can put permissions in force, with a user root', () => {
-    const box = foundedBox({ signingKey })
-    expect(box.machine.auth).toMatchObject({ enabled: true })
-    expect(box.machine.auth.user('root')).toMatchObject({ roles: ['root'], credential: emptyBytes })
+    const harness = foundedHarness({ signingKey })
+    expect(harness.machine.auth).toMatchObject({ enabled: true })
+    expect(harness.machine.auth.user('root')).toMatchObject({ roles: ['root'], credential: emptyBytes })
   })
 
   test('makes void what came before it', () => {
-    const box = foundedBox({ seals: [{ keys: keysOf(1), secret: utf8('s') }] })
-    box.trust('invite', ada)
-    expect(box.trust('admit', admit)).toMatchObject({ serial: 2 })
-    box.trust('found', { ...found, epoch: 2, seals: [{ keys: keysOf(2), secret: utf8('t') }] })
-    const { trust } = box.machine
+    const harness = foundedHarness({ seals: [{ keys: keysOf(1), secret: utf8('s') }] })
+    harness.trust('invite', ada)
+    expect(harness.trust('admit', admit)).toMatchObject({ serial: 2 })
+    harness.trust('found', { ...found, epoch: 2, seals: [{ keys: keysOf(2), secret: utf8('t') }] })
+    const { trust } = harness.machine
     expect([trust.invites.size, trust.holders.size, trust.sealedFor]).toEqual([0, 0, [keysOf(2)]])
-    box.trust('seal', { epoch: 1, seals: [{ keys: keysOf(1), secret: utf8('old') }] })
+    harness.trust('seal', { epoch: 1, seals: [{ keys: keysOf(1), secret: utf8('old') }] })
     expect(trust.sealedFor).toEqual([keysOf(2)])
   })
 
   test('is there before anything else is', () => {
-    expect(new TrustBox().trust('invite', ada)).toBe('NotFound')
+    expect(new TrustHarness().trust('invite', ada)).toBe('NotFound')
   })
 })
 
 describe('an invite', () => {
   test('counts for its uses, and once for each who takes it', () => {
-    const box = foundedBox()
-    box.trust('invite', ada)
-    expect(box.trust('admit', admit)).toEqual({ kind: 'user', name: 'ada', learner: false, serial: 2 })
-    expect(box.trust('admit', admit)).toMatchObject({ serial: 3 })
-    expect(box.trust('admit', { ...admit, taker: utf8('b') })).toBe('InviteInvalid: used up')
+    const harness = foundedHarness()
+    harness.trust('invite', ada)
+    expect(harness.trust('admit', admit)).toEqual({ kind: 'user', name: 'ada', learner: false, serial: 2 })
+    expect(harness.trust('admit', admit)).toMatchObject({ serial: 3 })
+    expect(harness.trust('admit', { ...admit, taker: utf8('b') })).toBe('InviteInvalid: used up')
   })
 
   test('for a service counts any number of times', () => {
-    const box = foundedBox()
-    box.trust('invite', { ...ada, kind: 'service', name: 'shop/billing', uses: 0 })
+    const harness = foundedHarness()
+    harness.trust('invite', { ...ada, kind: 'service', name: 'shop/billing', uses: 0 })
     for (const taker of ['a', 'b', 'c'])
-      expect(box.trust('admit', { ...admit, taker: utf8(taker) })).toHaveProperty('serial')
-    expect(box.machine.auth.user('shop/billing').roles).toEqual(['shop/billing', 'shop/service'])
+      expect(harness.trust('admit', { ...admit, taker: utf8(taker) })).toHaveProperty('serial')
+    expect(harness.machine.auth.user('shop/billing').roles).toEqual(['shop/billing', 'shop/service'])
   })
 
   test('ends, can be revoked, and is for whoever has its secret', () => {
-    const box = foundedBox()
-    box.trust('invite', { ...ada, ttlMs: 10 })
-    box.trust('invite', ada)
-    expect(box.trust('admit', { ...admit, hash: keysOf(1) })).toBe('InviteInvalid: unknown')
-    expect(box.trust('admit', { ...admit, number: 9 })).toBe('InviteInvalid: unknown')
-    box.apply([], 11)
-    expect(box.trust('admit', admit)).toBe('InviteInvalid: expired')
-    box.trust('revoke', { invite: 2 })
-    expect(box.trust('admit', { ...admit, number: 2 })).toBe('InviteInvalid: revoked')
-    expect(box.trust('revoke', { invite: 7 })).toBe('NotFound')
+    const harness = foundedHarness()
+    harness.trust('invite', { ...ada, ttlMs: 10 })
+    harness.trust('invite', ada)
+    expect(harness.trust('admit', { ...admit, hash: keysOf(1) })).toBe('InviteInvalid: unknown')
+    expect(harness.trust('admit', { ...admit, number: 9 })).toBe('InviteInvalid: unknown')
+    harness.apply([], 11)
+    expect(harness.trust('admit', admit)).toBe('InviteInvalid: expired')
+    harness.trust('revoke', { invite: 2 })
+    expect(harness.trust('admit', { ...admit, number: 2 })).toBe('InviteInvalid: revoked')
+    expect(harness.trust('revoke', { invite: 7 })).toBe('NotFound')
   })
 
   test('makes the user and gives it a role that exists, or changes nothing', () => {
-    const box = foundedBox()
-    expect(box.trust('invite', { ...ada, role: 'app' })).toBe('RoleNotFound')
-    expect([box.machine.auth.users.size, box.machine.trust.invites.size]).toEqual([0, 0])
-    box.manage('roleAdd', 'app')
-    box.trust('invite', { ...ada, role: 'app' })
-    expect(box.machine.auth.user('ada').roles).toEqual(['app'])
+    const harness = foundedHarness()
+    expect(harness.trust('invite', { ...ada, role: 'app' })).toBe('RoleNotFound')
+    expect([harness.machine.auth.users.size, harness.machine.trust.invites.size]).toEqual([0, 0])
+    harness.manage('roleAdd', 'app')
+    harness.trust('invite', { ...ada, role: 'app' })
+    expect(harness.machine.auth.user('ada').roles).toEqual(['app'])
   })
 
   test.each([
@@ -112,13 +112,13 @@ describe('an invite', () => {
     ['service', 'Shop/billing'],
     ['service', 'shop/service'],
   ])('for a %s cannot be for %s', (kind, name) => {
-    expect(foundedBox().trust('invite', { ...ada, kind, name })).toBe('InvalidArgument')
+    expect(foundedHarness().trust('invite', { ...ada, kind, name })).toBe('InvalidArgument')
   })
 })
 
 describe('the roles of a service', () => {
-  const invite = (box: TrustBox, name: string): unknown =>
-    box.trust('invite', { ...ada, kind: 'service', name, uses: 0 })
+  const invite = (harness: TrustHarness, name: string): unknown =>
+    harness.trust('invite', { ...ada, kind: 'service', name, uses: 0 })
   const product = [
     { access: 'read', key: '\0nshop/', rangeEnd: '\0nshop0' },
     { access: 'write', key: '\0nshop/once/', rangeEnd: '\0nshop/once0' },
@@ -129,15 +129,16 @@ describe('the roles of a service', () => {
   const own = [{ access: 'write', key: '\0nshop/services/billing/', rangeEnd: '\0nshop/services/billing0' }]
 
   test('are one that its namespace shares, and one by which it alone can be found under its name', () => {
-    const box = foundedBox({ signingKey })
-    for (const name of ['shop/billing', 'shop/stock', 'bank/billing']) invite(box, name)
-    const { auth } = box.machine
+    const harness = foundedHarness({ signingKey })
+    for (const name of ['shop/billing', 'shop/stock', 'bank/billing']) invite(harness, name)
+    const { auth } = harness.machine
     expect(auth.role('shop/service').permissions).toEqual([
       ...product,
       { access: 'readwrite', key: 'shop/', rangeEnd: 'shop0' },
     ])
     expect(auth.role('shop/billing').permissions).toEqual(own)
-    const put = (user: string, key: string): string => box.for(user, 'kv', 'put', encodePutArgs(utf8(key), utf8('v')))
+    const put = (user: string, key: string): string =>
+      harness.for(user, 'kv', 'put', encodePutArgs(utf8(key), utf8('v')))
     const entry = '\0nshop/services/billing/1'
     expect(['shop/billing', 'shop/stock', 'bank/billing'].map((user) => put(user, entry))).toEqual([
       ...['ok', 'PermissionDenied', 'PermissionDenied'],
@@ -145,71 +146,71 @@ describe('the roles of a service', () => {
     expect(
       ['once/x', 'records/x', 'streams/x', 'calls/x', 'settings/x'].map((key) => put('shop/stock', `\0nshop/${key}`)),
     ).toEqual([...['ok', 'ok', 'ok', 'PermissionDenied', 'PermissionDenied']])
-    const get = (user: string): string => box.ask(user, 'kv', 'get', utf8(entry))
+    const get = (user: string): string => harness.ask(user, 'kv', 'get', utf8(entry))
     expect([get('shop/stock'), get('bank/billing')]).toEqual(['ok', 'PermissionDenied'])
   })
 
   test('get what they lack of the product at the next invite, and keep what an operator has changed', () => {
-    const box = foundedBox()
-    box.manage('roleAdd', 'shop/service')
-    box.grant('shop/service', 'read', 'shop/public/', 'shop/public0')
-    box.grant('shop/service', 'readwrite', '\0nshop/', '\0nshop0')
-    invite(box, 'shop/billing')
-    const { permissions } = box.machine.auth.role('shop/service')
+    const harness = foundedHarness()
+    harness.manage('roleAdd', 'shop/service')
+    harness.grant('shop/service', 'read', 'shop/public/', 'shop/public0')
+    harness.grant('shop/service', 'readwrite', '\0nshop/', '\0nshop0')
+    invite(harness, 'shop/billing')
+    const { permissions } = harness.machine.auth.role('shop/service')
     expect(permissions).toEqual([
       { access: 'readwrite', key: '\0nshop/', rangeEnd: '\0nshop0' },
       ...product.slice(1),
       { access: 'read', key: 'shop/public/', rangeEnd: 'shop/public0' },
     ])
-    const { revision } = box.machine.auth
-    invite(box, 'shop/billing')
-    expect(box.machine.auth.revision).toBe(revision)
+    const { revision } = harness.machine.auth
+    invite(harness, 'shop/billing')
+    expect(harness.machine.auth.revision).toBe(revision)
   })
 })
 
 describe('certificates', () => {
   test('are void up to the revocation, and not after it', () => {
-    const box = foundedBox()
-    box.trust('invite', ada)
-    box.trust('admit', admit)
-    expect(box.trust('issued', { holder: 'user/ada', basis: 2, endMs: 5 })).toEqual({ serial: 3 })
-    box.trust('revoke', { holder: 'user/ada' })
-    expect([2, 3, 4].map((serial) => box.machine.trust.isRevoked('user/ada', serial))).toEqual([true, true, false])
-    expect(box.trust('issued', { holder: 'user/ada', basis: 3, endMs: 5 })).toBe('CertificateRevoked')
+    const harness = foundedHarness()
+    harness.trust('invite', ada)
+    harness.trust('admit', admit)
+    expect(harness.trust('issued', { holder: 'user/ada', basis: 2, endMs: 5 })).toEqual({ serial: 3 })
+    harness.trust('revoke', { holder: 'user/ada' })
+    expect([2, 3, 4].map((serial) => harness.machine.trust.isRevoked('user/ada', serial))).toEqual([true, true, false])
+    expect(harness.trust('issued', { holder: 'user/ada', basis: 3, endMs: 5 })).toBe('CertificateRevoked')
   })
 
   test('of a deleted user do not count for a later user of the same name', () => {
-    const box = foundedBox()
-    box.trust('invite', ada)
-    box.trust('admit', admit)
-    expect(box.manage('userDelete', 'ada')).toBe('ok')
-    expect(box.machine.trust.isRevoked('user/ada', 2)).toBe(true)
+    const harness = foundedHarness()
+    harness.trust('invite', ada)
+    harness.trust('admit', admit)
+    expect(harness.manage('userDelete', 'ada')).toBe('ok')
+    expect(harness.machine.trust.isRevoked('user/ada', 2)).toBe(true)
   })
 })
 
 describe('rights', () => {
   test('only members speak for members, and only root invites', () => {
-    const box = foundedBox({ signingKey })
-    for (const user of ['ada', 'nitro/runner']) box.addUser(user)
+    const harness = foundedHarness({ signingKey })
+    for (const user of ['ada', 'nitro/runner']) harness.addUser(user)
     const service = { ...ada, kind: 'service', name: 'shop/billing', uses: 0 }
-    expect(['found', 'seal', 'admit', 'issued', 'device', 'account'].map((one) => box.trust(one, {}, 'root'))).toEqual(
-      Array.from({ length: 6 }, () => 'PermissionDenied'),
-    )
-    expect(box.trust('invite', service, 'ada')).toBe('PermissionDenied')
-    expect(box.trust('invite', service, 'nitro/runner')).toHaveProperty('number')
-    expect(box.trust('invite', { ...service, name: 'nitro/gateway' }, 'nitro/runner')).toBe('PermissionDenied')
-    expect(box.trust('invite', ada, 'nitro/runner')).toBe('PermissionDenied')
-    expect(box.trust('invite', ada, 'root')).toHaveProperty('number')
+    expect(
+      ['found', 'seal', 'admit', 'issued', 'device', 'account'].map((one) => harness.trust(one, {}, 'root')),
+    ).toEqual(Array.from({ length: 6 }, () => 'PermissionDenied'))
+    expect(harness.trust('invite', service, 'ada')).toBe('PermissionDenied')
+    expect(harness.trust('invite', service, 'nitro/runner')).toHaveProperty('number')
+    expect(harness.trust('invite', { ...service, name: 'nitro/gateway' }, 'nitro/runner')).toBe('PermissionDenied')
+    expect(harness.trust('invite', ada, 'nitro/runner')).toBe('PermissionDenied')
+    expect(harness.trust('invite', ada, 'root')).toHaveProperty('number')
   })
 
   test('a runner gives away no role that root has not meant for the service', () => {
-    const box = foundedBox({ signingKey })
+    const harness = foundedHarness({ signingKey })
     const invite = (name: string, by = 'nitro/runner', role = ''): unknown =>
-      box.trust('invite', { ...ada, kind: 'service', name, role }, by)
+      harness.trust('invite', { ...ada, kind: 'service', name, role }, by)
     invite('nitro/runner', 'root')
     for (const role of ['staff', 'shop/admin']) {
-      box.manage('roleAdd', role)
-      box.grant(role, 'readwrite', 'payroll/', 'payroll0')
+      harness.manage('roleAdd', role)
+      harness.grant(role, 'readwrite', 'payroll/', 'payroll0')
     }
     invite('shop/backup', 'root', 'root')
     const refused = [['shop/a', 'root'], ['shop/a', 'staff'], ['shop/admin'], ['shop/backup']] as const
@@ -218,16 +219,16 @@ describe('rights', () => {
     // Neither the rights that root gave the service itself, nor the role left by a deleted service, block the invite.
     invite('shop/admin', 'root')
     invite('shop/gone')
-    box.manage('userDelete', 'shop/gone')
+    harness.manage('userDelete', 'shop/gone')
     for (const name of ['shop/admin', 'shop/gone']) expect(invite(name)).toHaveProperty('number')
   })
 
   test('the runner and the gateway get what they need in all namespaces by their invites', () => {
-    const box = foundedBox({ signingKey })
+    const harness = foundedHarness({ signingKey })
     const names = ['nitro/runner', 'nitro/gateway', 'nitro/other']
-    for (const name of names) box.trust('invite', { ...ada, kind: 'service', name })
+    for (const name of names) harness.trust('invite', { ...ada, kind: 'service', name })
     const may = (name: string): boolean[] => {
-      const { read, write } = box.machine.auth.accessOf(name)?.product ?? {}
+      const { read, write } = harness.machine.auth.accessOf(name)?.product ?? {}
       return [read, write].map((keys) => keys?.covers('\0nshop/reports/', '\0nshop/reports0') === true)
     }
     expect(names.map(may)).toEqual([
@@ -238,26 +239,26 @@ describe('rights', () => {
   })
 
   test('an account of another login service has those of its groups that are roles, and is never root', () => {
-    const box = foundedBox()
-    for (const role of ['app', 'ops']) box.manage('roleAdd', role)
-    box.trust('account', { user: 'ada', roles: ['app', 'staff', 'root'] })
-    expect(box.machine.auth.user('ada').roles).toEqual(['app'])
-    box.trust('account', { user: 'ada', roles: ['ops'] })
-    expect(box.machine.auth.user('ada').roles).toEqual(['ops'])
+    const harness = foundedHarness()
+    for (const role of ['app', 'ops']) harness.manage('roleAdd', role)
+    harness.trust('account', { user: 'ada', roles: ['app', 'staff', 'root'] })
+    expect(harness.machine.auth.user('ada').roles).toEqual(['app'])
+    harness.trust('account', { user: 'ada', roles: ['ops'] })
+    expect(harness.machine.auth.user('ada').roles).toEqual(['ops'])
   })
 })
 
 test('everything is there again after a restart, with the same hash', () => {
   const disk: Disk = new Map()
-  const box = new TrustBox(disk)
-  box.trust('found', { ...found, seals: [{ keys: keysOf(255), secret: utf8('s') }] })
-  box.trust('invite', ada)
-  box.trust('admit', { ...admit, device: utf8('public') })
-  box.flush()
-  const again = new TrustBox(disk)
-  const facts = ({ machine: { trust } }: TrustBox): unknown => [
+  const harness = new TrustHarness(disk)
+  harness.trust('found', { ...found, seals: [{ keys: keysOf(255), secret: utf8('s') }] })
+  harness.trust('invite', ada)
+  harness.trust('admit', { ...admit, device: utf8('public') })
+  harness.flush()
+  const again = new TrustHarness(disk)
+  const facts = ({ machine: { trust } }: TrustHarness): unknown => [
     ...[trust.authority, trust.isRequired, trust.serial, trust.seals, trust.invites, trust.holders, trust.devices],
   ]
-  expect(facts(again)).toEqual(facts(box))
-  expect(again.machine.stateHash()).toEqual(box.machine.stateHash())
+  expect(facts(again)).toEqual(facts(harness))
+  expect(again.machine.stateHash()).toEqual(harness.machine.stateHash())
 })

@@ -7,7 +7,7 @@ import { openNode } from '../../../src/node/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { MemoryFiles, nodeCrypto } from '../../../src/storage/index.ts'
 import { TestAuthority, pkcs8, startMs } from '../../identity/issued.ts'
-import type { IssueWish } from '../../identity/issued.ts'
+import type { IssueOptions } from '../../identity/issued.ts'
 import { Caller } from './caller.ts'
 import type { Outcome } from './caller.ts'
 
@@ -49,7 +49,7 @@ afterAll(async () => {
 })
 
 /** Puts a key as etcdctl does, with a certificate of this authority. */
-async function put(key: string, wish: IssueWish | undefined, by = authority): Promise<Outcome> {
+async function put(key: string, wish: IssueOptions | undefined, by = authority): Promise<Outcome> {
   const own = wish && (await by.issue(wish))
   const shown = own === undefined ? {} : { cert: own.certificate, key: pkcs8(own.key) }
   const caller = new Caller(node.address, undefined, { rejectUnauthorized: false, ...shown })

@@ -15,7 +15,7 @@ const grant = async (TTL = 60): Promise<number> =>
 const revoke = (ID: number) => world.caller.ok('etcdserverpb.Lease/LeaseRevoke', 'LeaseRevokeRequest', { ID })
 const textOf = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString()
 /** Waits until the queue of `name` has `count` entries. */
-async function standing(name: string, count: number): Promise<void> {
+async function untilQueued(name: string, count: number): Promise<void> {
   for (;;) {
     const request = { key: bytes(`${name}/`), range_end: bytes(`${name}0`) }
     if ((await world.caller.ok('etcdserverpb.KV/Range', 'RangeRequest', request)).count === count) return
@@ -40,7 +40,7 @@ describe('Lock', () => {
     expect(textOf(response?.key)).toBe(`plain/${lease.toString(16)}`)
     expect((await lock('plain', lease)).response?.key).toEqual(response?.key)
     await unlock(response?.key as Uint8Array)
-    await standing('plain', 0)
+    await untilQueued('plain', 0)
     expect((await unlock(bytes('plain/none'))).code).toBe(0)
   })
 
@@ -48,9 +48,9 @@ describe('Lock', () => {
     const leases = [await grant(), await grant(), await grant()]
     const first = await lock('order', leases[0] as number)
     const second = lock('order', leases[1] as number)
-    await standing('order', 2)
+    await untilQueued('order', 2)
     const third = lock('order', leases[2] as number)
-    await standing('order', 3)
+    await untilQueued('order', 3)
     expect(await isPending(second)).toBe(true)
     await unlock(first.response?.key as Uint8Array)
     const { response } = await second
@@ -64,10 +64,10 @@ describe('Lock', () => {
     const [holder, waiter] = [await grant(), await grant()]
     await lock('lost', holder)
     const waiting = lock('lost', waiter)
-    await standing('lost', 2)
+    await untilQueued('lost', 2)
     await revoke(waiter)
     expect(await waiting).toMatchObject({ code: 5, text: 'etcdserver: requested lease not found' })
-    await standing('lost', 1)
+    await untilQueued('lost', 1)
   })
 
   test('without a lease gets one; with one that is not there it is refused', async () => {
@@ -83,9 +83,9 @@ describe('Lock', () => {
     const call = world.caller.open('v3lockpb.Lock/Lock', 'LockRequest')
     call.send({ name: bytes('gone'), lease: waiter })
     call.end()
-    await standing('gone', 2)
+    await untilQueued('gone', 2)
     call.cancel()
-    await standing('gone', 1)
+    await untilQueued('gone', 1)
     expect((await call.outcome).code).toBe(-1)
   })
 
@@ -120,7 +120,7 @@ describe('Election', () => {
     const first = (await campaign('e', one, 'a')).response?.leader as Decoded<'LeaderKey'>
     expect(textOf(first.key)).toBe(`e/${one.toString(16)}`)
     const second = campaign('e', two, 'b')
-    await standing('e', 2)
+    await untilQueued('e', 2)
     expect(await isPending(second)).toBe(true)
     expect(textOf((await leaderOf('e')).response?.kv?.value)).toBe('a')
     expect((await proclaim(first, 'a2')).code).toBe(0)
@@ -147,7 +147,7 @@ describe('Election', () => {
     const [one, two] = [await grant(), await grant()]
     await campaign('dead', one, 'a')
     const waiting = campaign('dead', two, 'b')
-    await standing('dead', 2)
+    await untilQueued('dead', 2)
     await revoke(two)
     expect(await waiting).toMatchObject({ code: 5, text: 'etcdserver: requested lease not found' })
   })
@@ -162,7 +162,7 @@ describe('Election', () => {
     await proclaim(leader, 'a2')
     expect(textOf((await call.next()).kv?.value)).toBe('a2')
     const second = campaign('seen', two, 'b')
-    await standing('seen', 2)
+    await untilQueued('seen', 2)
     await resign(leader)
     await second
     expect(textOf((await call.next()).kv?.value)).toBe('b')

@@ -8,7 +8,7 @@ import { SendQueue } from '../../../src/platform/gateway/etcd/services/outflow.t
 import { VirtualTime } from '../../net/schedulers.ts'
 
 /** Virtual time in which the test also ends each turn of the event loop. */
-class Turning extends VirtualTime {
+class ManualEventLoop extends VirtualTime {
   private ends: (() => void)[] = []
 
   override endOfTurn(run: () => void): void {
@@ -41,12 +41,12 @@ class Reader {
   }
 }
 
-let time: Turning
+let time: ManualEventLoop
 let turns: TurnBudget
 let told: string[]
 
 beforeEach(() => {
-  time = new Turning()
+  time = new ManualEventLoop()
   turns = new TurnBudget({ clock: time, scheduler: time })
   told = []
 })

@@ -14,7 +14,7 @@ afterAll(() => world.close())
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 /** A WebSocket whose messages are taken one by one. */
-class Talk {
+class SocketClient {
   readonly ws: WebSocket
   private readonly heard: unknown[] = []
 
@@ -35,7 +35,7 @@ class Talk {
 }
 
 test('a watch is a message for each object, both ways', async () => {
-  const talk = new Talk('/v3/watch')
+  const talk = new SocketClient('/v3/watch')
   await talk.say({ create_request: { key: base64('a') } })
   expect(await talk.next()).toMatchObject({ result: { created: true } })
   await world.post('/v3/kv/put', { key: base64('a'), value: base64('1') })
@@ -47,7 +47,7 @@ test('a watch is a message for each object, both ways', async () => {
 })
 
 test('a call with one request is answered at once, then the WebSocket ends', async () => {
-  const talk = new Talk('/v3/kv/range')
+  const talk = new SocketClient('/v3/kv/range')
   const closed = once(talk.ws, 'close')
   await talk.say({ key: base64('a') })
   expect(await talk.next()).toMatchObject({ header: { member_id: '1' } })
@@ -55,7 +55,7 @@ test('a call with one request is answered at once, then the WebSocket ends', asy
 })
 
 test('what is no request is told so', async () => {
-  const talk = new Talk('/v3/watch')
+  const talk = new SocketClient('/v3/watch')
   const closed = once(talk.ws, 'close')
   await talk.say('{"create_request":')
   expect(await talk.next()).toMatchObject({ code: 3, error: 'a message is no JSON object' })
@@ -63,7 +63,7 @@ test('what is no request is told so', async () => {
 })
 
 test('the token may come as a protocol, for browsers can give no headers', async () => {
-  const talk = new Talk('/v3/kv/range', ['Bearer', 'some.token'])
+  const talk = new SocketClient('/v3/kv/range', ['Bearer', 'some.token'])
   await talk.say({ key: base64('a') })
   expect(talk.ws.protocol).toBe('Bearer')
   expect(await talk.next()).toHaveProperty('header')
@@ -71,8 +71,8 @@ test('the token may come as a protocol, for browsers can give no headers', async
 
 test('other paths have none, and web pages get none', async () => {
   for (const [talk, status] of [
-    [new Talk('/v3/nothing'), 404],
-    [new Talk('/v3/watch', [], 'http://evil.example'), 403],
+    [new SocketClient('/v3/nothing'), 404],
+    [new SocketClient('/v3/watch', [], 'http://evil.example'), 403],
   ] as const) {
     const [error] = (await once(talk.ws, 'error')) as [Error]
     expect(error.message).toContain(String(status))

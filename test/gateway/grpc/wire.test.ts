@@ -4,13 +4,13 @@ import { frameTypes } from '../../../net/http2/frames.ts'
 import { frameOf } from '../../../net/grpc/framing.ts'
 import { GrpcWire } from '../../../net/grpc/grpc-wire.ts'
 import { RpcError } from '../../../net/grpc/index.ts'
-import { Peer, asked, data, frame, request, u32 } from '../../net/http2/peer.ts'
+import { Peer, validHeaders, data, frame, request, u32 } from '../../net/http2/peer.ts'
 import type { PeerOptions } from '../../net/http2/peer.ts'
 
 /** Starts a call from the test peer, and records the server's events. */
 function called(options: PeerOptions = {}) {
   const peer = new Peer(options)
-  peer.send(request(1, asked, 0))
+  peer.send(request(1, validHeaders, 0))
   const stream = peer.streams[0]?.stream
   if (stream === undefined) throw new Error('there is no stream')
   const wire = new GrpcWire(stream, 100)

@@ -24,13 +24,13 @@ import { createApp, service } from '../../../src/platform/service/index.ts'
 import type { App, AppOptions } from '../../../src/platform/service/index.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
-export interface Asking {
+export interface RequestOptions {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Buffer
 }
 
-export interface Told {
+export interface HttpResponse {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly text: string
@@ -164,8 +164,12 @@ export class GatewayWorld {
 export const inDefault = (name: string): ServiceId => ({ namespace: 'default', name })
 
 /** Unlike `fetch`, it sends any header, and adds none. */
-export function ask({ address }: { readonly address: string }, path: string, asking: Asking = {}): Promise<Told> {
-  const { body, method = body === undefined ? 'GET' : 'POST', headers = {} } = asking
+export function ask(
+  { address }: { readonly address: string },
+  path: string,
+  options: RequestOptions = {},
+): Promise<HttpResponse> {
+  const { body, method = body === undefined ? 'GET' : 'POST', headers = {} } = options
   return new Promise((resolve, reject) => {
     const sent = request(`http://${address}`, { path, method, headers, agent: false }, (response) => {
       const chunks: Buffer[] = []

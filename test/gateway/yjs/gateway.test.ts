@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import * as Y from 'yjs'
 import { NitroError } from '../../../base/index.ts'
-import { clientOfEditors, mustHaveYjs } from '../../../src/cli/gateway/yjs.ts'
+import { clientOfEditors, requireYjs } from '../../../src/cli/gateway/yjs.ts'
 import { SharedClient } from '../../../src/client/shared/shared-client.ts'
 import { documentLimits } from '../../../execution/index.ts'
 import { encodeCursors, encodeMessage } from '../../../src/platform/gateway/yjs/messages.ts'
@@ -187,7 +187,7 @@ test('beyond loopback it needs an identity and encryption', async () => {
 })
 
 test('without a fitting yjs the command says what to install', async () => {
-  await expect(mustHaveYjs(() => Promise.reject(new Error('none')))).rejects.toThrow('npm install yjs@13')
-  await expect(mustHaveYjs(async () => ({}))).rejects.toThrow('13.6')
-  await mustHaveYjs(async () => Y)
+  await expect(requireYjs(() => Promise.reject(new Error('none')))).rejects.toThrow('npm install yjs@13')
+  await expect(requireYjs(async () => ({}))).rejects.toThrow('13.6')
+  await requireYjs(async () => Y)
 })

@@ -8,7 +8,7 @@ import { WebsocketProvider, messageAuth } from 'y-websocket'
 import * as Y from 'yjs'
 import { ByteReader, silentLogger, systemClock } from '../../../base/index.ts'
 import { clientOfEditors } from '../../../src/cli/gateway/yjs.ts'
-import type { Reached } from '../../../src/cli/runner/reaching.ts'
+import type { ClusterConnection } from '../../../src/cli/runner/reaching.ts'
 import { startYjsGateway } from '../../../src/platform/gateway/yjs/index.ts'
 import type { YjsGateway, YjsGatewayOptions } from '../../../src/platform/gateway/yjs/index.ts'
 import { loadDocument } from '../../../src/platform/gateway/yjs/opening.ts'
@@ -46,7 +46,7 @@ export class Page {
 
 export class YjsWorld {
   node!: Node
-  reached!: Reached
+  reached!: ClusterConnection
   private readonly trust = new TrustWorld()
   private readonly scheduler = new ManualTimers()
   private readonly endings: (() => unknown)[] = []

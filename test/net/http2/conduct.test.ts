@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { flags, frameTypes } from '../../../net/http2/frames.ts'
 import { headerBlock } from '../../../net/http2/header-block.ts'
 import type { Http2Limits } from '../../../net/http2/limits.ts'
-import { Peer, asked, data, frame, request, u32 } from './peer.ts'
+import { Peer, validHeaders, data, frame, request, u32 } from './peer.ts'
 
 const ok = headerBlock([[':status', '200']])
 const calm = /^goaway 11 /
@@ -32,7 +32,7 @@ describe.each<[string, Partial<Http2Limits>, (id: number) => Buffer[]]>([
 ])('%s', (_what, limits, send) => {
   const begun = (): Peer => {
     const peer = new Peer({ limits })
-    peer.send(request(1, asked, 0), request(3), cancel(3))
+    peer.send(request(1, validHeaders, 0), request(3), cancel(3))
     peer.take()
     return peer
   }
@@ -75,7 +75,7 @@ test('streams may be given up without end when they had a part of an answer, and
 
 test('nobody works for a request that comes together with its end', () => {
   const peer = new Peer()
-  peer.send(request(1, asked, 0), data(1, 'x', flags.endStream), cancel(1), request(3), request(5), cancel(5))
+  peer.send(request(1, validHeaders, 0), data(1, 'x', flags.endStream), cancel(1), request(3), request(5), cancel(5))
   expect(peer.streams.map(({ all }) => all)).toEqual([['x', 'gone'], ['end'], ['gone']])
 })
 
@@ -102,7 +102,7 @@ test('a stream beyond the limit is refused, and the next one taken when there is
 })
 
 describe('headers', () => {
-  const long = [...asked, ['x', 'y'.repeat(100)]] as const
+  const long = [...validHeaders, ['x', 'y'.repeat(100)]] as const
 
   test('that are too long are answered so, and the connection goes on', () => {
     const peer = new Peer({ limits: { headerListBytes: 200 } })
@@ -112,7 +112,7 @@ describe('headers', () => {
   })
 
   test('without end end the connection, whether they come in long or in empty frames', () => {
-    const begin = frame(frameTypes.headers, flags.endStream, 1, headerBlock(asked))
+    const begin = frame(frameTypes.headers, flags.endStream, 1, headerBlock(validHeaders))
     const empty = frame(frameTypes.continuation, 0, 1)
     const flooded = new Peer({ limits: { continuations: 3 } })
     flooded.send(begin, empty, empty, empty)

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { errorCodes, flags, frameTypes, preface, settings } from '../../../net/http2/frames.ts'
 import { headerBlock } from '../../../net/http2/header-block.ts'
 import type { Http2Stream } from '../../../net/http2/stream.ts'
-import { Peer, asked, data, frame, request, u32 } from './peer.ts'
-import type { Heard } from './peer.ts'
+import { Peer, validHeaders, data, frame, request, u32 } from './peer.ts'
+import type { StreamRecorder } from './peer.ts'
 
 const ok = headerBlock([[':status', '200']])
 const done = headerBlock([['x-done', '1']])
@@ -41,7 +41,7 @@ describe('an answer', () => {
 
   test('that comes before the request has ended tells that the rest is not wanted, and the rest is no mistake', () => {
     const peer = new Peer({ answer: echo })
-    peer.send(request(1, asked, 0))
+    peer.send(request(1, validHeaders, 0))
     expect(peer.told().slice(-2)).toEqual(['1 x-done=1 end', '1 reset 0'])
     peer.send(data(1, 'late'), data(1, 'end', flags.endStream), frame(frameTypes.reset, 0, 1, u32(8)))
     expect(peer.told()).toEqual([])
@@ -70,7 +70,7 @@ describe('an answer', () => {
     const peer = new Peer()
     peer.send(setting(settings.initialWindowSize, 4), request(1))
     peer.take()
-    const [{ stream }] = peer.streams as [Heard]
+    const [{ stream }] = peer.streams as [StreamRecorder]
     const memory = Buffer.from('abcdef')
     stream.respond(ok)
     stream.send(memory, Buffer.from('-'))
@@ -134,7 +134,13 @@ describe('an answer', () => {
 describe('a request', () => {
   test('is heard in its parts, with padding and priorities left out', () => {
     const peer = new Peer()
-    const padded = Buffer.concat([Buffer.from([2]), u32(0), Buffer.from([7]), headerBlock(asked), Buffer.alloc(2)])
+    const padded = Buffer.concat([
+      Buffer.from([2]),
+      u32(0),
+      Buffer.from([7]),
+      headerBlock(validHeaders),
+      Buffer.alloc(2),
+    ])
     peer.send(
       frame(frameTypes.headers, flags.endHeaders | flags.padded | flags.priority, 1, padded),
       data(1, 'one'),
@@ -147,7 +153,7 @@ describe('a request', () => {
 
   test('is not heard while nobody wants to, and its window is kept', () => {
     const peer = new Peer({ limits: { streamWindowBytes: 10 } })
-    peer.send(request(1, asked, 0))
+    peer.send(request(1, validHeaders, 0))
     const [heard] = peer.streams
     heard?.stream.pause()
     peer.send(data(1, 'abcde'), data(1, 'fghij'))
@@ -161,7 +167,7 @@ describe('a request', () => {
 
   test('may say how long it is, and has to be so', () => {
     const peer = new Peer()
-    const sized = [...asked, ['content-length', '3']] as const
+    const sized = [...validHeaders, ['content-length', '3']] as const
     peer.send(request(1, sized, 0), data(1, 'abc', flags.endStream))
     peer.send(request(3, sized, 0), data(3, 'ab', flags.endStream))
     peer.send(request(5, sized, 0), data(5, 'abcd'))
@@ -172,7 +178,7 @@ describe('a request', () => {
 
   test('whose client gives it up is over, and so are all when the connection is', () => {
     const peer = new Peer()
-    peer.send(request(1, asked, 0), request(3), frame(frameTypes.reset, 0, 1, u32(8)))
+    peer.send(request(1, validHeaders, 0), request(3), frame(frameTypes.reset, 0, 1, u32(8)))
     peer.connection.end()
     expect(peer.streams.map(({ all }) => all)).toEqual([['gone'], ['end', 'gone']])
     peer.streams[1]?.stream.respond(ok)
@@ -180,16 +186,16 @@ describe('a request', () => {
   })
 
   test.each([
-    ['without a path', [asked[0], asked[1]]],
-    ['with an empty path', [asked[0], asked[1], [':path', '']]],
-    ['with a header in capitals', [...asked, ['X', '1']]],
-    ['with what is about a connection', [...asked, ['connection', 'close']]],
-    ['with a te that HTTP/2 does not have', [...asked, ['te', 'gzip']]],
-    ['with an unknown pseudo header', [...asked, [':protocol', 'websocket']]],
-    ['with a pseudo header twice', [...asked, [':path', '/y']]],
-    ['with a pseudo header behind others', [asked[0], ['a', 'b'], asked[1], asked[2]]],
-    ['with a line in a value', [...asked, ['a', 'b\nc']]],
-    ['with two lengths', [...asked, ['content-length', '0'], ['content-length', '1']]],
+    ['without a path', [validHeaders[0], validHeaders[1]]],
+    ['with an empty path', [validHeaders[0], validHeaders[1], [':path', '']]],
+    ['with a header in capitals', [...validHeaders, ['X', '1']]],
+    ['with what is about a connection', [...validHeaders, ['connection', 'close']]],
+    ['with a te that HTTP/2 does not have', [...validHeaders, ['te', 'gzip']]],
+    ['with an unknown pseudo header', [...validHeaders, [':protocol', 'websocket']]],
+    ['with a pseudo header twice', [...validHeaders, [':path', '/y']]],
+    ['with a pseudo header behind others', [validHeaders[0], ['a', 'b'], validHeaders[1], validHeaders[2]]],
+    ['with a line in a value', [...validHeaders, ['a', 'b\nc']]],
+    ['with two lengths', [...validHeaders, ['content-length', '0'], ['content-length', '1']]],
   ])('%s is none', (_what, headers) => {
     const peer = new Peer()
     peer.send(request(1, headers as never), request(3))
@@ -222,7 +228,7 @@ test.each<[string, number, () => Buffer[]]>([
   [
     'fills up more than there is',
     errorCodes.protocolError,
-    () => [request(1, asked, 0), frame(0, 8, 1, Buffer.from('\x05abc'))],
+    () => [request(1, validHeaders, 0), frame(0, 8, 1, Buffer.from('\x05abc'))],
   ],
   [
     'sends headers that are none',
@@ -246,11 +252,11 @@ test.each<[string, number, () => Buffer[]]>([
 
 test('a client that sends more than a window allows is told so', () => {
   const peer = new Peer({ limits: { streamWindowBytes: 4, connectionWindowBytes: 65_535 } })
-  peer.send(request(1, asked, 0), data(1, 'abcde'))
+  peer.send(request(1, validHeaders, 0), data(1, 'abcde'))
   expect([peer.streams[0]?.all, peer.told()]).toEqual([['gone'], ['1 reset 3']])
   const other = new Peer({ limits: { connectionWindowBytes: 65_535 } })
   for (let id = 1; id < 12; id += 2) {
-    other.send(request(id, asked, 0))
+    other.send(request(id, validHeaders, 0))
     other.streams.at(-1)?.stream.pause()
     other.send(data(id, Buffer.alloc(16_000)))
   }

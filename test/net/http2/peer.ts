@@ -20,7 +20,7 @@ export interface Frame {
 }
 
 /** The headers of a valid request. */
-export const asked: Headers = [
+export const validHeaders: Headers = [
   [':method', 'POST'],
   [':scheme', 'http'],
   [':path', '/x'],
@@ -44,7 +44,7 @@ export function u32(...values: number[]): Buffer {
 }
 
 /** A frame with the headers of a request. */
-export function request(id: number, headers: Headers = asked, flag: number = flags.endStream): Buffer {
+export function request(id: number, headers: Headers = validHeaders, flag: number = flags.endStream): Buffer {
   return frame(frameTypes.headers, flags.endHeaders | flag, id, headerBlock(headers))
 }
 
@@ -54,7 +54,7 @@ export function data(id: number, content: string | Uint8Array, flag = 0): Buffer
 }
 
 /** Records the events of a stream. */
-export class Heard implements StreamListener {
+export class StreamRecorder implements StreamListener {
   readonly stream: Http2Stream
   readonly all: string[] = []
 
@@ -93,7 +93,7 @@ export interface PeerOptions {
 export class Peer {
   readonly time = new VirtualTime()
   readonly connection: Http2Connection
-  readonly streams: Heard[] = []
+  readonly streams: StreamRecorder[] = []
   /** How often the connection signalled pending output. */
   wakes = 0
   private readonly decoder = new HeaderDecoder()
@@ -105,7 +105,7 @@ export class Peer {
       limits: { ...defaultHttp2Limits, ...limits },
       pool: new BufferPool(pieceBytes, pieceBytes),
       request: (stream) => {
-        const heard = new Heard(stream)
+        const heard = new StreamRecorder(stream)
         this.streams.push(heard)
         answer(stream)
         return heard

@@ -13,7 +13,7 @@ import { Http2Server, headerBlock } from '../../../net/http2/index.ts'
 import type { Http2Limits } from '../../../net/http2/index.ts'
 import type { StreamListener } from '../../../net/http2/incoming.ts'
 import type { Http2Stream } from '../../../net/http2/stream.ts'
-import { Peer, asked, data, frame, request, u32 } from './peer.ts'
+import { Peer, validHeaders, data, frame, request, u32 } from './peer.ts'
 
 const ok = headerBlock([[':status', '200']])
 const done = headerBlock([['x-done', '1']])
@@ -24,7 +24,7 @@ const anyFrame = fc
   .map(([type, flag, id, content]) => frame(type, flag, id, content))
 const rightFrame = fc.oneof(
   id.map((id) => request(id)),
-  id.map((id) => request(id, asked, 0)),
+  id.map((id) => request(id, validHeaders, 0)),
   fc.tuple(id, fc.string({ maxLength: 9 }), fc.constantFrom(0, 1)).map(([id, text, flag]) => data(id, text, flag)),
   fc.tuple(id, fc.nat({ max: 99 })).map(([id, bytes]) => frame(frameTypes.windowUpdate, 0, id, u32(bytes))),
   id.map((id) => frame(frameTypes.reset, 0, id, u32(8))),
@@ -32,7 +32,7 @@ const rightFrame = fc.oneof(
   fc.constant(frame(frameTypes.ping, 0, 0, Buffer.alloc(8))),
 )
 /** What the server does with a stream after each step. */
-const deed = fc.constantFrom<((stream: Http2Stream) => void)[]>(
+const serverAction = fc.constantFrom<((stream: Http2Stream) => void)[]>(
   (stream) => stream.respond(ok),
   (stream) => stream.send(Buffer.from('0123456789'), Buffer.from('>')),
   (stream) => stream.finish(done),
@@ -43,7 +43,7 @@ const deed = fc.constantFrom<((stream: Http2Stream) => void)[]>(
 )
 const step = fc.tuple(
   fc.oneof({ weight: 1, arbitrary: anyFrame }, { weight: 9, arbitrary: rightFrame }),
-  deed,
+  serverAction,
   fc.nat(),
   fc.boolean(),
 )
@@ -56,10 +56,10 @@ test('whatever comes is answered with frames, and after a goodbye with nothing',
         pieceBytes: 9,
       })
       let isOver = false
-      for (const [bytes, deed, which, isOpen] of steps) {
+      for (const [bytes, serverAction, which, isOpen] of steps) {
         for (let at = 0; at < bytes.length; at += cut) peer.send(bytes.subarray(at, at + cut))
         const stream = peer.streams[which % (peer.streams.length + 1)]?.stream
-        if (stream !== undefined) deed(stream)
+        if (stream !== undefined) serverAction(stream)
         if (isOpen) peer.connection.drained()
         const told = peer.take(isOpen)
         if (isOver) expect(told).toEqual([])
@@ -75,8 +75,8 @@ test('whatever comes is answered with frames, and after a goodbye with nothing',
 })
 
 /** One end of a duplex stream that splits writes into chunks. */
-class Cutting extends Duplex {
-  other: Cutting | undefined
+class ChunkingDuplex extends Duplex {
+  other: ChunkingDuplex | undefined
   private readonly cuts: readonly number[]
   private next = 0
 
@@ -141,7 +141,7 @@ test("Node's client gets back what it sends, however it is cut and whatever the 
       fc.constantFrom(...limits),
       fc.constantFrom({}, { initialWindowSize: 70, headerTableSize: 0 }, { maxFrameSize: 100_000 }),
       async (cuts, sizes, limits, settings) => {
-        const [near, far] = [new Cutting([...cuts, 3000]), new Cutting([...cuts, 3000])]
+        const [near, far] = [new ChunkingDuplex([...cuts, 3000]), new ChunkingDuplex([...cuts, 3000])]
         near.other = far
         far.other = near
         const server = new Http2Server({ clock: systemClock, scheduler: systemScheduler, limits, request: echo })
@@ -159,6 +159,6 @@ test("Node's client gets back what it sends, however it is cut and whatever the 
 
 test('flags that frames do not have are no matter', () => {
   const peer = new Peer({ answer: (stream) => stream.finish(ok) })
-  peer.send(frame(frameTypes.ping, 0xfe, 0, Buffer.alloc(8)), request(1, asked, flags.endStream | 0x80))
+  peer.send(frame(frameTypes.ping, 0xfe, 0, Buffer.alloc(8)), request(1, validHeaders, flags.endStream | 0x80))
   expect(peer.told()).toEqual(['ping ack', '1 :status=200 end'])
 })

@@ -189,13 +189,13 @@ describe('through the port', () => {
 
   test('nobody joins without a place that root has reserved', async () => {
     const [a] = (await cluster('a')) as [Node]
-    const guest = await users.world.open('d', { join: ['a:1'] })
-    users.nodes.push(guest)
+    const joiner = await users.world.open('d', { join: ['a:1'] })
+    users.nodes.push(joiner)
     await users.world.pass(5_000)
-    expect(guest.status().role).toBe('joining')
+    expect(joiner.status().role).toBe('joining')
     expect((await a.admin.members()).map(({ name }) => name)).toEqual(['a'])
     await a.admin.addMember('d', 'd:1')
-    await guest.ready()
+    await joiner.ready()
     expect((await a.admin.members()).map(({ name }) => name)).toEqual(['a', 'd'])
   })
 

@@ -23,7 +23,7 @@ test.each(['node.as', 'a client'])('by %s: a user, who may write each attached k
   const nobody = way === 'a client' ? await users.world.connect('a') : undefined
   const { token } = await a.auth.authenticate('ada', 'lovelace')
   const ada: Leases = client?.leases ?? a.as(await a.auth.principalOf(token)).leases
-  const guest: Leases = nobody?.leases ?? a.as(anonymous).leases
+  const anonymousLeases: Leases = nobody?.leases ?? a.as(anonymous).leases
   const own = await ada.grant({ ttl: 60_000 })
   const others = await a.leases.grant({ ttl: 60_000 })
   await a.store.put('app/x', '1', { lease: own.id })
@@ -32,8 +32,15 @@ test.each(['node.as', 'a client'])('by %s: a user, who may write each attached k
   const renewals = [own, others, own].map(({ id }) => codeOf(ada.keepAlive(id)))
   expect(await Promise.all(renewals)).toEqual(['ok', 'PermissionDenied', 'ok'])
   expect(await codeOf(ada.list())).toBe('PermissionDenied')
-  const asked = [guest.grant({ ttl: 60_000 }), guest.keepAlive(own.id), guest.revoke(own.id), guest.list()]
-  expect(await Promise.all([...asked, guest.timeToLive(own.id)].map(codeOf))).toEqual(Array(5).fill('UserEmpty'))
+  const asked = [
+    anonymousLeases.grant({ ttl: 60_000 }),
+    anonymousLeases.keepAlive(own.id),
+    anonymousLeases.revoke(own.id),
+    anonymousLeases.list(),
+  ]
+  expect(await Promise.all([...asked, anonymousLeases.timeToLive(own.id)].map(codeOf))).toEqual(
+    Array(5).fill('UserEmpty'),
+  )
   expect(await codeOf(ada.revoke(own.id))).toBe('ok')
   await client?.close()
   await nobody?.close()

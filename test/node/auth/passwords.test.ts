@@ -6,11 +6,11 @@ import { Passwords } from '../../../src/node/auth/passwords.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { simulatedSecrets } from '../../../src/testing/secrets.ts'
 import { seededRandom } from '../../net/schedulers.ts'
-import { HandTime } from '../../replica/support.ts'
+import { ManualClock } from '../../replica/support.ts'
 import { UsersWorld, codeOf } from './users.ts'
 
 function setUp() {
-  const time = new HandTime()
+  const time = new ManualClock()
   const counted = { hashed: 0 }
   const secrets: Secrets = {
     ...simulatedSecrets,

@@ -9,7 +9,7 @@ import type { Node, NodeOptions } from '../../../src/node/index.ts'
 import { OperatorCertificates } from '../../../src/node/trust/operator.ts'
 import { MemoryFiles } from '../../../src/storage/index.ts'
 import { TestAuthority, pkcs8, startMs } from '../../identity/issued.ts'
-import type { IssueWish } from '../../identity/issued.ts'
+import type { IssueOptions } from '../../identity/issued.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
 let files: Files
@@ -23,7 +23,7 @@ beforeEach(async () => {
 const write = (name: string, text: string): Promise<void> => replaceFile(files, 'tls', name, utf8(text))
 const paths = { certFile: 'tls/tls.crt', keyFile: 'tls/tls.key', trustedCaFile: 'tls/ca.crt' }
 
-async function renew(wish: IssueWish = {}): Promise<string> {
+async function renew(wish: IssueOptions = {}): Promise<string> {
   const { key, certificate } = await authority.issue(wish)
   await write('tls.crt', certificate)
   await write('tls.key', pkcs8(key))

@@ -11,7 +11,7 @@ import type { MachineDocuments } from '../../../src/replica/documents/reading.ts
 import type { Folded, Folding, FoldSource } from '../../../src/replica/index.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 
-interface Stored {
+interface StoredDocument {
   readonly created: number
   base: Uint8Array
   upTo: number
@@ -23,7 +23,7 @@ interface Stored {
 /** The state of one member. */
 class FakeDocuments implements MachineDocuments {
   revision = 0
-  readonly all = new Map<string, Stored>()
+  readonly all = new Map<string, StoredDocument>()
   get count(): number {
     return this.all.size
   }

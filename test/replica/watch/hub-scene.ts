@@ -8,7 +8,7 @@ import { VirtualTime } from '../../net/schedulers.ts'
 import { FakeSource } from '../../support/event-source.ts'
 
 /** Records everything that it receives. */
-export class Listening implements WatchOutlet {
+export class RecordingOutlet implements WatchOutlet {
   hasRoom = true
   flushes = 0
   heard: unknown[] = []
@@ -43,12 +43,12 @@ export class Listening implements WatchOutlet {
   }
 }
 
-export class Scene {
+export class HubFixture {
   readonly time = new VirtualTime()
   readonly waiters: BarrierWaiter[] = []
   readonly failures: unknown[] = []
   source: FakeSource | undefined = new FakeSource()
-  readonly outlet = new Listening()
+  readonly outlet = new RecordingOutlet()
   readonly hub = new WatchHub({
     clock: this.time,
     scheduler: this.time,

@@ -6,7 +6,7 @@ import type { WatchGate } from '../../../src/replica/watch/types.ts'
 import { Watches } from '../../../src/replica/watch/watches.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 import { FakeSource } from '../../support/event-source.ts'
-import { Listening } from './hub-scene.ts'
+import { RecordingOutlet } from './hub-scene.ts'
 
 /** Two logs with common revisions, as a machine has them. */
 function setUp() {
@@ -29,7 +29,7 @@ function setUp() {
       throw error
     },
   })
-  const outlet = new Listening()
+  const outlet = new RecordingOutlet()
   return {
     time,
     keys,
@@ -59,85 +59,85 @@ function setUp() {
 }
 
 test('a watch over a document, or a prefix of them, hears of their history, and others do not', async () => {
-  const scene = setUp()
-  scene.open(1, ['a', 'z'])
-  scene.open(2, documentBounds('note'))
-  scene.open(3, documentsBounds('no'))
-  await scene.heard()
-  scene.merge('note')
-  scene.merge('nothing')
-  scene.put('key')
+  const fixture = setUp()
+  fixture.open(1, ['a', 'z'])
+  fixture.open(2, documentBounds('note'))
+  fixture.open(3, documentsBounds('no'))
+  await fixture.heard()
+  fixture.merge('note')
+  fixture.merge('nothing')
+  fixture.put('key')
   const [note, nothing] = [updateKey(baseKey('note'), 1), updateKey(baseKey('nothing'), 2)]
-  expect(await scene.heard()).toEqual([
+  expect(await fixture.heard()).toEqual([
     [1, 'key'],
     [3, note, nothing],
     [2, note],
   ])
-  expect([scene.watches.watchers, scene.watches.events]).toEqual([3, 4])
-  scene.watches.close(scene.outlet, 2)
-  scene.merge('note')
-  expect(await scene.heard()).toEqual([[3, updateKey(baseKey('note'), 4)]])
-  scene.watches.drop(scene.outlet)
-  expect(scene.watches.watchers).toBe(0)
+  expect([fixture.watches.watchers, fixture.watches.events]).toEqual([3, 4])
+  fixture.watches.close(fixture.outlet, 2)
+  fixture.merge('note')
+  expect(await fixture.heard()).toEqual([[3, updateKey(baseKey('note'), 4)]])
+  fixture.watches.drop(fixture.outlet)
+  expect(fixture.watches.watchers).toBe(0)
 })
 
 test('progress for all counts nobody who still waits for events of the other history', async () => {
-  const scene = setUp()
-  scene.open(1, ['a', 'z'])
-  scene.open(2, documentsBounds(''), 1, 1)
-  scene.merge('a')
-  await scene.heard()
-  scene.merge('b')
-  scene.put('key')
-  await scene.heard()
-  expect(scene.watches.left).toBe(1)
-  await scene.time.pass(2_000)
-  const told = await scene.heard()
+  const fixture = setUp()
+  fixture.open(1, ['a', 'z'])
+  fixture.open(2, documentsBounds(''), 1, 1)
+  fixture.merge('a')
+  await fixture.heard()
+  fixture.merge('b')
+  fixture.put('key')
+  await fixture.heard()
+  expect(fixture.watches.left).toBe(1)
+  await fixture.time.pass(2_000)
+  const told = await fixture.heard()
   expect(told.length).toBeGreaterThan(0)
   for (const one of told) expect(one).toEqual(['all', 3, 2])
-  scene.watches.credit(scene.outlet, 2, 1 << 20)
-  scene.watches.askProgress(scene.outlet, 2)
-  expect(await scene.heard()).toEqual([
+  fixture.watches.credit(fixture.outlet, 2, 1 << 20)
+  fixture.watches.askProgress(fixture.outlet, 2)
+  expect(await fixture.heard()).toEqual([
     [2, updateKey(baseKey('b'), 2)],
     [2, 'progress', 3],
   ])
 })
 
 test('each history is compacted by itself', async () => {
-  const scene = setUp()
-  for (let i = 0; i < 4; i++) scene.merge('note')
-  scene.documents.compact(3)
-  scene.open(1, ['a', 'z'], 2)
-  scene.open(2, documentBounds('note'), 2)
-  scene.open(3, documentBounds('note'), 4)
-  const heard = await scene.heard()
+  const fixture = setUp()
+  for (let i = 0; i < 4; i++) fixture.merge('note')
+  fixture.documents.compact(3)
+  fixture.open(1, ['a', 'z'], 2)
+  fixture.open(2, documentBounds('note'), 2)
+  fixture.open(3, documentBounds('note'), 4)
+  const heard = await fixture.heard()
   expect(heard).toContainEqual([2, 'Compacted'])
   expect(heard).toContainEqual([3, updateKey(baseKey('note'), 4)])
-  expect(scene.watches.has(scene.outlet, 1)).toBe(true)
+  expect(fixture.watches.has(fixture.outlet, 1)).toBe(true)
 })
 
 test('a caller that loses the permission for a document hears nothing more of it', async () => {
-  const scene = setUp()
-  scene.open(1, documentBounds('note'))
-  scene.open(2, documentBounds('other'))
-  await scene.heard()
-  scene.denied.add(baseKey('note'))
-  scene.gate.version++
-  scene.merge('note')
-  scene.merge('other')
-  expect(await scene.heard()).toEqual([
+  const fixture = setUp()
+  fixture.open(1, documentBounds('note'))
+  fixture.open(2, documentBounds('other'))
+  await fixture.heard()
+  fixture.denied.add(baseKey('note'))
+  fixture.gate.version++
+  fixture.merge('note')
+  fixture.merge('other')
+  expect(await fixture.heard()).toEqual([
     [1, 'PermissionDenied'],
     [2, updateKey(baseKey('other'), 2)],
   ])
 })
 
 test('a stopped node ends watches of both kinds, and takes no new ones', async () => {
-  const scene = setUp()
-  scene.open(1, ['a', 'z'])
-  await scene.heard()
-  scene.watches.stop(new NitroError('Closed', 'the node is stopping'))
-  scene.open(2, documentBounds('note'))
-  expect(await scene.heard()).toEqual([
+  const fixture = setUp()
+  fixture.open(1, ['a', 'z'])
+  await fixture.heard()
+  fixture.watches.stop(new NitroError('Closed', 'the node is stopping'))
+  fixture.open(2, documentBounds('note'))
+  expect(await fixture.heard()).toEqual([
     [1, 'Closed'],
     [2, 'Closed'],
   ])

@@ -133,10 +133,10 @@ describe('a release', () => {
 
 describe('a shelf', () => {
   const tasks: (() => Promise<void>)[] = []
-  const shelfOf = (directory: string, boot: string): DirectoryCache =>
+  const cacheOf = (directory: string, boot: string): DirectoryCache =>
     new DirectoryCache(directory, { boot, later: (task) => void tasks.push(task) })
-  const textOf = (shelf: DirectoryCache, name: string, text: string): Promise<string> =>
-    shelf.with(
+  const textOf = (cache: DirectoryCache, name: string, text: string): Promise<string> =>
+    cache.with(
       name,
       signal,
       (made) => writeFile(join(made, 'file'), text),
@@ -145,10 +145,10 @@ describe('a shelf', () => {
 
   test('trusts after a boot only what was synced', async () => {
     const directory = folderWith()
-    await textOf(shelfOf(directory, 'one'), 'synced', 'first')
+    await textOf(cacheOf(directory, 'one'), 'synced', 'first')
     for (const task of tasks.splice(0)) await task()
-    await textOf(shelfOf(directory, 'one'), 'fresh', 'first')
-    const after = shelfOf(directory, 'two')
+    await textOf(cacheOf(directory, 'one'), 'fresh', 'first')
+    const after = cacheOf(directory, 'two')
     expect([await textOf(after, 'synced', 'second'), await textOf(after, 'fresh', 'second')]).toEqual([
       'first',
       'second',
@@ -157,20 +157,20 @@ describe('a shelf', () => {
 
   test('makes anew what a killed runner has left half made, and sweeps that away', async () => {
     const directory = folderWith({ 'code-1234/file': 'half', 'code.json': '' })
-    const shelf = shelfOf(directory, 'one')
-    expect(await textOf(shelf, 'code', 'whole')).toBe('whole')
-    await shelf.keepOnly(new Set(['code']), 0)
-    expect([readdirSync(directory).length, await textOf(shelf, 'code', 'again')]).toEqual([2, 'whole'])
+    const cache = cacheOf(directory, 'one')
+    expect(await textOf(cache, 'code', 'whole')).toBe('whole')
+    await cache.keepOnly(new Set(['code']), 0)
+    expect([readdirSync(directory).length, await textOf(cache, 'code', 'again')]).toEqual([2, 'whole'])
   })
 
   test('does not sweep what is being made, and lets the next one make what the first gives up', async () => {
-    const shelf = shelfOf(folderWith(), 'one')
+    const cache = cacheOf(folderWith(), 'one')
     const sweeping = async (made: string): Promise<void> => {
-      await shelf.keepOnly(new Set(), 0)
+      await cache.keepOnly(new Set(), 0)
       throw new Error(existsSync(made) ? 'given up' : 'swept')
     }
-    const first = shelf.with('code', signal, sweeping, async () => '')
-    const second = textOf(shelf, 'code', 'second')
+    const first = cache.with('code', signal, sweeping, async () => '')
+    const second = textOf(cache, 'code', 'second')
     await expect(first).rejects.toThrow('given up')
     expect(await second).toBe('second')
   })

@@ -18,7 +18,7 @@ async function all(answers: AsyncIterable<unknown>): Promise<unknown[]> {
 }
 
 /** An input stream that the test feeds, and that records whether its reader has stopped. */
-class Given implements AsyncIterableIterator<unknown> {
+class ManualInputs implements AsyncIterableIterator<unknown> {
   asked = 0
   left = false
   private give: (item: IteratorResult<unknown>) => void = () => undefined
@@ -170,7 +170,7 @@ describe('many answers', () => {
 describe('many inputs', () => {
   test('are sent as fast as the other side takes them', async () => {
     const { world, open } = greeter()
-    const inputs = new Given()
+    const inputs = new ManualInputs()
     const call = world.calling.call('greeter', 'sum', inputs, {})
     await world.time.pass(10)
     let goOn: () => void = () => undefined
@@ -222,7 +222,7 @@ describe('many inputs', () => {
 
   test('may come for longer than the time of the app', async () => {
     const { world, open } = greeter()
-    const inputs = new Given()
+    const inputs = new ManualInputs()
     const call = world.calling.call('greeter', 'sum', inputs, {})
     await world.time.pass(3_600_000)
     inputs.push(1)

@@ -74,7 +74,7 @@ export class Peer {
   dials = 0
   /** Dials end after this time; Infinity for an address that swallows everything. */
   dialMs = 1
-  readonly lines: PeerLine[] = []
+  readonly lines: PeerConnection[] = []
 
   constructor(address: string) {
     this.address = address
@@ -100,7 +100,7 @@ export class Peer {
   }
 }
 
-class PeerLine implements RpcConnection {
+class PeerConnection implements RpcConnection {
   isDraining = false
   isClosed = false
   private isRetired = false
@@ -277,7 +277,7 @@ export class CallWorld {
     peer.dials++
     await this.sleep(Math.min(peer.dialMs, timeoutMs))
     if (!peer.isUp || peer.dialMs > timeoutMs) throw new NitroError('Unavailable', `nobody answers at ${address}`)
-    const line = new PeerLine(this, peer)
+    const line = new PeerConnection(this, peer)
     peer.lines.push(line)
     return line
   }

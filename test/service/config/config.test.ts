@@ -10,7 +10,7 @@ import { env } from '../../../src/platform/service/config/env.ts'
 import { file } from '../../../src/platform/service/config/file.ts'
 import type { ConfigSource, Layer } from '../../../src/platform/service/config/source.ts'
 import type { Schema, SchemaResult } from '../../../src/platform/service/definition/contract.ts'
-import { Scene } from './scene.ts'
+import { ConfigFixture } from './scene.ts'
 
 const Shop = z.object({
   port: z.number().default(80),
@@ -20,15 +20,15 @@ const Shop = z.object({
 describe('sources', () => {
   test('may be none, and then the defaults of the schema count', async () => {
     const schema = z.object({ port: z.number().default(80) })
-    expect((await new Scene().follow({ schema, sources: [] })).value).toEqual({ port: 80 })
+    expect((await new ConfigFixture().follow({ schema, sources: [] })).value).toEqual({ port: 80 })
   })
 
   test('are merged field by field, and later ones count', async () => {
-    const scene = new Scene()
-    scene.environment['DB_URL'] = 'from the environment'
-    scene.write('shop.json', '{ "db": { "url": "from the file", "poolSize": 7 }, "tags": ["b"] }')
+    const fixture = new ConfigFixture()
+    fixture.environment['DB_URL'] = 'from the environment'
+    fixture.write('shop.json', '{ "db": { "url": "from the file", "poolSize": 7 }, "tags": ["b"] }')
     const sources = [defaults({ port: 1, db: { url: 'none', tls: true }, tags: ['a', 'c'] }), file('shop.json'), env()]
-    expect((await scene.follow({ sources })).value).toEqual({
+    expect((await fixture.follow({ sources })).value).toEqual({
       port: 1,
       db: { url: 'from the environment', poolSize: 7, tls: true },
       tags: ['b'],
@@ -36,11 +36,11 @@ describe('sources', () => {
   })
 
   test('cannot change what an object is', async () => {
-    const scene = new Scene()
-    scene.environment['SHOP___PROTO___ADMIN'] = 'yes'
-    scene.environment['SHOP_CONSTRUCTOR_NAME'] = 'x'
+    const fixture = new ConfigFixture()
+    fixture.environment['SHOP___PROTO___ADMIN'] = 'yes'
+    fixture.environment['SHOP_CONSTRUCTOR_NAME'] = 'x'
     const hidden: object = JSON.parse('{ "__proto__": { "admin": true } }')
-    const { value } = await scene.follow({ sources: [defaults(hidden), env('SHOP_')] })
+    const { value } = await fixture.follow({ sources: [defaults(hidden), env('SHOP_')] })
     expect(value).toEqual({ proto: { admin: 'yes' }, constructor: { name: 'x' } })
     expect(({} as { admin?: unknown }).admin).toBeUndefined()
   })
@@ -62,15 +62,15 @@ describe('sources', () => {
     ['sources that are no list', { sources: env() }, 'sources must be a list'],
     ['a source that is none', { sources: ['config.json'] }, 'sources are made by'],
   ])('%s is refused', async (_what, options, message) => {
-    await expect(new Scene().configs.follow(options as ConfigOptions<unknown>)).rejects.toThrow(message)
+    await expect(new ConfigFixture().configs.follow(options as ConfigOptions<unknown>)).rejects.toThrow(message)
   })
 })
 
 describe('variables', () => {
   const valueOf = async (environment: Record<string, string>, options: ConfigOptions<unknown>): Promise<unknown> => {
-    const scene = new Scene()
-    Object.assign(scene.environment, environment)
-    return (await scene.follow(options)).value
+    const fixture = new ConfigFixture()
+    Object.assign(fixture.environment, environment)
+    return (await fixture.follow(options)).value
   }
 
   test('name the fields of the schema in capitals', async () => {
@@ -149,9 +149,9 @@ describe('a configuration', () => {
   const turn = (): Promise<unknown> => new Promise((resolve) => void setImmediate(resolve))
 
   test('gives the present value, then always the latest one, until the app ends', async () => {
-    const scene = new Scene()
+    const fixture = new ConfigFixture()
     const source = changing({ n: 1 })
-    const config = await scene.follow({ sources: [source], schema: z.object({ n: z.number() }) })
+    const config = await fixture.follow({ sources: [source], schema: z.object({ n: z.number() }) })
     const reader = config[Symbol.asyncIterator]()
     expect(await reader.next()).toEqual({ done: false, value: { n: 1 } })
     for (const n of [2, 3, 4]) {
@@ -165,30 +165,30 @@ describe('a configuration', () => {
     source.set({ n: 5 })
     expect(await next).toEqual({ done: false, value: { n: 5 } })
     const last = reader.next()
-    scene.configs.close()
+    fixture.configs.close()
     expect(await last).toEqual({ done: true, value: undefined })
     source.set({ n: 6 })
     await turn()
     expect(config.value).toEqual({ n: 5 })
-    await expect(scene.configs.follow({ sources: [] })).rejects.toMatchObject({ code: 'Closed' })
+    await expect(fixture.configs.follow({ sources: [] })).rejects.toMatchObject({ code: 'Closed' })
   })
 
   test('keeps the last good value, and tells once what the schema refuses', async () => {
-    const scene = new Scene()
+    const fixture = new ConfigFixture()
     const source = changing({ n: 1 })
-    const config = await scene.follow({ sources: [source], schema: z.object({ n: z.number() }) })
+    const config = await fixture.follow({ sources: [source], schema: z.object({ n: z.number() }) })
     for (const n of ['x', 'x', 1, 2]) {
       source.set({ n })
       await turn()
       expect(config.value).toEqual({ n: n === 2 ? 2 : 1 })
     }
-    expect(scene.log).toEqual([
+    expect(fixture.log).toEqual([
       'a change of the configuration is refused; the last value stays: the configuration is wrong: n: expected number, received string',
     ])
   })
 
   test('does not miss a change that comes while a schema is at work', async () => {
-    const scene = new Scene()
+    const fixture = new ConfigFixture()
     const source = changing({ n: 1 })
     const ends: (() => void)[] = []
     const validate = (value: unknown): SchemaResult<unknown> | Promise<SchemaResult<unknown>> => {
@@ -197,7 +197,7 @@ describe('a configuration', () => {
       return n === 1 ? result : new Promise((resolve) => ends.push(() => resolve(result)))
     }
     const schema: Schema = { '~standard': { version: 1, vendor: 'test', validate } }
-    const config = await scene.follow({ sources: [source], schema })
+    const config = await fixture.follow({ sources: [source], schema })
     for (const n of [2, 3]) {
       source.set({ n })
       await turn()
@@ -206,7 +206,7 @@ describe('a configuration', () => {
       ends.shift()!()
       await turn()
     }
-    expect([config.value, scene.log]).toEqual([{ n: 3 }, []])
+    expect([config.value, fixture.log]).toEqual([{ n: 3 }, []])
   })
 
   test('has the type that the schema makes', () => {

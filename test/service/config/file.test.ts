@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
 import { file } from '../../../src/platform/service/config/file.ts'
 import { systemHost } from '../../../src/platform/service/host.ts'
-import { Scene } from './scene.ts'
+import { ConfigFixture } from './scene.ts'
 
 /** Encodes a text as Windows does: UTF-16 with a byte order mark. */
 const utf16 = (text: string, isBigEndian = false): Uint8Array => {
@@ -20,19 +20,19 @@ describe('a file', () => {
     ['UTF-16 the other way round', utf16('{ "name": "Käse" }', true)],
     ['UTF-16 without a mark', utf16('{ "name": "Käse" }').subarray(2)],
   ])('may have %s', async (_what, text) => {
-    const scene = new Scene()
-    scene.write('shop.json', text)
-    expect((await scene.follow({ sources })).value).toEqual({ name: 'Käse' })
+    const fixture = new ConfigFixture()
+    fixture.write('shop.json', text)
+    expect((await fixture.follow({ sources })).value).toEqual({ name: 'Käse' })
   })
 
   test('is seen within a second when it changes; while it is broken or gone, its last values stay', async () => {
-    const scene = new Scene()
-    scene.write('shop.json', '{ "n": 1 }')
-    const config = await scene.follow({ sources })
+    const fixture = new ConfigFixture()
+    fixture.write('shop.json', '{ "n": 1 }')
+    const config = await fixture.follow({ sources })
     const after = async (text: string | undefined): Promise<unknown> => {
-      if (text === undefined) scene.files.delete('shop.json')
-      else scene.write('shop.json', text)
-      await scene.time.pass(999)
+      if (text === undefined) fixture.files.delete('shop.json')
+      else fixture.write('shop.json', text)
+      await fixture.time.pass(999)
       return config.value
     }
     expect(await after('{ "n": 2 }')).toEqual({ n: 2 })
@@ -42,39 +42,39 @@ describe('a file', () => {
     expect(await after('[3]')).toEqual({ n: 2 })
     expect(await after('{ "n": 4 }')).toEqual({ n: 4 })
     const told = 'a file of the configuration is not read; its last values stay'
-    expect(scene.log).toEqual([
+    expect(fixture.log).toEqual([
       `${told}: invalid JSON at line 1, column 9: it ends too early`,
       `${told}: the file is empty; write {} for no values`,
       `${told}: the file is gone`,
       `${told}: it must be an object such as { "port": 8080 }`,
     ])
     await config.close()
-    await expect(scene.time.pass(2_000)).resolves.toBeUndefined()
+    await expect(fixture.time.pass(2_000)).resolves.toBeUndefined()
   })
 
   test('keeps the digits of a large integer', async () => {
-    const scene = new Scene()
-    scene.write('shop.json', '{ "channel": 1234567890123456789 }')
-    expect((await scene.follow({ sources })).value).toEqual({ channel: 1234567890123456789n })
+    const fixture = new ConfigFixture()
+    fixture.write('shop.json', '{ "channel": 1234567890123456789 }')
+    expect((await fixture.follow({ sources })).value).toEqual({ channel: 1234567890123456789n })
   })
 
   test('may come later than the app', async () => {
-    const scene = new Scene()
-    const config = await scene.follow({ sources })
+    const fixture = new ConfigFixture()
+    const config = await fixture.follow({ sources })
     expect(config.value).toEqual({})
-    expect(scene.log).toEqual(['a file of the configuration has no values: there is no such file yet'])
-    scene.write('shop.json', '{ "n": 1 }')
-    await scene.time.pass(999)
+    expect(fixture.log).toEqual(['a file of the configuration has no values: there is no such file yet'])
+    fixture.write('shop.json', '{ "n": 1 }')
+    await fixture.time.pass(999)
     expect(config.value).toEqual({ n: 1 })
   })
 
   test('that is half written when the app starts has a moment; if it stays so, the app is told', async () => {
-    const scene = new Scene()
-    scene.write('shop.json', '{ "n": ')
-    scene.time.after(500, () => scene.write('shop.json', '{ "n": 1 }'))
-    expect((await scene.follow({ sources })).value).toEqual({ n: 1 })
-    scene.write('shop.json', Uint8Array.of(0x22, 0xff, 0x22))
-    await expect(scene.follow({ sources })).rejects.toMatchObject({
+    const fixture = new ConfigFixture()
+    fixture.write('shop.json', '{ "n": ')
+    fixture.time.after(500, () => fixture.write('shop.json', '{ "n": 1 }'))
+    expect((await fixture.follow({ sources })).value).toEqual({ n: 1 })
+    fixture.write('shop.json', Uint8Array.of(0x22, 0xff, 0x22))
+    await expect(fixture.follow({ sources })).rejects.toMatchObject({
       code: 'InvalidArgument',
       message:
         'shop.json is no configuration: the file: line 1 is not UTF-8, but perhaps of a code page such as Windows-1252: save it as UTF-8',

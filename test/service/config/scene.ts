@@ -7,7 +7,7 @@ import { Configs } from '../../../src/platform/service/config/config.ts'
 import { env } from '../../../src/platform/service/config/env.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
-export class Scene {
+export class ConfigFixture {
   readonly environment: Record<string, string> = {}
   readonly files = new Map<string, Uint8Array>()
   readonly log: string[] = []

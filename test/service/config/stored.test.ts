@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Node } from '../../../src/node/index.ts'
 import { stored } from '../../../src/platform/service/config/stored.ts'
 import { World } from '../../node/world.ts'
-import { Scene } from './scene.ts'
+import { ConfigFixture } from './scene.ts'
 
 let world: World
 let node: Node
@@ -23,11 +23,11 @@ test('keys below a prefix are values, and follow what is written', async () => {
   await store.put('config/shop/port', '80')
   await store.put('config/shopping/db/url', 'of another app')
   await store.put('config/shop/picture', Uint8Array.of(0xff))
-  const scene = new Scene(world.time, store)
+  const fixture = new ConfigFixture(world.time, store)
   const schema = z.strictObject({ port: z.number().default(1), db: z.object({ url: z.string() }) })
-  const config = await scene.configs.follow({ schema, sources: [stored('config/shop')] })
+  const config = await fixture.configs.follow({ schema, sources: [stored('config/shop')] })
   expect(config.value).toEqual({ port: 80, db: { url: 'x' } })
-  expect(scene.log).toHaveLength(1)
+  expect(fixture.log).toHaveLength(1)
 
   const values = config[Symbol.asyncIterator]()
   await values.next()
@@ -39,16 +39,16 @@ test('keys below a prefix are values, and follow what is written', async () => {
   await store.put('config/shop/db/url', 'z')
   await store.compact((await store.put('other', '')).revision)
   expect((await values.next()).value).toEqual({ port: 1, db: { url: 'z' } })
-  scene.configs.close()
+  fixture.configs.close()
   expect(() => stored('')).toThrow('stored takes the beginning of keys')
 })
 
 test('an app that ends before the cluster answers does not wait for it', async () => {
   world = new World()
   node = await world.open('n1', { peers: { n1: 'n1:1', n2: 'n2:1' } })
-  const scene = new Scene(world.time, node.store)
-  const config = scene.configs.follow({ sources: [stored('config/shop/')] })
+  const fixture = new ConfigFixture(world.time, node.store)
+  const config = fixture.configs.follow({ sources: [stored('config/shop/')] })
   await world.pass(1_000)
-  scene.configs.close()
+  fixture.configs.close()
   await expect(config).rejects.toMatchObject({ code: 'Closed' })
 })

@@ -30,14 +30,14 @@ async function rawSocket(): Promise<Socket> {
   return socket
 }
 
-interface Heard {
+interface ReceivedPacket {
   readonly text: string
   readonly isOwn: boolean
 }
 
 /** Records the packets that one socket receives, in order. */
-class Ear {
-  private readonly packets: Heard[] = []
+class PacketRecorder {
+  private readonly packets: ReceivedPacket[] = []
   private wake: () => void = () => undefined
 
   async open(port: number): Promise<MulticastSocket> {
@@ -49,9 +49,9 @@ class Ear {
     return socket
   }
 
-  async next(): Promise<Heard> {
+  async next(): Promise<ReceivedPacket> {
     while (this.packets.length === 0) await new Promise<void>((resolve) => (this.wake = resolve))
-    return this.packets.shift() as Heard
+    return this.packets.shift() as ReceivedPacket
   }
 }
 
@@ -59,7 +59,7 @@ class Ear {
 describe.skipIf(process.platform !== 'linux')('sockets with a broadcast address', () => {
   test('reach each other on one port, and know that a packet came from this machine', async () => {
     const { port } = (await rawSocket()).address()
-    const [one, other] = [new Ear(), new Ear()]
+    const [one, other] = [new PacketRecorder(), new PacketRecorder()]
     const socket = await one.open(port)
     await other.open(port)
     socket.send(utf8('hello'))
@@ -70,7 +70,7 @@ describe.skipIf(process.platform !== 'linux')('sockets with a broadcast address'
   test('take nothing from other ports', async () => {
     const [member, stranger] = [await rawSocket(), await rawSocket()]
     const { port } = member.address()
-    const ear = new Ear()
+    const ear = new PacketRecorder()
     await ear.open(port)
     for (const socket of [stranger, member]) {
       const text = socket === member ? 'member' : 'stranger'

@@ -7,10 +7,10 @@ import { expect, test } from 'vitest'
 import { systemClock, systemScheduler } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import { later, serve } from './fake.ts'
-import type { FakeCall, Served } from './fake.ts'
+import type { FakeCall, TestServer } from './fake.ts'
 
 /** A plain socket, and all that it has received. */
-function open(served: Served): { socket: Socket; text: () => string; closed: Promise<unknown> } {
+function open(served: TestServer): { socket: Socket; text: () => string; closed: Promise<unknown> } {
   const socket = connect(served.port, '127.0.0.1')
   let text = ''
   socket.on('data', (chunk) => (text += chunk))

@@ -13,13 +13,13 @@ import type { InboundCall, Headers } from '../../../src/platform/service/wire/ar
 /** Messages whose types only their endpoints know. */
 export type Any = ReturnType<typeof JSON.parse>
 
-export interface Later<T> {
+export interface Deferred<T> {
   readonly promise: Promise<T>
   readonly resolve: (value: T) => void
 }
 
 /** A promise that the test resolves. */
-export function later<T = void>(): Later<T> {
+export function later<T = void>(): Deferred<T> {
   let resolve: (value: T) => void = () => undefined
   const promise = new Promise<T>((resolved) => {
     resolve = resolved
@@ -59,14 +59,14 @@ export interface FakeCall {
   readonly replyHeaders: Map<string, string>
 }
 
-export interface Served extends AsyncDisposable {
+export interface TestServer extends AsyncDisposable {
   readonly url: string
   readonly port: number
   readonly door: HttpListener
   readonly arrivals: readonly InboundCall[]
 }
 
-export interface ServedOptions extends Partial<Omit<HttpListenerOptions, 'limits'>> {
+export interface TestServerOptions extends Partial<Omit<HttpListenerOptions, 'limits'>> {
   readonly limits?: Partial<ServiceLimits>
   readonly scheduler?: Scheduler
   readonly headersTimeoutMs?: number
@@ -77,8 +77,8 @@ export interface ServedOptions extends Partial<Omit<HttpListenerOptions, 'limits
 /** Serves services, the first of which is the app's own. Endpoints have canonical names. */
 export async function serve(
   services: Readonly<Record<string, Readonly<Record<string, FakeEndpoint>>>>,
-  options: ServedOptions = {},
-): Promise<Served> {
+  options: TestServerOptions = {},
+): Promise<TestServer> {
   const codecs = options.codecs ?? [json, text, raw]
   const arrivals: InboundCall[] = []
   const names = Object.keys(services)

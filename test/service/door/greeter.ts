@@ -3,7 +3,7 @@ import { NitroError } from '../../../base/index.ts'
 import { protobuf } from '../../../src/platform/service/codecs/protobuf.ts'
 import { ServiceErrorLike } from './errors.ts'
 import { json, later, serve } from './fake.ts'
-import type { Served, ServedOptions } from './fake.ts'
+import type { TestServer, TestServerOptions } from './fake.ts'
 
 export const greeterProto = `
 syntax = "proto3";
@@ -21,12 +21,12 @@ service Greeter {
   rpc Wait (Name) returns (Greeting);
 }`
 
-export interface Greeter extends Served {
+export interface Greeter extends TestServer {
   /** Resolves when the call of `wait` is aborted. */
   readonly waited: Promise<unknown>
 }
 
-export async function greeter(options: ServedOptions = {}): Promise<Greeter> {
+export async function greeter(options: TestServerOptions = {}): Promise<Greeter> {
   const waited = later<unknown>()
   const served = await serve(
     {

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import { ServiceErrorLike } from './errors.ts'
 import { serve } from './fake.ts'
-import type { Any, Served } from './fake.ts'
+import type { Any, TestServer } from './fake.ts'
 
-let served: Served
+let served: TestServer
 const person = {
   type: 'object',
   properties: {
@@ -58,20 +58,20 @@ beforeAll(async () => {
 })
 afterAll(() => served[Symbol.asyncDispose]())
 
-interface Got {
+interface HttpResponse {
   readonly status: number
   readonly body: Any
   readonly headers: Headers
 }
 
-async function call(path: string, init: RequestInit = {}): Promise<Got> {
+async function call(path: string, init: RequestInit = {}): Promise<HttpResponse> {
   const response = await fetch(`${served.url}${path}`, { method: 'POST', ...init })
   const text = await response.text()
   const isJson = text !== '' && response.headers.get('content-type') === 'application/json'
   return { status: response.status, body: isJson ? JSON.parse(text) : text, headers: response.headers }
 }
 
-const post = (path: string, type: string, body: string | Uint8Array<ArrayBuffer>): Promise<Got> =>
+const post = (path: string, type: string, body: string | Uint8Array<ArrayBuffer>): Promise<HttpResponse> =>
   call(path, { headers: { 'content-type': type }, body })
 
 describe('an endpoint is found by', () => {

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NitroError, systemScheduler } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import { later, serve } from './fake.ts'
-import type { Any, Served } from './fake.ts'
+import type { Any, TestServer } from './fake.ts'
 
 async function* upTo({ to }: { to: number }): AsyncGenerator<{ n: number }> {
   for (let n = 1; n <= to; n++) yield { n }
@@ -28,7 +28,7 @@ function pushed(): Scheduler & { push(): void } {
   }
 }
 
-let served: Served
+let served: TestServer
 const scheduler = pushed()
 let more = later()
 beforeAll(async () => {

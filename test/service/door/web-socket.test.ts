@@ -2,9 +2,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import type { ClientOptions } from 'ws'
 import { serve } from './fake.ts'
-import type { FakeCall, Served } from './fake.ts'
+import type { FakeCall, TestServer } from './fake.ts'
 
-let served: Served
+let served: TestServer
 const ends: unknown[] = []
 beforeAll(async () => {
   served = await serve(

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Node } from '../../../src/node/index.ts'
 import { engineRecords } from '../../../src/platform/service/records/engine.ts'
-import { RecordScene, recordCases } from '../../compliance/records/index.ts'
+import { RecordFixture, recordCases } from '../../compliance/records/index.ts'
 import { World } from '../../node/world.ts'
 
 const world = new World()
@@ -17,6 +17,6 @@ afterAll(async () => {
 })
 
 test.each(recordCases.map((one, at) => [one.name, one, at] as const))('%s', async (_name, one, at) => {
-  await new RecordScene({ store: engineRecords(node.store) }, `case${at}`).run(one)
+  await new RecordFixture({ store: engineRecords(node.store) }, `case${at}`).run(one)
   expect(await node.leases.list()).toEqual([])
 })

@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import type { Context } from '../../../src/platform/service/api.ts'
-import type { FakeArrival } from '../support/fake-arrival.ts'
+import type { FakeInboundCall } from '../support/fake-arrival.ts'
 import { newWorld } from '../support/serving.ts'
 
 const ms = fc.integer({ min: 0, max: 200 })
@@ -46,8 +46,8 @@ test('whatever calls come, leave and time out, each ends once and no place stays
           return Promise.race([after(delayMs), aborted])
         },
       })
-      const arrivals: FakeArrival[] = []
-      const left = new Set<FakeArrival>()
+      const arrivals: FakeInboundCall[] = []
+      const left = new Set<FakeInboundCall>()
       for (const { atMs, endpoint, input, timeoutMs, leavesMs } of planned) {
         void after(atMs).then(() => {
           const arrival = begin('any', endpoint, { input, timeoutMs })

@@ -48,7 +48,7 @@ describe('a transaction of a handler', () => {
 })
 
 /** Keeps answers in a map. */
-class KeptAnswers implements Idempotency {
+class FakeIdempotency implements Idempotency {
   readonly calls: KeyedCall[] = []
   readonly noted: Uint8Array[] = []
   private readonly answers = new Map<string, Uint8Array>()
@@ -76,7 +76,7 @@ describe('a call with an idempotency key', () => {
   })
 
   test('runs once, and its answer is kept as bytes', async () => {
-    const once = new KeptAnswers()
+    const once = new FakeIdempotency()
     const { serving, call } = newWorld({ once })
     let left = 10
     serving.add(bank, { pay: ({ amount }: { amount: number }) => ({ left: (left -= amount) }), watch: () => [] })
@@ -90,7 +90,7 @@ describe('a call with an idempotency key', () => {
   })
 
   test('has another input if it comes in another encoding', async () => {
-    const once = new KeptAnswers()
+    const once = new FakeIdempotency()
     const { serving, call } = newWorld({ once })
     serving.add('echo', { echo: (input: unknown) => input })
     await call('echo', 'echo', { input: '', idempotencyKey: 'k1', codec: 'text' })
@@ -99,7 +99,7 @@ describe('a call with an idempotency key', () => {
   })
 
   test('notes the answer in the transaction, checked and encoded', async () => {
-    const once = new KeptAnswers()
+    const once = new FakeIdempotency()
     const { serving, call } = newWorld({ once })
     serving.add(bank, {
       async pay(_: unknown, { txn }: Context) {
@@ -115,7 +115,7 @@ describe('a call with an idempotency key', () => {
   })
 
   test('gets the error of its handler, and that of whoever keeps answers', async () => {
-    const once = new KeptAnswers()
+    const once = new FakeIdempotency()
     const { serving, call, log } = newWorld({ once })
     const errors = [new ServiceError('Broke', 'nothing is left'), new TypeError('oops')]
     const pay = (): never => {
@@ -132,7 +132,7 @@ describe('a call with an idempotency key', () => {
   })
 
   test('has one input and one answer, and an app that keeps answers', async () => {
-    const { serving, call } = newWorld({ once: new KeptAnswers() })
+    const { serving, call } = newWorld({ once: new FakeIdempotency() })
     serving.add(bank, { pay: () => ({ left: 1 }), watch: () => [] })
     serving.add('plain', { count: () => [1].values() })
     const refused = { error: { code: 'InvalidArgument' } }

@@ -7,7 +7,7 @@ import { env } from '../../../src/platform/service/config/env.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { World } from '../../node/world.ts'
-import { Scene } from '../config/scene.ts'
+import { ConfigFixture } from '../config/scene.ts'
 
 let world: World
 let node: Node
@@ -179,7 +179,7 @@ describe('secrets', () => {
 test('a configuration follows settings, secrets included, and goes on when a secret cannot be read', async () => {
   await settings.set('db', { url: 'x', password: 'p' })
   await settings.set('db.password', 'hunter2', { secret: true })
-  const scene = new Scene(world.time, node.store)
+  const scene = new ConfigFixture(world.time, node.store)
   scene.environment['DB_URL'] = 'y'
   const config = await scene.configs.follow({ sources: [settings, env()] })
   expect(config.value).toEqual({ db: { url: 'y', password: 'hunter2' } })
@@ -202,7 +202,7 @@ test('a secret that the schema refuses is neither in the error nor in the log', 
   const schema = v.object({ port: v.number(), db: v.object({ pin: v.pipe(v.string(), v.digits()) }) })
   await settings.set('port', 'eighty')
   await settings.set('db.pin', 'hunter2', { secret: true })
-  const scene = new Scene(world.time, node.store)
+  const scene = new ConfigFixture(world.time, node.store)
   const error = await scene.configs.follow({ schema, sources: [settings] }).catch((thrown: unknown) => thrown)
   expect(error).toMatchObject({ message: expect.stringMatching(/port: .*"eighty".*; db\.pin: .*secret/) })
   expect(JSON.stringify([String(error), (error as NitroError).details])).not.toContain('hunter2')

@@ -1,25 +1,25 @@
 /** A second consumer joins while the first one handles events that take much longer than `drainMs`. */
 import { expect, test } from 'vitest'
-import { Scene } from './scene.ts'
+import { StreamFixture } from './scene.ts'
 
 async function joinBusyConsumer() {
-  const scene = await Scene.begin()
+  const scene = await StreamFixture.begin()
   const started: string[] = []
   const running = new Set<AbortSignal>()
   const join = async (name: string) => {
-    const guest = await scene.guest({ drainMs: 2_000 })
-    const stream = guest.app.stream<string>('s', { partitions: 2 })
+    const instance = await scene.startApp({ drainMs: 2_000 })
+    const stream = instance.app.stream<string>('s', { partitions: 2 })
     const consumer = stream.consume(
       'g',
       async ({ value }, { signal }) => {
         started.push(`${name} ${value}`)
         running.add(signal)
-        await guest.pause(value === 'slow' ? 60_000 : 1)
+        await instance.pause(value === 'slow' ? 60_000 : 1)
         running.delete(signal)
       },
       { from: 'earliest' },
     )
-    return { ...guest, stream, consumer }
+    return { ...instance, stream, consumer }
   }
   const first = await join('first')
   await scene.answer(first.stream.append(['slow', 'slow', 'quick', 'quick']))

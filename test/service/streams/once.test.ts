@@ -3,18 +3,18 @@ import { expect, test } from 'vitest'
 import type { Context, Event } from '../../../src/platform/service/index.ts'
 import { key, put } from '../../../src/store/index.ts'
 import { SeededRandom } from '../../../src/testing/index.ts'
-import { Scene, upTo } from './scene.ts'
+import { StreamFixture, upTo } from './scene.ts'
 
 const options = { from: 'earliest', ttlMs: 2_000 } as const
 
 test('a transaction whose condition fails leaves the event to the next one; a second that would write is refused', async () => {
-  const scene = await Scene.begin()
-  const { app, client } = await scene.guest()
+  const fixture = await StreamFixture.begin()
+  const { app, client } = await fixture.startApp()
   const stream = app.stream('s')
   const told: unknown[] = []
   const handle = async (_: unknown, { txn }: Context): Promise<void> => {
     told.push(await txn().if(key('a').exists()).then(put('b', '')).commit())
-    told.push((await scene.world.node('n1')?.streams.status('shop/s'))?.groups[0]?.places[1]?.next)
+    told.push((await fixture.world.node('n1')?.streams.status('shop/s'))?.groups[0]?.places[1]?.next)
     told.push(await txn().then(put('a', '')).commit())
     told.push(
       await txn()
@@ -25,22 +25,22 @@ test('a transaction whose condition fails leaves the event to the next one; a se
     throw new Error('too late to matter')
   }
   stream.consume('g', handle, options)
-  await scene.answer(stream.append('x'))
-  await scene.world.run(2_000)
+  await fixture.answer(stream.append('x'))
+  await fixture.world.run(2_000)
   expect(told).toMatchObject([
     { succeeded: false, results: [] },
     1,
     { succeeded: true, results: [{}] },
     { code: 'InvalidArgument' },
   ])
-  expect((await scene.answer(client.store.range({}))).entries.map((one) => one.keyText())).toContain('a')
-  expect((await scene.answer(stream.status())).groups[0]?.lag).toBe(0)
+  expect((await fixture.answer(client.store.range({}))).entries.map((one) => one.keyText())).toContain('a')
+  expect((await fixture.answer(stream.status())).groups[0]?.lag).toBe(0)
 })
 
 test.each(['its answer is lost', 'it arrives late'])('a transaction is applied once when %s', async (fault) => {
-  const scene = await Scene.begin()
-  const { app, process, pause } = await scene.guest()
-  const { network } = scene.world
+  const fixture = await StreamFixture.begin()
+  const { app, process, pause } = await fixture.startApp()
+  const { network } = fixture.world
   const [from, to] = fault === 'it arrives late' ? [process.name, 'n1'] : ['n1', process.name]
   const effects = app.stream('effects')
   const errors: unknown[] = []
@@ -56,15 +56,15 @@ test.each(['its answer is lost', 'it arrives late'])('a transaction is applied o
       })
   }
   app.stream('s').consume('g', handle, { from: 'earliest' })
-  await scene.answer(app.stream('s').append(['a', 'b'], { key: 'k' }))
-  await scene.world.run(5_000)
+  await fixture.answer(app.stream('s').append(['a', 'b'], { key: 'k' }))
+  await fixture.world.run(5_000)
   expect(errors).toMatchObject([{ code: 'Timeout', executed: 'maybe' }])
-  expect(await scene.values(effects)).toEqual(['a', 'b'])
+  expect(await fixture.values(effects)).toEqual(['a', 'b'])
 })
 
 test('a consumer that stood still while another took over writes nothing', async () => {
-  const scene = await Scene.begin()
-  const [slow, other] = [await scene.guest(), await scene.guest()]
+  const fixture = await StreamFixture.begin()
+  const [slow, other] = [await fixture.startApp(), await fixture.startApp()]
   const errors: unknown[] = []
   const late = async (_: unknown, { txn }: Context): Promise<void> => {
     slow.process.pauseFor(6_000)
@@ -75,71 +75,71 @@ test('a consumer that stood still while another took over writes nothing', async
       .catch((error: unknown) => errors.push(error))
   }
   slow.app.stream('s').consume('g', late, options)
-  await scene.answer(other.app.stream('s').append('x'))
-  await scene.until(() => slow.process.paused)
+  await fixture.answer(other.app.stream('s').append('x'))
+  await fixture.until(() => slow.process.paused)
   const effects = other.app.stream('effects')
   other.app.stream('s').consume('g', (_, { txn }) => txn().then(effects.appended('other')).commit(), options)
-  await scene.world.run(10_000)
-  expect([await scene.values(effects), errors]).toMatchObject([['other'], [{ code: 'LockLost' }]])
+  await fixture.world.run(10_000)
+  expect([await fixture.values(effects), errors]).toMatchObject([['other'], [{ code: 'LockLost' }]])
 })
 
 test('without transactions, a death repeats the events of 50 ms', async () => {
-  const scene = await Scene.begin()
+  const fixture = await StreamFixture.begin()
   const handled = new Map<number, number>()
   const agesMs: number[] = []
   let killedMs = 0
-  const process = await scene.immortal(({ app, pause }) => {
+  const process = await fixture.startRestartingApp(({ app, pause }) => {
     const handle = async ({ value }: Event<number>): Promise<void> => {
       await pause(5)
       if (handled.has(value)) agesMs.push(killedMs - (handled.get(value) as number))
-      handled.set(value, scene.nowMs)
+      handled.set(value, fixture.nowMs)
     }
     app.stream<number>('s', { partitions: 2 }).consume('g', handle, options)
   })
-  await scene.answer((await scene.guest()).app.stream('s', { partitions: 2 }).append(upTo(200)))
-  await scene.until(() => handled.size >= 112)
-  killedMs = scene.nowMs
-  void scene.kill(process)
-  await scene.until(() => handled.size === 200)
+  await fixture.answer((await fixture.startApp()).app.stream('s', { partitions: 2 }).append(upTo(200)))
+  await fixture.until(() => handled.size >= 112)
+  killedMs = fixture.nowMs
+  void fixture.kill(process)
+  await fixture.until(() => handled.size === 200)
   expect(agesMs.length).toBeGreaterThan(0)
   expect(Math.max(...agesMs)).toBeLessThanOrEqual(50)
 })
 
 test('an event that ends its process is buried after five attempts, and the slow one beside it is not', async () => {
-  const scene = await Scene.begin()
-  const { app } = await scene.guest()
-  await scene.answer(app.stream('s', { partitions: 2 }).append(['killer', 'slow', 'next', 'next']))
+  const fixture = await StreamFixture.begin()
+  const { app } = await fixture.startApp()
+  await fixture.answer(app.stream('s', { partitions: 2 }).append(['killer', 'slow', 'next', 'next']))
   const seen: unknown[] = []
   let deaths = 0
-  await scene.immortal(({ app: own, process, pause }) => {
+  await fixture.startRestartingApp(({ app: own, process, pause }) => {
     const handle = async ({ value }: Event<unknown>): Promise<void> => {
       await pause(value === 'slow' ? 500 : 50)
-      if (value === 'killer' && ++deaths > 0) await scene.kill(process)
+      if (value === 'killer' && ++deaths > 0) await fixture.kill(process)
       seen.push(value)
     }
     own.stream('s').consume('g', handle, options)
   })
-  await scene.until(() => seen.filter((one) => one === 'next').length >= 2 && deaths >= 5)
-  await scene.world.run(10_000)
+  await fixture.until(() => seen.filter((one) => one === 'next').length >= 2 && deaths >= 5)
+  await fixture.world.run(10_000)
   expect([deaths, seen.includes('slow')]).toEqual([5, true])
-  expect(await scene.read(app.stream('s.dead.g'))).toMatchObject([{ value: 'killer', burial: { attempts: 5 } }])
+  expect(await fixture.read(app.stream('s.dead.g'))).toMatchObject([{ value: 'killer', burial: { attempts: 5 } }])
 })
 
 test.each([1])('effects are written once and in order whatever dies or is cut off, with seed %i', async (seed) => {
-  const scene = await Scene.begin(3, seed)
-  const { world } = scene
+  const fixture = await StreamFixture.begin(3, seed)
+  const { world } = fixture
   const random = new SeededRandom(`faults ${seed}`)
-  const { app } = await scene.guest()
+  const { app } = await fixture.startApp()
   const stream = app.stream<number>('s', { partitions: 4 })
-  await scene.answer(Promise.all(upTo(300).map((at) => stream.append(at, { key: `k${at % 10}` }))))
+  await fixture.answer(Promise.all(upTo(300).map((at) => stream.append(at, { key: `k${at % 10}` }))))
   let [isOver, strikes] = [false, 0]
   for (const _ of upTo(3)) {
-    await scene.immortal(({ app: own, process, pause }) => {
+    await fixture.startRestartingApp(({ app: own, process, pause }) => {
       const strike = (): void => {
         if (isOver || !random.chance(0.05)) return
         const what = random.pick(['kill', 'pause', 'cut off', 'restart a member'])
         strikes++
-        if (what === 'kill') void scene.kill(process)
+        if (what === 'kill') void fixture.kill(process)
         else if (what === 'pause') process.pauseFor(random.between(500, 4_000))
         else if (what === 'cut off') world.partition(process.name, world.names, 'blackhole')
         else world.restart(random.pick(world.names))
@@ -160,6 +160,6 @@ test.each([1])('effects are written once and in order whatever dies or is cut of
   isOver = true
   await world.run(20_000)
   const byKey = (all: readonly number[]): number[] => all.toSorted((a, b) => (a % 10) - (b % 10))
-  expect(byKey(await scene.values(app.stream<number>('effects')))).toEqual(byKey(upTo(300)))
+  expect(byKey(await fixture.values(app.stream<number>('effects')))).toEqual(byKey(upTo(300)))
   expect(strikes).toBeGreaterThan(5)
 })

@@ -12,7 +12,7 @@ import { cluster } from '../../../src/testing/index.ts'
 import type { Cluster } from '../../../src/testing/index.ts'
 
 /** One incarnation of an app's process. */
-export interface Guest {
+export interface AppInstance {
   readonly app: App
   readonly client: Client
   readonly process: ClientProcess
@@ -20,34 +20,34 @@ export interface Guest {
   readonly pause: (ms: number) => Promise<void>
 }
 
-export class Scene {
+export class StreamFixture {
   readonly world: Cluster
   readonly log: string[] = []
   readonly metrics = new Map<MetricName, number>()
-  private guests = 0
+  private processCount = 0
 
   private constructor(world: Cluster) {
     this.world = world
   }
 
-  static async begin(size = 1, seed = 1): Promise<Scene> {
+  static async begin(size = 1, seed = 1): Promise<StreamFixture> {
     const world = cluster(size, { seed })
     world.startAll()
     await world.until(() => world.converged(), 10_000)
     await world.run(1_000)
-    return new Scene(world)
+    return new StreamFixture(world)
   }
 
   get nowMs(): number {
     return this.world.clock.nowMs()
   }
 
-  guest(options: AppOptions = {}): Promise<Guest> {
+  startApp(options: AppOptions = {}): Promise<AppInstance> {
     return this.answer(this.live(this.process(), options))
   }
 
   /** An app whose process is started again a second after each death. */
-  async immortal(setUp: (guest: Guest) => unknown): Promise<ClientProcess> {
+  async startRestartingApp(setUp: (instance: AppInstance) => unknown): Promise<ClientProcess> {
     const process = this.process()
     process.onStart = () => void this.live(process, {}).then(setUp, () => this.kill(process))
     setUp(await this.answer(this.live(process, {})))
@@ -89,10 +89,10 @@ export class Scene {
   }
 
   private process(): ClientProcess {
-    return this.world.mortalClient(`app${++this.guests}`, [], { followLeader: true })
+    return this.world.mortalClient(`app${++this.processCount}`, [], { followLeader: true })
   }
 
-  private async live(process: ClientProcess, options: AppOptions): Promise<Guest> {
+  private async live(process: ClientProcess, options: AppOptions): Promise<AppInstance> {
     const { clock, scheduler, random } = process.ports
     const client = await process.connect()
     const tell = (fields: LogFields, message: string): void =>

@@ -24,7 +24,7 @@ export interface FakeCall extends Partial<CallHead> {
   readonly onSend?: (value: unknown) => Promise<void> | undefined
 }
 
-export class FakeArrival implements InboundCall {
+export class FakeInboundCall implements InboundCall {
   readonly head: CallHead
   readonly credentials: CallerCredentials
   readonly input: Uint8Array | undefined

@@ -8,7 +8,7 @@ import { VirtualProcess } from '../../../src/testing/process.ts'
 import { Trace } from '../../../src/testing/trace.ts'
 import { VirtualTime } from '../../../src/testing/virtual-time.ts'
 import type { Answer, FakeCall } from './fake-arrival.ts'
-import { FakeArrival } from './fake-arrival.ts'
+import { FakeInboundCall } from './fake-arrival.ts'
 
 export interface LogLine extends LogFields {
   readonly level: string
@@ -20,7 +20,7 @@ export interface World {
   readonly time: VirtualTime
   readonly log: LogLine[]
   /** Makes a call without waiting for its end. */
-  begin(service: string, endpoint: string, call?: FakeCall): FakeArrival
+  begin(service: string, endpoint: string, call?: FakeCall): FakeInboundCall
   call(service: string, endpoint: string, call?: FakeCall): Promise<Answer>
 }
 
@@ -46,8 +46,8 @@ export function newWorld(options: Partial<DispatcherOptions> = {}): World {
     metrics: undefined,
     ...options,
   })
-  const begin = (service: string, endpoint: string, call?: FakeCall): FakeArrival => {
-    const arrival = new FakeArrival(service, endpoint, call)
+  const begin = (service: string, endpoint: string, call?: FakeCall): FakeInboundCall => {
+    const arrival = new FakeInboundCall(service, endpoint, call)
     serving.take(arrival)
     return arrival
   }

@@ -5,8 +5,8 @@ import { ServiceError } from '../../../src/platform/service/definition/service-e
 import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, tcpFixture, tlsFixture, unixFixture, wsFixture } from '../../net/fixtures.ts'
-import { shown } from '../../net/secured.ts'
-import { echo, head, Taken, world } from './world.ts'
+import { testCredentials } from '../../net/secured.ts'
+import { echo, head, ResponseRecorder, world } from './world.ts'
 
 describe.each([
   ['memory', memoryFixture],
@@ -40,7 +40,7 @@ describe.each([
       head('hello', { timeoutMs: 0 }),
     ]
     for (const one of [...heads, ...heads]) {
-      const taken = new Taken()
+      const taken = new ResponseRecorder()
       line.call(one, utf8('in'), taken)
       expect(await fixture.until(taken.done)).toBe('ok')
       expect(taken.headers?.get('a')).toBe('é')
@@ -59,7 +59,7 @@ describe.each([
       }
       void answer()
     })
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('chat'), undefined, taken)
     for (const word of ['a', '', 'b']) void call.send(utf8(word))
     call.end()
@@ -75,7 +75,7 @@ describe.each([
       new NitroError('Conflict', 'again', { retryable: false, executed: 'maybe', details }),
     ]
     const { line } = await world(fixture, (arrival) => arrival.fail(errors.shift() as NitroError, new Map()))
-    const [refused, failed] = [new Taken(), new Taken()]
+    const [refused, failed] = [new ResponseRecorder(), new ResponseRecorder()]
     line.call(head('buy'), utf8('4'), refused)
     expect(await fixture.until(refused.done)).toBe('ServiceError')
     expect(refused.error).toBeInstanceOf(ServiceError)
@@ -95,7 +95,7 @@ test('in TLS an arrival has the certificate that the caller showed, if the clust
     echo(arrival)
   })
   await ask('hello', '')
-  const { user } = await shown()
+  const { user } = await testCredentials()
   const wanted = new X509Certificate(user.certificates).raw
   expect(wanted.equals(seen[0]?.credentials.certificate ?? new Uint8Array())).toBe(true)
   await fixture.close()

@@ -3,7 +3,7 @@ import { equalBytes, utf8 } from '../../../base/index.ts'
 import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
-import { echo, head, limits, Taken, world } from './world.ts'
+import { echo, head, limits, ResponseRecorder, world } from './world.ts'
 
 const message = new Uint8Array(1_000)
 const nothing = new Map<string, string>()
@@ -32,7 +32,7 @@ describe.each([
   test('answers stop when their reader stops, other calls go on, and answers follow when it reads again', async () => {
     let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('many'), utf8(''), taken)
     await ask('other', '1')
     const [sent, patience] = fill(arrival as InboundCall)
@@ -48,7 +48,7 @@ describe.each([
   test('inputs stop when the handler stops reading, and follow when it reads again', async () => {
     let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('many'), undefined, taken)
     const [sent, patience] = fill(call)
     expect(await ask('other', '1')).toBe('other 1')
@@ -62,7 +62,7 @@ describe.each([
   test('a handler that leaves the loop over its inputs stops nobody from sending them', async () => {
     let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('many'), undefined, taken)
     await ask('other', '1')
     await (arrival as InboundCall).messages().return?.()
@@ -81,7 +81,7 @@ describe.each([
       }
       void answer()
     })
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('large'), undefined, taken)
     taken.onMessage = () => call.consumed(large.length)
     for (let i = 0; i < 4; i++) await fixture.until(call.send(large) ?? Promise.resolve())
@@ -98,7 +98,7 @@ describe.each([
       else if (arrival.input !== undefined) echo(arrival)
     })
     const outcome = async (endpoint: string, input: Uint8Array | undefined, next?: Uint8Array): Promise<unknown[]> => {
-      const taken = new Taken()
+      const taken = new ResponseRecorder()
       const call = line.call(head(endpoint), input, taken)
       if (next !== undefined) void call.send(next)
       return [await fixture.until(taken.done), taken.error?.executed]
@@ -120,11 +120,11 @@ describe.each([
       [head('x'.repeat(70_000)), 'no'],
       [head('long'), 'yes'],
     ] as const) {
-      const taken = new Taken()
+      const taken = new ResponseRecorder()
       line.call(one, message, taken)
       expect([await fixture.until(taken.done), taken.error?.executed]).toEqual(['RequestTooLarge', executed])
     }
-    const fits = new Taken()
+    const fits = new ResponseRecorder()
     line.call(head('echo', { headers: new Map([['a', 'é'.repeat(32_000)]]) }), utf8('x'), fits)
     expect(await fixture.until(fits.done)).toBe('echo x')
     expect(await ask('echo', 'still')).toBe('echo still')
@@ -137,7 +137,7 @@ describe.each([
       arrival.whenGone(() => (isOver = true))
       for (; sent < 100_000 && !isOver; sent++) void arrival.send(message)
     })
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     line.call(head('flood'), message, taken)
     expect(await fixture.until(taken.done)).toBe('Overloaded')
     expect(taken.messages.length).toBeLessThanOrEqual(limits.creditBytes / message.length)

@@ -25,7 +25,7 @@ const someHeaders = new Map([
 type Frame = readonly [kind: number, payload: Uint8Array]
 
 /** A session that records the sent frames, and delivers the frames that the test gives it. */
-class Captured {
+class RecordingSession {
   readonly remote = appHello(new Uint8Array(8), limits)
   readonly sent: Frame[] = []
   handlers: SessionHandlers | undefined
@@ -84,7 +84,7 @@ export async function damage(
 /** Fuzzes one link. Returns a function that counts its unfinished calls. */
 function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: number }): () => number {
   const chance = (of: number): boolean => below(random, of) === 0
-  const [near, far] = [new Captured(), new Captured()]
+  const [near, far] = [new RecordingSession(), new RecordingSession()]
   const arrivals: InboundCall[] = []
   const answering = new ServerConnection(far as unknown as Session, {
     scheduler: systemScheduler,
@@ -149,7 +149,7 @@ function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: numbe
     }
     if (chance(200)) answering.drain()
   }
-  const pass = (from: Captured, to: Captured): boolean => {
+  const pass = (from: RecordingSession, to: RecordingSession): boolean => {
     for (const frame of from.sent.splice(0)) {
       total.frames++
       const isDamaged = chance(4)
@@ -170,7 +170,7 @@ function oneLink(random: Random, total: { -readonly [Key in keyof Damage]: numbe
   return () => open
 }
 
-function delivers(to: Captured, kind: number, payload: Uint8Array): boolean {
+function delivers(to: RecordingSession, kind: number, payload: Uint8Array): boolean {
   try {
     to.handlers?.message(kind, payload)
     return true

@@ -5,7 +5,7 @@ import { dialApp, openCallPort } from '../../../src/platform/service/wire/port.t
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
 import { seededRandom } from '../../net/schedulers.ts'
-import { echo, head, limits, Taken, world } from './world.ts'
+import { echo, head, limits, ResponseRecorder, world } from './world.ts'
 
 const nothing = new Map<string, string>()
 
@@ -22,7 +22,7 @@ describe.each([
   test('a caller that leaves ends the other side at once, and hears nothing more', async () => {
     let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'many' ? (arrival = one) : echo(one)))
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('many'), undefined, taken)
     await ask('other', '1')
     const reads = arrival
@@ -47,7 +47,7 @@ describe.each([
   test('a retired line lets the calls under way end, and then closes', async () => {
     let arrival: InboundCall | undefined
     const { line, ask } = await world(fixture, (one) => (one.head.endpoint === 'slow' ? (arrival = one) : echo(one)))
-    const slow = new Taken()
+    const slow = new ResponseRecorder()
     line.call(head('slow'), utf8(''), slow)
     await ask('other', '1')
     const left = new Promise<void>((resolve) => line.whenLeaving(resolve))
@@ -64,7 +64,7 @@ describe.each([
       for (let i = 0; i < 10; i++) void arrival.send(utf8('x'))
       arrival.end(nothing)
     })
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     const call = line.call(head('many'), utf8(''), taken)
     taken.onMessage = () => call.cancel()
     expect(await ask('many', '')).toBe('end')
@@ -77,7 +77,7 @@ describe.each([
       if (one.head.endpoint === 'hang') one.whenGone(({ code }) => gone.push(code))
       else echo(one)
     })
-    const taken = [new Taken(), new Taken()]
+    const taken = [new ResponseRecorder(), new ResponseRecorder()]
     for (const one of taken) line.call(head('hang'), utf8(''), one)
     let leaving = 0
     line.whenLeaving(() => leaving++)
@@ -88,7 +88,7 @@ describe.each([
       expect(one.error?.executed).toBe('maybe')
     }
     expect([line.isClosed, leaving, gone]).toEqual([true, 1, ['ConnectionClosed', 'ConnectionClosed']])
-    const late = new Taken()
+    const late = new ResponseRecorder()
     line.call(head('late'), utf8(''), late)
     expect(await fixture.until(late.done)).toBe('ConnectionClosed')
     expect(late.error?.executed).toBe('no')
@@ -101,7 +101,7 @@ describe.each([
       if (one.head.endpoint === 'hang') one.whenGone(({ code }) => hears(code))
       else echo(one)
     })
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     line.call(head('hang'), utf8(''), taken)
     await ask('other', '1')
     line.close()
@@ -112,7 +112,7 @@ describe.each([
   test('more calls under way than one link may have are refused before any handler sees them', async () => {
     const held: InboundCall[] = []
     const { line } = await world(fixture, (arrival) => held.push(arrival), { callsMax: 3 })
-    const all = Array.from({ length: 5 }, () => new Taken())
+    const all = Array.from({ length: 5 }, () => new ResponseRecorder())
     for (const taken of all) line.call(head('hold'), utf8(''), taken)
     expect(await fixture.until(Promise.all(all.slice(3).map(({ done }) => done)))).toEqual(['Overloaded', 'Overloaded'])
     expect(all[4]?.error?.executed).toBe('no')
@@ -125,7 +125,7 @@ describe.each([
     const { line, port, ask } = await world(fixture, (arrival) =>
       arrival.head.endpoint === 'hold' ? held.push(arrival) : echo(arrival),
     )
-    const [slow, late, refused] = [new Taken(), new Taken(), new Taken()]
+    const [slow, late, refused] = [new ResponseRecorder(), new ResponseRecorder(), new ResponseRecorder()]
     line.call(head('hold'), utf8(''), slow)
     await ask('other', '1')
     const drained = port.drain(60_000)
@@ -142,7 +142,7 @@ describe.each([
 
   test('the patience of a drain ends', async () => {
     const { line, port } = await world(fixture, () => {})
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     line.call(head('hang'), utf8(''), taken)
     await fixture.until(port.drain(30))
     expect(await fixture.until(taken.done)).toBe('ConnectionClosed')
@@ -160,7 +160,7 @@ describe.each([
     let hundred = (): void => {}
     const caller = async (): Promise<void> => {
       while (isOn) {
-        const taken = new Taken()
+        const taken = new ResponseRecorder()
         line.call(head('hello'), utf8('x'), taken)
         outcomes.add(await taken.done)
         if (++answered % 100 === 0) hundred()

@@ -3,7 +3,7 @@ import { systemScheduler, utf8 } from '../../../base/index.ts'
 import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
 import { inProcessConnection } from '../../../src/platform/service/wire/port.ts'
 import { seededRandom, VirtualTime } from '../../net/schedulers.ts'
-import { echo, head, limits, Taken } from './world.ts'
+import { echo, head, limits, ResponseRecorder } from './world.ts'
 
 test.each([
   ['the real event loop', systemScheduler],
@@ -17,7 +17,7 @@ test.each([
     echo(arrival)
   }
   const line = await until(inProcessConnection({ scheduler, random: seededRandom(1), limits, take }))
-  const taken = new Taken()
+  const taken = new ResponseRecorder()
   line.call(head('hello'), utf8('me'), taken)
   expect(await until(taken.done)).toBe('hello me')
   expect(arrivals[0]?.credentials.isOwn).toBe(true)

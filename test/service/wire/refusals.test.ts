@@ -11,7 +11,7 @@ import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
 import { peer } from '../../net/peers.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { damage } from './damage.ts'
-import { echo, head, limits, Taken, world } from './world.ts'
+import { echo, head, limits, ResponseRecorder, world } from './world.ts'
 
 const startId = new Uint8Array(8)
 const timeoutMs = 5_000
@@ -78,7 +78,7 @@ describe.each([
     )
     const common = { scheduler: fixture.scheduler, random: seededRandom(1), limits, timeoutMs }
     const line = await fixture.until(dialApp(fixture.client, listener.address, common))
-    const taken = new Taken()
+    const taken = new ResponseRecorder()
     line.call(head('hello'), utf8(''), taken)
     expect(await fixture.until(taken.done)).toBe('ConnectionClosed')
     expect(taken.error).toMatchObject({

@@ -21,7 +21,7 @@ export const head = (endpoint: string, more: Partial<CallHead> = {}): CallHead =
 })
 
 /** Records the response of a call. */
-export class Taken implements ResponseListener {
+export class ResponseRecorder implements ResponseListener {
   readonly messages: Uint8Array[] = []
   readonly done: Promise<string>
   headers: Headers | undefined
@@ -73,7 +73,7 @@ export async function world(
     port,
     line,
     ask(endpoint, input) {
-      const taken = new Taken()
+      const taken = new ResponseRecorder()
       line.call(head(endpoint), utf8(input), taken)
       return fixture.until(taken.done)
     },

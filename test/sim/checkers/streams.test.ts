@@ -12,14 +12,14 @@ import { effectKey, labelled } from '../../../src/testing/checkers/streams/facts
 import type { StreamFact } from '../../../src/testing/checkers/streams/facts.ts'
 import { addStreamCheckers } from '../../../src/testing/checkers/streams/standard.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
-import { StreamBox } from '../../execution/streams-box.ts'
+import { StreamHarness } from '../../execution/streams-box.ts'
 import { entry } from './reports.ts'
 
 const [stream, group, name] = ['orders', 'billing', 'default/orders']
 
 /** A stream with one partition and one group, whose commands all checkers of streams see. */
 async function scene() {
-  const box = new StreamBox({ streamSizes: { blockBytes: 1, ids: 2 } })
+  const box = new StreamHarness({ streamSizes: { blockBytes: 1, ids: 2 } })
   const violations = new Violations()
   const checkers = new Checkers(violations)
   addStreamCheckers(checkers, checkers.add(new OneHistory(() => 0, checkers.reportOf('one history'))))

@@ -6,13 +6,13 @@ import { Argument, Command, Option } from 'commander'
 import { NitroError, isNitroError, parseExactJson, text } from '../../../../base/index.ts'
 import type { Settings, SettingsChange } from '../../../platform/service/index.ts'
 import { json, withoutSecrets } from '../../../platform/service/tools.ts'
-import { withApp, type Guest } from '../../app.ts'
+import { withApp, type AppScope } from '../../app.ts'
 import { integer } from '../../arguments.ts'
 import { note, readText, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
 import { printJson } from '../../json-output.ts'
 import { Measure } from '../../measures.ts'
-import { announce, usesNamespace, usesService } from '../../namespace.ts'
+import { announce, addNamespaceOptions, addServiceArgument } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
 import { readPassword } from '../../password.ts'
 import { namespacesWith } from '../../run/elsewhere.ts'
@@ -42,18 +42,18 @@ export function configCommand(context: CliContext): Command {
     .addCommand(rollbackCommand(context))
 }
 
-const about = (name: string, description: string): Command =>
-  usesService(usesNamespace(new Command(name)), '<service>', String).description(description)
+const subcommand = (name: string, description: string): Command =>
+  addServiceArgument(addNamespaceOptions(new Command(name)), '<service>', String).description(description)
 
 function getCommand(context: CliContext): Command {
-  return about('get', 'print a setting, or all; exit code 3 if there is none')
+  return subcommand('get', 'print a setting, or all; exit code 3 if there is none')
     .argument('[path]', 'such as db.url; a secret is printed only if this is its own path')
     .action((service: string, path: string | undefined, _options: unknown, command: Command) =>
-      withApp(context, command, async (guest) => {
-        const found = await shown(guest, service, path)
-        if (found === undefined) throw missing(guest, service, path)
+      withApp(context, command, async (scope) => {
+        const found = await readRedacted(scope, service, path)
+        if (found === undefined) throw missing(scope, service, path)
         const value: unknown = JSON.parse(text(json.encode(found, { service, endpoint: '', side: 'output' })))
-        const { output = 'value' } = guest
+        const { output = 'value' } = scope
         if (output === 'value' && typeof value === 'string') await writeText(context, `${value}\n`)
         else await printJson(context, output === 'value' ? 'table' : output, value)
       }),
@@ -63,8 +63,8 @@ function getCommand(context: CliContext): Command {
 /**
  * Returns the value at a path, with nested secrets redacted. A secret is decrypted only if the path names it exactly.
  */
-async function shown(
-  { app, client, namespace, timeoutMs }: Guest,
+async function readRedacted(
+  { app, client, namespace, timeoutMs }: AppScope,
   service: string,
   path: string | undefined,
 ): Promise<unknown> {
@@ -81,7 +81,7 @@ function lostSecret(error: unknown): never {
   throw withHint(error, 'this cluster lacks its key; write it anew with "nitrostate service config set --secret"')
 }
 
-function missing({ namespace }: Guest, service: string, path: string | undefined): NitroError {
+function missing({ namespace }: AppScope, service: string, path: string | undefined): NitroError {
   return new NitroError(
     'NotFound',
     `${namespace}/${service} has no ${path === undefined ? 'settings' : `setting ${path}`}`,
@@ -89,7 +89,7 @@ function missing({ namespace }: Guest, service: string, path: string | undefined
 }
 
 function setCommand(context: CliContext): Command {
-  return about('set', 'write a setting; prints the new version')
+  return subcommand('set', 'write a setting; prints the new version')
     .argument('<path>', 'such as db.url')
     .argument('[value]', 'JSON, or else a text; if it is missing or "-", standard input')
     .option('--secret', 'encrypt it; it is a text unless --json is given')
@@ -97,7 +97,7 @@ function setCommand(context: CliContext): Command {
     .option('--json', 'the value must be JSON')
     .action(async (service: string, path: string, given: string | undefined, flags: SetFlags, command: Command) => {
       await announce(context, command)
-      const value = valueOf(given === undefined || given === '-' ? await typed(context, flags) : given, flags)
+      const value = valueOf(given === undefined || given === '-' ? await readValue(context, flags) : given, flags)
       await change(context, command, service, (settings, { timeoutMs }) =>
         settings.set(path, value, { secret: flags.secret, timeoutMs }).catch(refusedSecret),
       )
@@ -116,7 +116,7 @@ function refusedSecret(error: unknown): never {
 }
 
 /** Reads the value from standard input, without its final newline. */
-async function typed(context: CliContext, { secret }: SetFlags): Promise<string> {
+async function readValue(context: CliContext, { secret }: SetFlags): Promise<string> {
   if (context.stdin.isTerminal && secret === true) return readPassword(context)
   if (context.stdin.isTerminal) await note(context, 'Type the value, then press Ctrl-D.')
   const input = await readText(context.stdin)
@@ -140,36 +140,36 @@ function valueOf(given: string, flags: SetFlags): unknown {
 }
 
 function deleteCommand(context: CliContext): Command {
-  return about('delete', 'delete a setting with all below it; prints the new version')
+  return subcommand('delete', 'delete a setting with all below it; prints the new version')
     .argument('<path>', 'such as db.url')
     .action((service: string, path: string, _options: unknown, command: Command) =>
-      change(context, command, service, async (settings, guest) => {
-        const { client, namespace, timeoutMs } = guest
+      change(context, command, service, async (settings, scope) => {
+        const { client, namespace, timeoutMs } = scope
         const { value, isSecret } = await withoutSecrets(client.store, { namespace, service, path }, { timeoutMs })
-        if (value === undefined && !isSecret) throw missing(guest, service, path)
+        if (value === undefined && !isSecret) throw missing(scope, service, path)
         return settings.delete(path, { timeoutMs })
       }),
     )
 }
 
 function versionsCommand(context: CliContext): Command {
-  return about('versions', 'list the last 100 versions of the settings, newest first').action(
+  return subcommand('versions', 'list the last 100 versions of the settings, newest first').action(
     (service: string, _options: unknown, command: Command) =>
-      withApp(context, command, async (guest) => {
-        const versions = await guest.app.settings(service).versions({ timeoutMs: guest.timeoutMs })
-        if (versions.length === 0) throw missing(guest, service, undefined)
+      withApp(context, command, async (scope) => {
+        const versions = await scope.app.settings(service).versions({ timeoutMs: scope.timeoutMs })
+        if (versions.length === 0) throw missing(scope, service, undefined)
         const rows = versions.map(({ version, atMs, paths }) => ({
           version,
           at: Measure.moment(atMs, context.clock.wallMs()),
           paths,
         }))
-        await printRows(context, guest.output ?? 'table', rows, 'version')
+        await printRows(context, scope.output ?? 'table', rows, 'version')
       }),
   )
 }
 
 function rollbackCommand(context: CliContext): Command {
-  return about('rollback', 'write the settings as they were at a version; prints the new version')
+  return subcommand('rollback', 'write the settings as they were at a version; prints the new version')
     .addArgument(new Argument('<version>', 'one of those that "versions" lists').argParser(integer(1)))
     .action((service: string, version: number, _options: unknown, command: Command) =>
       change(context, command, service, (settings, { timeoutMs }) => settings.rollback(version, { timeoutMs })),
@@ -180,20 +180,20 @@ async function change(
   context: CliContext,
   command: Command,
   service: string,
-  make: (settings: Settings, guest: Guest) => Promise<SettingsChange>,
+  make: (settings: Settings, scope: AppScope) => Promise<SettingsChange>,
 ): Promise<void> {
   await announce(context, command)
-  await withApp(context, command, async (guest) => {
-    const { version } = await make(guest.app.settings(service), guest)
-    await printRecord(context, guest.output ?? 'table', { version }, 'version')
-    await noteOtherNamespace(context, guest, service)
+  await withApp(context, command, async (scope) => {
+    const { version } = await make(scope.app.settings(service), scope)
+    await printRecord(context, scope.output ?? 'table', { version }, 'version')
+    await noteOtherNamespace(context, scope, service)
   })
 }
 
 /** Settings may be written before their service runs. But if it runs only in another namespace, that one was probably meant. */
-async function noteOtherNamespace(context: CliContext, guest: Guest, name: string): Promise<void> {
-  const { namespace } = guest
-  const found = await namespacesWith(guest, name)
+async function noteOtherNamespace(context: CliContext, scope: AppScope, name: string): Promise<void> {
+  const { namespace } = scope
+  const found = await namespacesWith(scope, name)
   if (found.length === 0 || found.includes(namespace)) return
   const hint = `this has changed ${namespace}/${name}, which is not run; for ${found[0]}/${name} add --namespace ${found[0]}`
   await context.stderr.write(hintLine(hint, context.invocation))

@@ -13,7 +13,7 @@ import {
   unplacedServices,
 } from '../../../platform/runner/deploy/index.ts'
 import { homePath } from '../../../server/index.ts'
-import { restoredBackup } from '../../advice.ts'
+import { restoredBackupHint } from '../../advice.ts'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
@@ -21,8 +21,8 @@ import { printList } from '../../listing.ts'
 import { Measure, mebibyte } from '../../measures.ts'
 import { announce } from '../../namespace.ts'
 import { printDone } from '../../output.ts'
-import { withSite } from '../../run/site.ts'
-import { sharedOptions, usesCluster } from '../../shared.ts'
+import { withDeployScope } from '../../run/site.ts'
+import { sharedOptions, addSharedOptions } from '../../shared.ts'
 
 export function hostCommand(context: CliContext): Command {
   const group = new Command('host').description('list the machines that run services, and empty one')
@@ -31,12 +31,12 @@ export function hostCommand(context: CliContext): Command {
 }
 
 function listCommand(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list the hosts')
     .action((_flags: unknown, command: Command) =>
-      withSite(context, command, async (site) => {
-        const { output } = site
-        const rows = (await readHosts(site)).map(({ name, host, isDrained, placed }) => {
+      withDeployScope(context, command, async (scope) => {
+        const { output } = scope
+        const rows = (await readHosts(scope)).map(({ name, host, isDrained, placed }) => {
           const drained = placed.length === 0 ? 'drained' : 'draining'
           const labels = Object.entries(host?.labels ?? {}).map((pair) => pair.join('='))
           return {
@@ -51,51 +51,52 @@ function listCommand(context: CliContext): Command {
         })
         const hint = '"nitrostate service runner" makes this machine one'
         await printList(context, output, rows, { main: 'name', what: 'hosts', hint })
-        if (await isPausedAfterRestore(site)) await context.stderr.write(hintLine(restoredBackup, context.invocation))
+        if (await isPausedAfterRestore(scope))
+          await context.stderr.write(hintLine(restoredBackupHint, context.invocation))
       }),
     )
 }
 
 function drainCommand(context: CliContext): Command {
-  return usesCluster(new Command('drain'))
+  return addSharedOptions(new Command('drain'))
     .description('move all instances off a host, and place none there until it is resumed')
     .argument('<name>', 'name of the host')
     .option('--no-wait', 'do not wait until the host is empty')
     .action(async (name: string, { wait }: { readonly wait: boolean }, command: Command) => {
       await announce(context, command)
-      await withSite(context, command, async (site) => {
-        const ran = await drain(site, name)
-        if (wait) await waitUntilDrained(site, name, ran)
-        for (const line of wait ? await unplacedServices(site, ran) : [])
+      await withDeployScope(context, command, async (scope) => {
+        const ran = await drain(scope, name)
+        if (wait) await waitUntilDrained(scope, name, ran)
+        for (const line of wait ? await unplacedServices(scope, ran) : [])
           await note(context, `warning: ${escapeText(line)}`)
         const state = wait ? 'runs nothing' : 'is being drained'
         const sentence = `${name} ${state}; "${context.invocation} service host resume ${name}" ends this.`
-        await printDone(context, site.output, { name, state: wait ? 'drained' : 'draining' }, sentence)
+        await printDone(context, scope.output, { name, state: wait ? 'drained' : 'draining' }, sentence)
       })
     })
 }
 
 function resumeCommand(context: CliContext): Command {
-  return usesCluster(new Command('resume'))
+  return addSharedOptions(new Command('resume'))
     .description('let a drained host run services again, and a restored backup start its services')
     .argument('[name]', 'name of the host')
     .action(async (name: string | undefined, _flags: unknown, command: Command) => {
       await announce(context, command)
-      await withSite(context, command, async (site) => {
-        if (name !== undefined) await resume(site, name)
-        const restored = await resumeAfterRestore(site)
+      await withDeployScope(context, command, async (scope) => {
+        if (name !== undefined) await resume(scope, name)
+        const restored = await resumeAfterRestore(scope)
         const sentences = [
           ...(name === undefined ? [] : [`${name} takes instances again.`]),
           ...(restored ? ['The services of this restored backup start.'] : []),
         ]
         const nothing = 'The cluster is not paused after a restore. To resume a drained host, name it.'
-        await printDone(context, site.output, { resumed: name, restored }, sentences.join('\n') || nothing)
+        await printDone(context, scope.output, { resumed: name, restored }, sentences.join('\n') || nothing)
       })
     })
 }
 
 function endCommand(context: CliContext): Command {
-  return usesCluster(new Command('end'), ['output'])
+  return addSharedOptions(new Command('end'), ['output'])
     .description('end the services that a stopped server or runner has left on this machine; needs no cluster')
     .argument('<dir>', 'its data directory')
     .action(async (dir: string, _flags: unknown, command: Command) => {

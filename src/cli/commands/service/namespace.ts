@@ -8,8 +8,8 @@ import { addNamespace, developerRole, readNamespaces, removeNamespace } from '..
 import type { CliContext } from '../../context.ts'
 import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
 import { printDone, printRows } from '../../output.ts'
-import { withSite } from '../../run/site.ts'
-import { usesCluster } from '../../shared.ts'
+import { withDeployScope } from '../../run/site.ts'
+import { addSharedOptions } from '../../shared.ts'
 
 export function namespaceCommand(context: CliContext): Command {
   const group = new Command('namespace').description('add, list and remove namespaces of services')
@@ -18,49 +18,49 @@ export function namespaceCommand(context: CliContext): Command {
 }
 
 function add(context: CliContext): Command {
-  return usesCluster(new Command('add'))
+  return addSharedOptions(new Command('add'))
     .description('make a namespace, and the role NAME/developer for those who run services in it')
     .argument('<name>', 'name of the namespace', namespaceName)
     .action(async (name: string, _flags: unknown, command: Command) => {
       await announce(context, command)
-      await withSite(context, command, async (site) => {
-        await addNamespace(site, name)
+      await withDeployScope(context, command, async (scope) => {
+        await addNamespace(scope, name)
         const invite = `${context.invocation} invite --user NAME --role ${developerRole(name)}`
         const sentence = `The namespace ${name} is there. To let somebody run services in it: ${invite}`
-        await printDone(context, site.output, { added: name, role: developerRole(name) }, sentence)
+        await printDone(context, scope.output, { added: name, role: developerRole(name) }, sentence)
       })
     })
 }
 
 function list(context: CliContext): Command {
-  return usesCluster(new Command('list'))
+  return addSharedOptions(new Command('list'))
     .description('list the namespaces, with the number of their services where you may see it')
     .action((_flags: unknown, command: Command) =>
-      withSite(context, command, async (site) => {
+      withDeployScope(context, command, async (scope) => {
         const rows = []
-        for (const name of await readNamespaces(site)) {
-          const services = await site.client.store.range({ prefix: wantedPrefix(name), countOnly: true }).then(
+        for (const name of await readNamespaces(scope)) {
+          const services = await scope.client.store.range({ prefix: wantedPrefix(name), countOnly: true }).then(
             ({ count }) => count,
             (error: unknown) => (isNitroError(error, 'PermissionDenied') ? undefined : Promise.reject(error)),
           )
           rows.push({ name, services })
         }
-        await printRows(context, site.output, rows, 'name')
+        await printRows(context, scope.output, rows, 'name')
       }),
     )
 }
 
 function remove(context: CliContext): Command {
-  return usesCluster(new Command('remove'))
+  return addSharedOptions(new Command('remove'))
     .description('remove a namespace without services, and its role; settings and data stay')
     .argument('<name>', 'name of the namespace', namespaceName)
     .addOption(yesOption())
     .action(async (name: string, _flags: unknown, command: Command) => {
       await announce(context, command)
       await confirm(context, command, `Remove the namespace ${name}?`)
-      await withSite(context, command, async (site) => {
-        await removeNamespace(site, name)
-        await printDone(context, site.output, { removed: name }, `Removed the namespace ${name}.`)
+      await withDeployScope(context, command, async (scope) => {
+        await removeNamespace(scope, name)
+        await printDone(context, scope.output, { removed: name }, `Removed the namespace ${name}.`)
       })
     })
 }

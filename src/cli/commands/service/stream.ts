@@ -9,10 +9,10 @@ import type { CliContext } from '../../context.ts'
 import { printEach } from '../../json-output.ts'
 import { printList } from '../../listing.ts'
 import { Measure } from '../../measures.ts'
-import { announce, usesNamespace } from '../../namespace.ts'
+import { announce, addNamespaceOptions } from '../../namespace.ts'
 import { printRecord } from '../../output.ts'
 import { eventsOf, groupsOf, retry, setStream } from '../../streams.ts'
-import type { Reading, Retention } from '../../streams.ts'
+import type { ReadFlags, Retention } from '../../streams.ts'
 
 const examples = `
 Examples:
@@ -33,11 +33,11 @@ export function streamCommand(context: CliContext): Command {
     .addCommand(setCommand(context))
 }
 
-const about = (name: string, description: string): Command =>
-  usesNamespace(new Command(name)).description(description).argument('<stream>', 'name of the stream')
+const subcommand = (name: string, description: string): Command =>
+  addNamespaceOptions(new Command(name)).description(description).argument('<stream>', 'name of the stream')
 
 function listCommand(context: CliContext): Command {
-  return usesNamespace(new Command('list'))
+  return addNamespaceOptions(new Command('list'))
     .description('list the streams of the namespace')
     .action((_options: unknown, command: Command) =>
       withApp(context, command, async ({ client, namespace, output = 'table', timeoutMs }) => {
@@ -58,63 +58,63 @@ function listCommand(context: CliContext): Command {
 }
 
 function readCommand(context: CliContext): Command {
-  return about('read', 'print the events of a stream as JSON, one on each line')
+  return subcommand('read', 'print the events of a stream as JSON, one on each line')
     .addOption(
       new Option(
         '--from <start>',
         'earliest (default), latest, a sequence, or a time such as 2026-01-31T12:00Z',
-      ).argParser(start),
+      ).argParser(parseStart),
     )
     .addOption(new Option('--limit <count>', 'print at most this many events').argParser(integer(1)))
     .option('-f, --follow', 'wait for more events, until Ctrl-C')
-    .action((name: string, reading: Reading, command: Command) =>
-      withApp(context, command, (guest) =>
+    .action((name: string, flags: ReadFlags, command: Command) =>
+      withApp(context, command, (scope) =>
         untilInterrupted(context, async (signal) => {
-          await printEach(context, guest.output ?? 'jsonl', eventsOf(guest, name, reading, signal))
+          await printEach(context, scope.output ?? 'jsonl', eventsOf(scope, name, flags, signal))
         }),
       ),
     )
 }
 
 function groupsCommand(context: CliContext): Command {
-  return about('groups', 'list the groups of a stream: how far they are, and their dead letters').action(
+  return subcommand('groups', 'list the groups of a stream: how far they are, and their dead letters').action(
     (name: string, _options: unknown, command: Command) =>
-      withApp(context, command, async (guest) => {
-        const rows = await groupsOf(guest, name)
-        await printList(context, guest.output ?? 'table', rows, { main: 'group', what: 'groups' })
+      withApp(context, command, async (scope) => {
+        const rows = await groupsOf(scope, name)
+        await printList(context, scope.output ?? 'table', rows, { main: 'group', what: 'groups' })
       }),
   )
 }
 
 function retryCommand(context: CliContext): Command {
-  return about('retry', 'append the dead letters of a group to the stream again, each once')
+  return subcommand('retry', 'append the dead letters of a group to the stream again, each once')
     .argument('<group>', 'name of the group')
     .option('--all-groups', 'do it although other groups get the events a second time')
     .action(async (name: string, group: string, { allGroups }: { readonly allGroups?: true }, command: Command) => {
       await announce(context, command)
-      await withApp(context, command, async (guest) => {
-        const retried = await retry(guest, name, group, allGroups === true)
-        await printRecord(context, guest.output ?? 'table', { retried }, 'retried')
+      await withApp(context, command, async (scope) => {
+        const retried = await retry(scope, name, group, allGroups === true)
+        await printRecord(context, scope.output ?? 'table', { retried }, 'retried')
       })
     })
 }
 
 function setCommand(context: CliContext): Command {
-  return about('set', 'set the retention of a stream, or create one; prints its settings')
+  return subcommand('set', 'set the retention of a stream, or create one; prints its settings')
     .addOption(new Option('--partitions <count>', 'for a new stream: 1 to 256 (default: 8)').argParser(integer(1, 256)))
     .addOption(new Option('--retain-size <size>', 'how much stays, such as 500K, 64M or 1G').argParser(size))
     .addOption(new Option('--retain-time <time>', 'how long events stay, such as 30m, 12h or 7d').argParser(age))
     .action(async (name: string, retention: Retention, command: Command) => {
       await announce(context, command)
-      await withApp(context, command, async (guest) => {
-        const { partitions, retainBytes, retainMs } = await setStream(guest, name, retention)
+      await withApp(context, command, async (scope) => {
+        const { partitions, retainBytes, retainMs } = await setStream(scope, name, retention)
         const row = { partitions, retainBytes: Measure.size(retainBytes), retainMs: Measure.time(retainMs) }
-        await printRecord(context, guest.output ?? 'table', row, 'retainBytes')
+        await printRecord(context, scope.output ?? 'table', row, 'retainBytes')
       })
     })
 }
 
-function start(value: string): Reading['from'] {
+function parseStart(value: string): ReadFlags['from'] {
   if (value === 'earliest' || value === 'latest') return value
   if (/^\d+$/.test(value)) return integer(1)(value)
   if (/^\d{4}-\d\d-\d\d/.test(value) && Date.parse(value) >= 0) return new Date(value)

@@ -5,14 +5,14 @@ import { deploy, waitForRemoval, remove } from '../../../platform/runner/deploy/
 import type { Change } from '../../../platform/runner/deploy/index.ts'
 import { integer } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
-import { announce, confirm, usesNamespace, usesService, yesOption } from '../../namespace.ts'
+import { announce, confirm, addNamespaceOptions, addServiceArgument, yesOption } from '../../namespace.ts'
 import { printDone } from '../../output.ts'
-import { settingsOf, usesSettings } from '../../run/settings.ts'
+import { settingsOf, addSettingOptions } from '../../run/settings.ts'
 import type { SettingFlags } from '../../run/settings.ts'
-import { withSite } from '../../run/site.ts'
-import { tell } from '../../run/telling.ts'
+import { withDeployScope } from '../../run/site.ts'
+import { reportRollout } from '../../run/telling.ts'
 
-interface Waiting {
+interface WaitFlag {
   readonly wait: boolean
 }
 
@@ -25,27 +25,27 @@ Examples:
   nitrostate service update shop --to 4        # "services shop --releases" lists them
   nitrostate service update shop --restart     # after a setting has changed`
 
-function named(name: string, description: string): Command {
-  return usesService(usesNamespace(new Command(name)), '<name>').description(description)
+function subcommand(name: string, description: string): Command {
+  return addServiceArgument(addNamespaceOptions(new Command(name)), '<name>').description(description)
 }
 
-async function change(context: CliContext, command: Command, name: string, wish: Change): Promise<void> {
+async function change(context: CliContext, command: Command, name: string, request: Change): Promise<void> {
   await announce(context, command)
-  await withSite(context, command, async (site) => {
-    const deployed = await deploy(site, { namespace: site.namespace, name }, wish, { by: site.by })
-    await tell(context, site, deployed, { waits: command.opts<Waiting>().wait })
+  await withDeployScope(context, command, async (scope) => {
+    const deployed = await deploy(scope, { namespace: scope.namespace, name }, request, { by: scope.by })
+    await reportRollout(context, scope, deployed, { waits: command.opts<WaitFlag>().wait })
   })
 }
 
 /** Changes how a service runs. */
 export function updateCommand(context: CliContext): Command {
-  return usesSettings(named('update', 'change how a service runs, or go back to an earlier release'))
+  return addSettingOptions(subcommand('update', 'change how a service runs, or go back to an earlier release'))
     .option('--to <release>', 'go back to this release, one of the last five', integer(1))
     .option('--restart', 'replace all instances, one at a time, although nothing has changed')
     .addHelpText('after', examples)
     .action((name: string, flags: SettingFlags & Pick<Change, 'to' | 'restart'>, command: Command) => {
-      const wish = { ...settingsOf(flags), to: flags.to, restart: flags.restart }
-      if (Object.values(wish).some((value) => value !== undefined)) return change(context, command, name, wish)
+      const request = { ...settingsOf(flags), to: flags.to, restart: flags.restart }
+      if (Object.values(request).some((value) => value !== undefined)) return change(context, command, name, request)
       const message = `say what is to change, such as --instances 3 or --restart; new code comes with "nitrostate run"`
       throw new NitroError('InvalidArgument', message)
     })
@@ -53,31 +53,31 @@ export function updateCommand(context: CliContext): Command {
 
 /** Starts a stopped service. */
 export function startCommand(context: CliContext): Command {
-  return named('start', 'start a service that was stopped')
+  return subcommand('start', 'start a service that was stopped')
     .option('--no-wait', 'do not wait until it is ready')
-    .action((name: string, _flags: Waiting, command: Command) => change(context, command, name, { running: true }))
+    .action((name: string, _flags: WaitFlag, command: Command) => change(context, command, name, { running: true }))
 }
 
 /** Stops the instances of a service, and keeps everything else. */
 export function stopCommand(context: CliContext): Command {
-  return named('stop', 'end the instances of a service until it is started again')
+  return subcommand('stop', 'end the instances of a service until it is started again')
     .option('--no-wait', 'do not wait until they have ended')
-    .action((name: string, _flags: Waiting, command: Command) => change(context, command, name, { running: false }))
+    .action((name: string, _flags: WaitFlag, command: Command) => change(context, command, name, { running: false }))
 }
 
 /** Stops a service and deletes its releases. */
 export function removeCommand(context: CliContext): Command {
-  return named('remove', 'end a service and delete its releases; its settings and data stay')
+  return subcommand('remove', 'end a service and delete its releases; its settings and data stay')
     .addOption(yesOption())
     .option('--no-wait', 'do not wait until its instances have ended')
-    .action(async (name: string, { wait }: Waiting, command: Command) => {
+    .action(async (name: string, { wait }: WaitFlag, command: Command) => {
       await announce(context, command)
       await confirm(context, command, `Remove ${name} and its releases?`)
-      await withSite(context, command, async (site) => {
-        const service = { namespace: site.namespace, name }
-        await remove(site, service)
-        if (wait) await waitForRemoval(site, service)
-        await printDone(context, site.output, { removed: name }, `Removed ${name}.`)
+      await withDeployScope(context, command, async (scope) => {
+        const service = { namespace: scope.namespace, name }
+        await remove(scope, service)
+        if (wait) await waitForRemoval(scope, service)
+        await printDone(context, scope.output, { removed: name }, `Removed ${name}.`)
       })
     })
 }

@@ -22,7 +22,7 @@ export interface DevicesOptions {
   readonly rooms: number
 }
 
-export type DevicesOrder =
+export type DevicesCommand =
   /** Write until the command `rest`. */
   | { readonly kind: 'write' }
   /** Stop writing, and reply with {@link WriteSummary} when all changes are committed. */
@@ -31,12 +31,12 @@ export type DevicesOrder =
   | { readonly kind: 'read'; readonly revision: number }
 
 /** Reports a committed or rejected change. */
-export type DevicesSaid =
+export type DevicesEvent =
   | { readonly anchored: string; readonly document: string }
   | { readonly refused: string; readonly document: string }
 
 /** How many changes these devices have made since the process started. */
-export interface Rested {
+export interface WriteSummary {
   readonly changes: number
 }
 
@@ -48,7 +48,7 @@ const pauseMs = 1_500
 let isResting = false
 let changes = 0
 
-const say = (said: DevicesSaid): void => void process.send?.(said)
+const say = (said: DevicesEvent): void => void process.send?.(said)
 
 class Device {
   readonly documents: readonly LiveDocument[]
@@ -107,7 +107,7 @@ async function digestOf(document: LiveDocument, least: number): Promise<Digests[
   return [document.key, createHash('sha256').update(JSON.stringify(document.value())).digest('hex')]
 }
 
-answer<DevicesOrder>(async (order) => {
+answer<DevicesCommand>(async (order) => {
   if (order.kind === 'write') {
     writing = devices.map((device) => device.write())
     return undefined
@@ -117,5 +117,5 @@ answer<DevicesOrder>(async (order) => {
   await Promise.all(writing)
   // Changes from before a restart have no receipts in this process, so poll for them.
   while (documents.some(({ open }) => open > 0)) await delay(50)
-  return { changes } satisfies Rested
+  return { changes } satisfies WriteSummary
 })

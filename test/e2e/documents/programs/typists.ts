@@ -15,7 +15,7 @@ export interface TypistsOptions {
 }
 
 /** Make `each` changes in every document, and reply with the number of revisions that they got. */
-export interface TypistsOrder {
+export interface TypistsCommand {
   readonly each: number
 }
 
@@ -33,7 +33,7 @@ async function type(document: LiveDocument, changes: number): Promise<number> {
   return revisions.size
 }
 
-answer<TypistsOrder>(async ({ each }) => {
+answer<TypistsCommand>(async ({ each }) => {
   const updates = await Promise.all(documents.map((document) => type(document, each)))
   return updates.reduce((sum, some) => sum + some, 0)
 })

@@ -8,7 +8,7 @@ import { openDatabase } from '../../../../src/documents/database/index.ts'
 import type { DatabaseGlobals } from '../../../../src/documents/database/index.ts'
 import type { DocumentStorage } from '../../../../src/documents/index.ts'
 import { storageCases } from '../../../compliance/document-storage.ts'
-import type { StorageScene } from '../../../compliance/document-storage.ts'
+import type { StorageFixture } from '../../../compliance/document-storage.ts'
 
 /** The name of a case and its failure, which is empty if it passed. */
 export type Outcome = readonly [name: string, failure: string]
@@ -22,17 +22,20 @@ interface Frame {
 interface Connection {
   close(): void
 }
-interface Asked {
+interface DatabaseRequest {
   readonly result: Connection
   addEventListener(event: 'success' | 'blocked', run: () => void): void
 }
 declare const document: { createElement(name: 'iframe'): Frame; body: { append(frame: Frame): void } }
-declare const indexedDB: { open(name: string, version?: number): Asked; deleteDatabase(name: string): Asked }
+declare const indexedDB: {
+  open(name: string, version?: number): DatabaseRequest
+  deleteDatabase(name: string): DatabaseRequest
+}
 
 const pause = (ms = 5): Promise<void> => new Promise((resolve) => void systemScheduler.after(ms, resolve))
 let places = 0
 
-function sceneOf(hasLocks: boolean): StorageScene {
+function sceneOf(hasLocks: boolean): StorageFixture {
   const name = `place-${places++}`
   return {
     pause,

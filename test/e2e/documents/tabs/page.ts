@@ -7,7 +7,7 @@ import type { Client } from 'nitrostate'
 declare const location: { readonly search: string; reload(): void }
 declare const window: { open(address: string): unknown }
 
-export type TabOrder =
+export type TabCommand =
   /** Append to the local text. */
   | { readonly kind: 'type'; readonly text: string }
   /** Report the text once it contains all these words and all changes of this page are committed. */
@@ -26,9 +26,9 @@ export interface TabAnswer {
   readonly error?: string
 }
 
-const asked = new URLSearchParams(location.search)
-const tab = asked.get('tab') ?? ''
-const endpoints = [asked.get('endpoint') ?? '']
+const parameters = new URLSearchParams(location.search)
+const tab = parameters.get('tab') ?? ''
+const endpoints = [parameters.get('endpoint') ?? '']
 
 async function use(client: Client): Promise<TabAnswer['used']> {
   const watch = client.store.watch({ key: 'page/mode' })
@@ -47,7 +47,7 @@ async function work(): Promise<never> {
   const client = await connect({ endpoints, storage: 'notes' })
   const note = await client.store.doc('page/note')
   const body = note.text('body')
-  const obey = async (order: TabOrder): Promise<TabAnswer> => {
+  const obey = async (order: TabCommand): Promise<TabAnswer> => {
     switch (order.kind) {
       case 'type':
         note.change((doc) => doc.text('body').insert(body.length, order.text))
@@ -70,16 +70,16 @@ async function work(): Promise<never> {
     return { text: body.toString(), open: note.open }
   }
   for (;;) {
-    const order = (await (await fetch(`/orders/${tab}`)).json()) as TabOrder
+    const order = (await (await fetch(`/orders/${tab}`)).json()) as TabCommand
     const answer = await obey(order).catch((error: unknown) => ({ error: String(error) }))
     await fetch(`/answers/${tab}`, { method: 'POST', body: JSON.stringify(answer) })
   }
 }
 
 /** Tries to connect and reports the error. A page that is not allowed must be rejected at its first request. */
-async function knock(): Promise<void> {
+async function tryConnect(): Promise<void> {
   const error = await connect({ endpoints }).then(() => 'it was let in', String)
   await fetch(`/answers/${tab}`, { method: 'POST', body: JSON.stringify({ error }) })
 }
 
-await (tab === 'stranger' ? knock() : work())
+await (tab === 'stranger' ? tryConnect() : work())

@@ -6,11 +6,11 @@ import type { ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { bundled } from '../../browser/site.ts'
+import { bundlePage } from '../../browser/site.ts'
 import { until } from '../../harness/index.ts'
-import type { TabAnswer, TabOrder } from './page.ts'
+import type { TabAnswer, TabCommand } from './page.ts'
 
-const patienceMs = 120_000
+const hangTimeoutMs = 120_000
 
 export class Tabs {
   private readonly scripts: ReadonlyMap<string, string>
@@ -38,7 +38,7 @@ export class Tabs {
   }
 
   static async serve(): Promise<Tabs> {
-    const tabs = new Tabs(await bundled('test/e2e/documents/tabs/page.ts'))
+    const tabs = new Tabs(await bundlePage('test/e2e/documents/tabs/page.ts'))
     await new Promise<void>((resolve) => tabs.server.listen(0, '127.0.0.1', resolve))
     return tabs
   }
@@ -53,9 +53,9 @@ export class Tabs {
   }
 
   /** Sends a command as soon as the tab polls, and resolves with the reply. */
-  async order(tab: string, order: TabOrder): Promise<TabAnswer> {
+  async order(tab: string, order: TabCommand): Promise<TabAnswer> {
     const response = await until(`the tab ${tab} asks what to do`, () => this.waiting.get(tab), {
-      timeoutMs: patienceMs,
+      timeoutMs: hangTimeoutMs,
     })
     this.waiting.delete(tab)
     this.answers.delete(tab)
@@ -64,7 +64,7 @@ export class Tabs {
   }
 
   answer(tab: string): Promise<TabAnswer> {
-    return until(`the tab ${tab} answers`, () => this.answers.get(tab), { timeoutMs: patienceMs })
+    return until(`the tab ${tab} answers`, () => this.answers.get(tab), { timeoutMs: hangTimeoutMs })
   }
 
   close(): void {
