@@ -25,7 +25,7 @@ export {
   type PageRules,
   type PageVerdict,
   preflightHeaders,
-} from './link/foreign-pages.ts'
+} from './link/cross-origin.ts'
 export { Dialer, type DialerOptions, isPermanentRefusal } from './session/dialer.ts'
 export {
   acceptSession,
@@ -52,7 +52,7 @@ export {
 export type { Role } from './session/hello-fields.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, type PartitionMode } from './memory/memory.ts'
 export { linkPair, type PairOptions } from './memory/pair.ts'
-export type { Passed } from './link/passed.ts'
+export type { Passed } from './link/proxied-link.ts'
 export { linkMessage, refusalMessage, type OtherEnd } from './session/proof.ts'
 export { webTransport, type WebTransportOptions } from './web/web.ts'
 export type { WebSocketPort } from './web/web-link.ts'

@@ -12,7 +12,10 @@ import { bundleTool, compileBenchmarks } from './tools.ts'
 const targets = new Map<string, () => Promise<void> | void>([
   ['package', buildPackage],
   ['bench', compileBenchmarks],
-  ['sim', () => bundleTool('sim', 'test/sim/run/main.ts', { 'nitrostate/mesh': './src/platform/mesh/everywhere.ts' })],
+  [
+    'sim',
+    () => bundleTool('sim', 'test/sim/run/main.ts', { 'nitrostate/mesh': './src/platform/mesh/common-exports.ts' }),
+  ],
   ['model', () => bundleTool('model', 'test/model/run.ts')],
 ])
 

@@ -5,7 +5,7 @@
  * `openNode` embeds a node, and `connect` connects to a cluster as a client. Both provide the same `store`, `leases`,
  * `session` and `programs`. Functions such as `key` and `put` build the conditions and operations of transactions.
  */
-export * from './everywhere.ts'
+export * from './shared-exports.ts'
 export { connect } from './client/environment/index.ts'
 export type { EntryOptions } from './client/environment/index.ts'
 export type { Client, ClientIdentity, ConnectOptions, DeviceKey, DeviceKeys, Identity } from './client/index.ts'

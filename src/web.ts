@@ -2,6 +2,6 @@
  * The package's entry point for browsers, which bundlers select instead of `index.ts` by the `browser` condition. It
  * exports `connect` and the transaction builders. Nodes run only in Node.
  */
-export * from './everywhere.ts'
+export * from './shared-exports.ts'
 export { connect } from './client/web.ts'
 export type { Client, ConnectOptions, DeviceKey, DeviceKeys } from './client/web.ts'

@@ -11,7 +11,7 @@ import { encodeMsgpack } from '../src/platform/service/codecs/msgpack-encoder.ts
 import { announcementOf } from '../src/platform/service/discovery/announcement.ts'
 import { decodeDns, encodeDns } from '../src/platform/service/discovery/dns-message.ts'
 import { decodeCall, encodeCall } from '../src/wire/envelopes.ts'
-import { encodeAuditEvent } from '../src/node/admin/audit.ts'
+import { encodeAuditEvent } from '../src/node/admin/audit-stream.ts'
 import { folderWith } from './runner/folders.ts'
 
 test('an envelope keeps its bytes', () => {

@@ -3,7 +3,7 @@ import type { Option } from 'commander'
 import { describe, expect, test } from 'vitest'
 import { defaultLimits, knownFlags } from '../execution/index.ts'
 import { commonOptions } from '../src/cli/help.ts'
-import { actions, commands } from './cli/tree.ts'
+import { actions, commands } from './cli/command-tree.ts'
 import { readSource } from './sources.ts'
 
 describe('docs/reference/limits.md', () => {

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '../../base/index.ts'
 import { readingsVariable } from '../harness/budget.ts'
 import type { Reading } from '../harness/budget.ts'
-import type { Outcome } from './judge.ts'
+import type { Outcome } from './verdicts.ts'
 
 /** How long processes get to shut down before they are killed. */
 const graceMs = 12_000

@@ -2,7 +2,7 @@
 import { systemClock } from '../../base/index.ts'
 import { Loads } from './loads.ts'
 import type { WorkerRequest, WorkerReply } from './messages.ts'
-import type { Peer } from './sharing.ts'
+import type { Peer } from './shared-text.ts'
 
 const [name, ...addresses] = process.argv.slice(2)
 const { peer } = (await import(`./peers/${name}.js`)) as { readonly peer: Peer }

@@ -5,7 +5,7 @@
 import { below, systemClock } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
 import { seededRandom } from '../harness/random.ts'
-import type { Peer, SharedText, TextClient } from './sharing.ts'
+import type { Peer, SharedText, TextClient } from './shared-text.ts'
 
 /**
  * The delay measurement rotates through this many texts, so that each stays idle for longer than any system's batching

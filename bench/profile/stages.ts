@@ -36,7 +36,7 @@ export const stages: readonly Stage[] = [
     name: 'flush: blocks, state directory',
     goalUs: 0.4,
     files:
-      /^execution\/keys\/(?:flush|blocks)\b|^src\/replica\/data\/(?:flusher|vault)\b|^src\/storage\/(?:state|adapters\/level)\b/,
+      /^execution\/keys\/(?:flush|blocks)\b|^src\/replica\/data\/(?:flusher|data-directory)\b|^src\/storage\/(?:state|adapters\/level)\b/,
   },
   { name: 'apply', goalUs: 0.7, files: /^execution\/(?!format\/entry\b)|^src\/replica\/commands\/applier\b/ },
   { name: 'driver and other replica', goalUs: 0.1, files: /^src\/replica\/|^src\/storage\/(?!adapters)/ },

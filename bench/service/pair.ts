@@ -3,7 +3,7 @@
  * time.
  */
 import { fileURLToPath } from 'node:url'
-import { WorkerProcess } from '../harness/helper.ts'
+import { WorkerProcess } from '../harness/worker-process.ts'
 import type { WorkerRequest, WorkerReply } from './messages.ts'
 import type { PeerName } from './names.ts'
 

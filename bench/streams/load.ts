@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { median } from '../harness/spread.ts'
 import { connectJetStream } from './jetstream.ts'
-import { connectOurs } from './ours.ts'
+import { connectOurs } from './nitrostate.ts'
 import type { WorkerRequest, System, WorkerReply } from './system.ts'
 
 const value = new Uint8Array(randomBytes(100))

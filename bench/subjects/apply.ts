@@ -6,7 +6,7 @@ import type { Flush, Program } from '../../execution/index.ts'
 import { numberedKey } from '../../src/cli/index.ts'
 import type { Measure, Subject } from '../harness/measure.ts'
 import { seededRandom } from '../harness/random.ts'
-import { MemoryMachine, entryOf } from './stage.ts'
+import { MemoryMachine, entryOf } from './memory-machine.ts'
 
 const commandsPerEntry = 256
 const keySpace = 10_000

@@ -8,7 +8,7 @@ import { Doc } from '../../crdt/index.ts'
 import { encodeCommand, encodeFoldArgs, encodeMergeArgs } from '../../execution/index.ts'
 import { compareFold, foldDocument } from '../../src/documents/fold.ts'
 import type { Measure, Subject } from '../harness/measure.ts'
-import { MemoryMachine, entryOf } from './stage.ts'
+import { MemoryMachine, entryOf } from './memory-machine.ts'
 
 const commandsPerEntry = 256
 /** One document for each client of the cluster benchmarks. */

@@ -1,7 +1,7 @@
 /**
  * The options of the Simplex core, and the interfaces through which it gets signatures, clocks and batches of commands.
  */
-import type { Validity } from './succession.ts'
+import type { Validity } from './chain-rules.ts'
 import type { Base, Block, MemberId, Vote } from './types.ts'
 
 /**

@@ -54,7 +54,7 @@ export interface Block {
   readonly change: Uint8Array | undefined
   /**
    * The sticky leader, which leads the next view in place of the round-robin leader. Only release 0.2.0 names one
-   * (`turns.ts`).
+   * (`leader-rotation.ts`).
    */
   readonly heir?: MemberId | undefined
 }

@@ -21,7 +21,7 @@ export const updateVersion = 1
 export const undoVersion = 2
 
 /**
- * The format version of a document that starts with a snapshot in place of its first events, see `crdt/doc/ground.ts`.
+ * The format version of a document that starts with a snapshot in place of its first events, see `crdt/doc/snapshot.ts`.
  */
 export const snapshotVersion = 3
 

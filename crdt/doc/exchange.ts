@@ -9,11 +9,11 @@ import type { WireSpan } from '../codec/spans.ts'
 import type { Span } from '../graph/graph.ts'
 import { completed } from '../graph/versions.ts'
 import type { Dot } from '../kernel/dot.ts'
-import { collectSpans, dotsOf } from './collect.ts'
+import { collectSpans, dotsOf } from './collect-spans.ts'
 import { encodeSpans } from './encode.ts'
 import type { Doc, Version } from './doc.ts'
 import { missingFor } from './receive.ts'
-import { firstConcurrentEvent } from './without-floor.ts'
+import { firstConcurrentEvent } from './frontier-check.ts'
 import { includes } from './versions.ts'
 
 /** Reads the events of an update without decoding their operations. Throws `NotCanonical`. */

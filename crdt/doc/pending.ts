@@ -3,7 +3,7 @@ import { NitroError } from '../../base/index.ts'
 import type { Update } from '../codec/update.ts'
 import type { Dot } from '../kernel/dot.ts'
 import type { PendingLimits } from './core.ts'
-import type { ConcurrentEvent, CompactionFrontier } from './floor.ts'
+import type { ConcurrentEvent, CompactionFrontier } from './compaction-frontier.ts'
 import type { PreparedUpdate } from './receive.ts'
 import type { DocState } from './state.ts'
 

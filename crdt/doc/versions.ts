@@ -2,7 +2,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { CausalGraph, VersionVector } from '../graph/graph.ts'
 import { maxReplicaId } from '../kernel/dot.ts'
-import { CompactionFrontier } from './floor.ts'
+import { CompactionFrontier } from './compaction-frontier.ts'
 import type { PendingUpdates } from './pending.ts'
 
 /** Throws `InvalidArgument` for anything that is not a version. */

@@ -17,7 +17,7 @@
  */
 import { NitroError, assert } from '../../base/index.ts'
 import { IntColumn, rangeAt } from './columns.ts'
-import type { GraphSnapshot } from './ground.ts'
+import type { GraphSnapshot } from './snapshot.ts'
 import { includedOf, spansLacking, spansOf, versionAt } from './versions.ts'
 import { dominators, includes, sameFrontier } from './walk.ts'
 

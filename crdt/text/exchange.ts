@@ -3,8 +3,8 @@
  * update, which numbers them by their position in it.
  */
 import type { CausalGraph } from '../graph/graph.ts'
-import type { IdRun } from '../graph/ground.ts'
-import { appendIds } from '../graph/ground.ts'
+import type { IdRun } from '../graph/snapshot.ts'
+import { appendIds } from '../graph/snapshot.ts'
 import type { Ranges } from '../graph/walk.ts'
 import { hasContent, opKind } from './op-log.ts'
 import type { OpKind, OpLog } from './op-log.ts'

@@ -3,7 +3,7 @@ import type { CausalGraph } from '../graph/graph.ts'
 import { opKind } from './op-log.ts'
 import type { OpKind, OpLog } from './op-log.ts'
 import type { SpanTree } from './span-tree.ts'
-import type { UndoIndex } from './take-backs.ts'
+import type { UndoIndex } from './undo-index.ts'
 
 /** Events that one run of operations undoes. */
 export interface Reversal {

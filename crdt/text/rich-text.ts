@@ -6,16 +6,16 @@ import { NitroError } from '../../base/index.ts'
 import { checkText } from '../codec/text.ts'
 import { ownValue } from '../codec/values.ts'
 import type { Dot } from '../graph/graph.ts'
-import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/snapshot.ts'
 import type { Ranges } from '../graph/walk.ts'
 import type { Anchor } from './anchors.ts'
 import { endAnchor, startAnchor } from './anchors.ts'
 import type { ErasureCheck } from './erasure.ts'
 import type { LvOf } from './exchange.ts'
-import type { MarkedText } from './followed.ts'
-import { MarkTracker } from './followed.ts'
-import type { GapMark } from './lasting.ts'
-import { survivingMarks, readGapMarks, writeGapMarks } from './lasting.ts'
+import type { MarkedText } from './mark-tracker.ts'
+import { MarkTracker } from './mark-tracker.ts'
+import type { GapMark } from './snapshot-marks.ts'
+import { survivingMarks, readGapMarks, writeGapMarks } from './snapshot-marks.ts'
 import type { Expand, Mark, MarkBody, MarkedSpan, PlacedMark } from './marks.ts'
 import { readMark, spansOf, writeMark } from './marks.ts'
 import type { ReadOperations, SequencePatch } from './sequence.ts'
@@ -198,7 +198,7 @@ export class RichText extends TextSequence implements MarkedText {
   }
 
   /**
-   * The side of a gap to which an anchor is attached, see `lasting.ts`. New text always goes in front of deleted text.
+   * The side of a gap to which an anchor is attached, see `snapshot-marks.ts`. New text always goes in front of deleted text.
    */
   private gapOf(anchor: Anchor): number | undefined {
     if (anchor.at === 'start') return 0

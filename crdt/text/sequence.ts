@@ -4,7 +4,7 @@
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { assert } from '../../base/index.ts'
-import type { SnapshotLvs, IdRun } from '../graph/ground.ts'
+import type { SnapshotLvs, IdRun } from '../graph/snapshot.ts'
 import type { Ranges } from '../graph/walk.ts'
 import { diff } from '../graph/walk.ts'
 import type { Anchor, Side } from './anchors.ts'

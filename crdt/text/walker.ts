@@ -39,9 +39,9 @@ import type { Ranges } from '../graph/walk.ts'
 import { diff, sameFrontier } from '../graph/walk.ts'
 import { walkOrder } from '../graph/walk-order.ts'
 import { OpLog, opKind } from './op-log.ts'
-import { DeletionCounts } from './returns.ts'
+import { DeletionCounts } from './deletion-counts.ts'
 import { SpanTree } from './span-tree.ts'
-import { UndoIndex } from './take-backs.ts'
+import { UndoIndex } from './undo-index.ts'
 
 /** Receives the edits that operations result in. */
 export interface EditSink {

@@ -18,7 +18,7 @@ import type { RecordId, Records } from '../keys/records.ts'
 import type { State } from '../keys/state.ts'
 import { isWatchable, valueBytes } from './documents.ts'
 import type { Documents } from './documents.ts'
-import type { DocumentsLayout, DocumentsMetadata } from './standing.ts'
+import type { DocumentsLayout, DocumentsMetadata } from './metadata.ts'
 
 export class DocumentLoader {
   private readonly documents: Documents

@@ -28,7 +28,7 @@ import type { RecordKind } from '../keys/records.ts'
 import { firstStreamBlock } from '../streams/keys.ts'
 import { DigestRows } from './digest-rows.ts'
 import type { DigestRowsOptions } from './digest-rows.ts'
-import { isGuardKey } from './guard.ts'
+import { isGuardKey } from './downgrade-guard.ts'
 import { decodeMetadata, metadataKey, encodeReplicatedMetadata } from './metadata.ts'
 
 const nameBytes = 12

@@ -9,7 +9,7 @@
 import { latin1 } from '../../base/index.ts'
 import type { Hash128 } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
-import { isGuardKey } from './guard.ts'
+import { isGuardKey } from './downgrade-guard.ts'
 import { firstDocumentBlock } from '../documents/documents.ts'
 import { DocumentLoader } from '../documents/loader.ts'
 import { isAuthKey } from '../auth/record.ts'

@@ -32,7 +32,7 @@ import { encodeMetadata, hashReplicatedMetadata, metadataKey } from './metadata.
 import { readActivateArgs } from '../programs/system.ts'
 import { messageBeyondDetails } from '../format/error-messages.ts'
 import { errorResult, explainedResult } from '../format/result.ts'
-import { guardRecords } from './guard.ts'
+import { guardRecords } from './downgrade-guard.ts'
 import {
   blocksFlushed,
   createParts,
@@ -47,7 +47,7 @@ import type { Sessions } from '../sessions/sessions.ts'
 import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
 import { NamedPrograms } from './named-programs.ts'
-import { FailureTrackingReader } from '../keys/watched-reader.ts'
+import { FailureTrackingReader } from '../keys/failure-tracking-reader.ts'
 
 const machineRules = new OptionRules<MachineOptions>({
   programs: 'object',

@@ -13,10 +13,10 @@ import {
   readDocumentsMetadata,
   writeDocumentsLayout,
   writeDocumentsMetadata,
-} from '../documents/standing.ts'
-import type { DocumentsLayout, DocumentsMetadata } from '../documents/standing.ts'
-import { readStreamsMetadata, writeStreamsMetadata } from '../streams/standing.ts'
-import type { StreamsMetadata } from '../streams/standing.ts'
+} from '../documents/metadata.ts'
+import type { DocumentsLayout, DocumentsMetadata } from '../documents/metadata.ts'
+import { readStreamsMetadata, writeStreamsMetadata } from '../streams/metadata.ts'
+import type { StreamsMetadata } from '../streams/metadata.ts'
 import type { TrustMetadata } from '../trust/trust.ts'
 import type { TimeMark } from './retention.ts'
 

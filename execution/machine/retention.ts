@@ -4,8 +4,8 @@
  */
 import type { Documents } from '../documents/documents.ts'
 import type { MachineLimits } from '../format/limits.ts'
-import { RevisionWindow } from '../keys/kept-revisions.ts'
-import type { CountMark } from '../keys/kept-revisions.ts'
+import { RevisionWindow } from '../keys/revision-window.ts'
+import type { CountMark } from '../keys/revision-window.ts'
 
 /** The revision that the state had at a log time. */
 export interface TimeMark {

@@ -7,7 +7,7 @@ import type { ByteReader } from '../../base/index.ts'
 import type { Judged, Ledger } from '../../crdt/index.ts'
 import { valueBytes } from '../documents/documents.ts'
 import type { DocumentHead, Documents } from '../documents/documents.ts'
-import { ledgerOf } from '../documents/ledgers.ts'
+import { ledgerOf } from '../documents/ledger-cache.ts'
 import {
   decodeDocumentKey,
   decodeFoldArgs,

@@ -13,7 +13,7 @@ import {
 } from '../format/stream-query-codec.ts'
 import type { StreamRow } from '../format/stream-query-codec.ts'
 import { checkStreamName } from '../streams/checks.ts'
-import { StreamScan } from '../streams/reading.ts'
+import { StreamScan } from '../streams/scan.ts'
 import type { Stream } from '../streams/stream.ts'
 import type { StreamContext } from './streams.ts'
 

@@ -15,7 +15,7 @@ import {
 import type { ByteReader, Value } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
-import { registryPrefixOf, runner } from '../auth/runner.ts'
+import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
 import { okResult } from '../format/result.ts'
 import { inviteArgsOf, sealsOf, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'

@@ -20,7 +20,7 @@ import type { BlockReader } from '../keys/block-store.ts'
 import { blockKey } from '../keys/flush.ts'
 import { damaged } from '../keys/record.ts'
 import { firstStreamBlock } from './keys.ts'
-import type { StreamTail } from './open-end.ts'
+import type { StreamTail } from './tail.ts'
 import { addRunsHash } from './runs.ts'
 import type { Runs } from './runs.ts'
 

@@ -12,7 +12,7 @@ import { readStreamSettings, writeStreamSettings } from '../format/stream-set-co
 import type { StreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamBlock } from './blocks.ts'
 import type { RecentIds } from './ids.ts'
-import { StreamTail } from './open-end.ts'
+import { StreamTail } from './tail.ts'
 
 const format = 1
 

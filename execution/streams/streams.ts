@@ -12,7 +12,7 @@ import type { BlockReader } from '../keys/block-store.ts'
 import { StreamBlocks } from './blocks.ts'
 import { Heads } from './heads.ts'
 import { RecentIds, idAt } from './ids.ts'
-import type { StreamsMetadata } from './standing.ts'
+import type { StreamsMetadata } from './metadata.ts'
 import { Stream } from './stream.ts'
 
 /** Sizes that affect answers and stored records, so they must be the same on every node. Only tests override them. */

@@ -1,5 +1,5 @@
 /** The dispatch table and permission checks of the trust program (certificate authority and invites). */
-import { mayRunnerInvite, runner } from '../auth/runner.ts'
+import { mayRunnerInvite, runner } from '../auth/runner-invites.ts'
 import type { trustMethods } from '../format/command.ts'
 import { trustFlag } from '../format/flags.ts'
 import { inviteArgsOf, trustFields } from '../format/trust-codec.ts'

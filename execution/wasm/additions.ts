@@ -3,7 +3,7 @@
  * own, so that no index changes. They track a call's fuel, its remaining stack (`room`) and the memory range that it
  * has written, and hold the initial value of each mutable global.
  */
-import type { CodeWriter } from './code.ts'
+import type { CodeWriter } from './code-writer.ts'
 import { wasmPageBytes } from './limits.ts'
 import { i32, op } from './opcodes.ts'
 import type { Sections, Signature } from './sections.ts'

@@ -8,7 +8,7 @@ import type { Value, ValueMap, WasmFunction } from '../../base/index.ts'
 import { isQuickToDecode } from '../format/module-args.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import type { GrantInput } from '../user-programs/program.ts'
-import type { ScopedState } from './folder.ts'
+import type { ScopedState } from './scoped-state.ts'
 import { CallAbort } from './instance.ts'
 import type { Instance } from './instance.ts'
 

@@ -12,7 +12,7 @@
 import { stopReasons } from './additions.ts'
 import type { Additions } from './additions.ts'
 import { Checker } from './check.ts'
-import type { CodeWriter } from './code.ts'
+import type { CodeWriter } from './code-writer.ts'
 import { wasmPageBytes } from './limits.ts'
 import { accessTypes, bulkShift, f32, f64, far, i32, i64, op, voidBlock } from './opcodes.ts'
 import type { Reader } from './reader.ts'

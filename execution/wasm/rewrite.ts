@@ -3,7 +3,7 @@
  * it does not block a member's event loop.
  */
 import { Additions, addedFunctions } from './additions.ts'
-import { CodeWriter } from './code.ts'
+import { CodeWriter } from './code-writer.ts'
 import { Instrumenter } from './instrument.ts'
 import { ValidationError, Reader } from './reader.ts'
 import { exportKinds, headerBytes, sectionIds } from './sections.ts'

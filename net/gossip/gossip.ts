@@ -4,8 +4,8 @@
  */
 import { NitroError, decodeValue, emptyBytes, fraction } from '../../base/index.ts'
 import type { Clock, Metrics, Random, Scheduler, Timer, Value } from '../../base/index.ts'
-import { hidden } from './boards.ts'
-import { malformedFrameCounter } from './damage.ts'
+import { hidden } from './seat-table.ts'
+import { malformedFrameCounter } from './malformed-frames.ts'
 import { meshLimits } from './limits.ts'
 import { Members, tickMs } from './members.ts'
 import type { MemberRecord } from './members.ts'

@@ -8,8 +8,8 @@
  * that room. When it enters again, it receives the room's full presence state.
  */
 import type { Clock, Metrics, NitroError, Scheduler } from '../../base/index.ts'
-import { SeatTable, hidden, weightOf } from './boards.ts'
-import { malformedFrameCounter } from './damage.ts'
+import { SeatTable, hidden, weightOf } from './seat-table.ts'
+import { malformedFrameCounter } from './malformed-frames.ts'
 import { meshLimits, overheadBytes } from './limits.ts'
 import { roomMessage } from './room-messages.ts'
 import type { RelayConnection, RelayHandle, RoomMessage, ShowMessage, TellMessage } from './room-messages.ts'

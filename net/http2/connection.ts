@@ -3,7 +3,7 @@
  * when it has bytes to send. It uses no sockets or timers.
  */
 import type { Clock } from '../../base/index.ts'
-import { FloodGuard } from './conduct.ts'
+import { FloodGuard } from './flood-guard.ts'
 import { FrameReader } from './frame-reader.ts'
 import {
   ConnectionError,

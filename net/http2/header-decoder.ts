@@ -6,7 +6,7 @@ import { emptyBytes, latin1 } from '../../base/index.ts'
 import { ConnectionError, errorCodes } from './frames.ts'
 import { HeaderField, HeaderList } from './header-list.ts'
 import { readHuffman } from './huffman.ts'
-import { HeaderCache } from './seen-blocks.ts'
+import { HeaderCache } from './header-cache.ts'
 import { staticTable } from './static-table.ts'
 
 export interface HeaderDecoderOptions {

@@ -6,7 +6,7 @@ import { flags, initialFrameBytes, frameTypes, initialWindowBytes } from './fram
 import type { ErrorCode } from './frames.ts'
 import type { HeaderBlock } from './header-block.ts'
 import type { Http2Limits } from './limits.ts'
-import { Queue } from './line.ts'
+import { Queue } from './queue.ts'
 import { Output } from './output.ts'
 import type { BufferPool } from './output.ts'
 

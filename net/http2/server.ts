@@ -1,7 +1,7 @@
 /** Serves HTTP/2 requests on connections that were accepted elsewhere. */
 import type { Duplex } from 'node:stream'
 import type { Clock, Scheduler, Timer } from '../../base/index.ts'
-import { SocketAdapter } from './attachment.ts'
+import { SocketAdapter } from './socket-adapter.ts'
 import { Http2Connection } from './connection.ts'
 import { defaultHttp2Limits } from './limits.ts'
 import type { Http2Limits } from './limits.ts'

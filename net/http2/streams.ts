@@ -2,14 +2,14 @@
  * Manages the streams of an HTTP/2 connection: opening them, their shared receive window, and the ids of recently reset
  * streams.
  */
-import type { FloodGuard } from './conduct.ts'
+import type { FloodGuard } from './flood-guard.ts'
 import { ConnectionError, errorCodes, initialWindowBytes, windowBytesMax } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
 import { headerBlock } from './header-block.ts'
 import type { HeaderList } from './header-list.ts'
 import type { IncomingRequest, StreamListener } from './incoming.ts'
 import type { Http2Limits } from './limits.ts'
-import { Queue } from './line.ts'
+import { Queue } from './queue.ts'
 import { requestFactsOf, trailersFaultOf } from './request-rules.ts'
 import type { Sender } from './sender.ts'
 import { StreamTable } from './stream-table.ts'

@@ -10,7 +10,7 @@
 import { OptionRules } from '../../base/index.ts'
 import type { NitroError } from '../../base/index.ts'
 import type { Encryption, LinkSecurity } from './encryption.ts'
-import type { Passed } from './passed.ts'
+import type { Passed } from './proxied-link.ts'
 
 /** A link's callbacks. They are never invoked from inside a call to the link. */
 export interface LinkHandlers {

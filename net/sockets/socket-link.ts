@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import { emptyBytes, NitroError, type Scheduler, type Timer } from '../../base/index.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
-import { tooLarge } from '../link/endings.ts'
+import { tooLarge } from '../link/close-reasons.ts'
 import { Inbox } from '../link/inbox.ts'
 import type { Outbox } from './outbox.ts'
 import type { Link, LinkHandlers, LinkLimits } from '../link/transport.ts'

@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import { NitroError, text } from '../../base/index.ts'
 import { type Arena, Outbox } from './outbox.ts'
-import { reasonOf, parseReason, tooLarge } from '../link/endings.ts'
+import { reasonOf, parseReason, tooLarge } from '../link/close-reasons.ts'
 import { SocketLink } from './socket-link.ts'
 import type { WsLinkOptions } from './wslink-options.ts'
 

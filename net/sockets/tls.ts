@@ -10,7 +10,7 @@ import type { Clock, Scheduler } from '../../base/index.ts'
 import { parseAddress } from '../link/address.ts'
 import { noteSecurity } from '../link/encryption.ts'
 import type { Credentials, Encryption, LinkSecurity, ListenerCredentials } from '../link/encryption.ts'
-import { HandshakeLimiter } from './handshake-turns.ts'
+import { HandshakeLimiter } from './handshake-limiter.ts'
 import type { DialOptions } from '../link/transport.ts'
 
 /** Versions before TLS 1.3 (RFC 8446) send certificates unencrypted. */

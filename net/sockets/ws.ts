@@ -17,8 +17,8 @@ import type { Encryption, HandshakeCounts } from '../link/encryption.ts'
 import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import { Arena } from './outbox.ts'
 import { needsPace, ParseBudget, PacedSocket } from './paced-socket.ts'
-import { parseProxiedPath } from '../link/passed.ts'
-import { detectProtocol } from './preface.ts'
+import { parseProxiedPath } from '../link/proxied-link.ts'
+import { detectProtocol } from './detect-protocol.ts'
 import {
   defaultLinkLimits,
   dialRules,
@@ -31,7 +31,7 @@ import {
 import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
 import type { TlsDialer, TlsListener } from './tls.ts'
 import type { TextSocketHandler } from './text-socket.ts'
-import { upgradeRefusal } from '../link/foreign-pages.ts'
+import { upgradeRefusal } from '../link/cross-origin.ts'
 import { dial } from './ws-dial.ts'
 import { textSocket } from './ws-texts.ts'
 import { WsLink } from './wslink.ts'

@@ -5,7 +5,7 @@
 import type { Scheduler } from '../../base/index.ts'
 import type { Arena } from './outbox.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
-import type { Passed } from '../link/passed.ts'
+import type { Passed } from '../link/proxied-link.ts'
 import type { LinkLimits } from '../link/transport.ts'
 
 /** The status for a plaintext request to a port that requires TLS: 426 Upgrade Required. */

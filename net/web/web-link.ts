@@ -4,7 +4,7 @@
  */
 import { concatBytes, NitroError } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
-import { closeError, ownCloseCode, reasonOf, tooLarge } from '../link/endings.ts'
+import { closeError, ownCloseCode, reasonOf, tooLarge } from '../link/close-reasons.ts'
 import { Inbox } from '../link/inbox.ts'
 import type { Link, LinkHandlers, LinkLimits } from '../link/transport.ts'
 

@@ -5,7 +5,7 @@ import type { Client } from '../client/index.ts'
 import type { App } from '../platform/service/index.ts'
 import type { CliContext } from './context.ts'
 import { namespaceOf } from './namespace.ts'
-import { withClient, type SharedOptions } from './shared.ts'
+import { withClient, type SharedOptions } from './shared-options.ts'
 
 /** An app in the command's namespace, together with its client and the command's shared options. */
 export interface AppScope extends SharedOptions {

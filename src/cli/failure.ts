@@ -5,10 +5,10 @@
 import { isNitroError, messageOf, type NitroError } from '../../base/index.ts'
 import { documentKinds } from '../../execution/index.ts'
 import { asTyped, namesCommand, withoutNames } from '../server/index.ts'
-import { defaultHints, listCommands, seeHelp } from './advice.ts'
+import { defaultHints, listCommands, seeHelp } from './hints.ts'
 import { escapeText } from './bytes-text.ts'
 import { note, type CliContext } from './context.ts'
-import { drawHint, drawMessage, packageHint } from './draw-advice.ts'
+import { drawHint, drawMessage, packageHint } from './draw-hints.ts'
 import { ExitWith } from './exit-codes.ts'
 import { shortMessage } from './unreachable.ts'
 

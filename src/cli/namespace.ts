@@ -8,7 +8,7 @@ import { note, type CliContext } from './context.ts'
 import { ExitWith, exitCodes } from './exit-codes.ts'
 import { commonOptions } from './help.ts'
 import { firstLine } from './password.ts'
-import { credentialsOf, addSharedOptions } from './shared.ts'
+import { credentialsOf, addSharedOptions } from './shared-options.ts'
 
 /** Normalizes a namespace name as apps do: it is case-insensitive, and an underscore equals a dash. */
 export function namespaceName(value: string): string {

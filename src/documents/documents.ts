@@ -19,14 +19,14 @@ import type {
 } from '../api/index.ts'
 import { checkDocumentOptions, checkListOptions } from './checks.ts'
 import { forget } from './forget.ts'
-import { initialOf } from './initial.ts'
-import { DocumentHandle } from './live.ts'
-import type { DocumentHandleParts } from './live.ts'
+import { initialOf } from './initial-content.ts'
+import { DocumentHandle } from './document-handle.ts'
+import type { DocumentHandleParts } from './document-handle.ts'
 import { DocumentLog, startStateOf } from './log.ts'
 import { DocumentPresence } from './presence.ts'
 import { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
-import type { DeviceMaintenance, MaintenanceHost } from './device/upkeep.ts'
+import type { DeviceMaintenance, MaintenanceHost } from './device/maintenance.ts'
 
 /** The page size for listing documents. */
 const pageDocuments = 1_000

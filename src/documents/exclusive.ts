@@ -5,9 +5,9 @@
 import { NitroError, fraction, fromLatin1, isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, ReadOptions, RequestOptions } from '../api/index.ts'
 import { pause } from '../waiting/index.ts'
-import type { CommitPipeline } from './anchoring.ts'
+import type { CommitPipeline } from './commit-pipeline.ts'
 import { checkFunction, runChange } from './checks.ts'
-import { correctsClock, readAndRebuild } from './renewal.ts'
+import { correctsClock, readAndRebuild } from './recovery.ts'
 import type { DocumentPorts } from './sender.ts'
 
 const attemptsMax = 100

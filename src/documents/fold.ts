@@ -12,7 +12,7 @@
  *
  * The history can be cut after a1, after a2 and b0 together, or after b1. It cannot be cut after a2 alone: b0 was made
  * without a2, so its positions refer to a text that could no longer be reconstructed. After a cut behind b1, a late
- * event whose parent is b1 still merges. One whose parent is a1 is refused, and its client rebases it (`remake.ts`).
+ * event whose parent is b1 still merges. One whose parent is a1 is refused, and its client rebases it (`rebase.ts`).
  */
 import { NitroError, equalBytes, messageOf } from '../../base/index.ts'
 import { Doc, differenceOf, quietMoment } from '../../crdt/index.ts'

@@ -2,9 +2,9 @@
 import { ByteReader, NitroError, fromLatin1 } from '../../base/index.ts'
 import { encodeDocumentKey } from '../../execution/format/document-codec.ts'
 import type { RequestOptions } from '../api/index.ts'
-import { DocumentWatcher } from './follower.ts'
+import { DocumentWatcher } from './watcher.ts'
 import type { DocumentLog } from './log.ts'
-import { within } from './patience.ts'
+import { within } from './retry.ts'
 import type { DocumentPorts } from './sender.ts'
 
 /** Resolves when the fold is in the log. */

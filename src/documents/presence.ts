@@ -1,6 +1,6 @@
 /**
  * A document's presence as the application sees it: an ephemeral value, such as a cursor, and the values of its peers.
- * `rooms/seated.ts` exchanges them through relays.
+ * `rooms/relayed-presence.ts` exchanges them through relays.
  */
 import { hex } from '../../base/index.ts'
 import type { Random, Value } from '../../base/index.ts'

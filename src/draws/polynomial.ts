@@ -9,7 +9,7 @@
 import { assert, sharedKeyBytes } from '../../base/index.ts'
 import { Fr, G2 } from './curve.ts'
 import { readPoint } from './encoding.ts'
-import { LruCache } from './recent.ts'
+import { LruCache } from './lru-cache.ts'
 
 export function valueAt(coefficients: readonly bigint[], place: number): bigint {
   return coefficients.reduceRight((sum, coefficient) => Fr.add(Fr.mul(sum, BigInt(place)), coefficient), 0n)

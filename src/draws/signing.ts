@@ -32,7 +32,7 @@ import type { G2, Verifier } from './curve.ts'
 import { drawSuite } from './encoding.ts'
 import { keyAt, productOf, weightsAt } from './polynomial.ts'
 import type { Commitments } from './polynomial.ts'
-import { LruCache } from './recent.ts'
+import { LruCache } from './lru-cache.ts'
 
 /**
  * Hashed names are cached, because a member computes its parts and combines them soon after, possibly with other tasks

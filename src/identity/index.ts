@@ -3,8 +3,8 @@
  * issues certificates is loaded on first use.
  */
 export { nodeCertificates } from './certificates.ts'
-export { OidcVerifier } from './company.ts'
-export type { OidcLogin, OidcProvider } from './company.ts'
+export { OidcVerifier } from './oidc.ts'
+export type { OidcLogin, OidcProvider } from './oidc.ts'
 export { deviceKeysIn } from './device-key.ts'
 export {
   checkIdentityPath,

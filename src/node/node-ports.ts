@@ -19,7 +19,7 @@ import { threadFolding } from './folding/thread.ts'
 import { methodGuard, strictMethodGuard } from './method-guard.ts'
 import type { NodeOptions } from './options.ts'
 import { NodeEncryption } from './trust/encryption.ts'
-import { OperatorCertificates } from './trust/operator.ts'
+import { OperatorCertificates } from './trust/operator-certificates.ts'
 
 /** How a node with these options encrypts. */
 export function encryptionOf(options: NodeOptions, operator?: OperatorCertificates): NodeEncryption {

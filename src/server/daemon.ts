@@ -4,7 +4,7 @@
  */
 export { failpointOf } from './failpoint.ts'
 export { httpRoutes, type HttpSources } from './http.ts'
-export { inferOptions } from './invited.ts'
+export { inferOptions } from './inferred-options.ts'
 export { createLogger, type LoggerOptions } from './logger.ts'
 export { prometheusMetrics, type PrometheusMetrics } from './metrics.ts'
 export { loadPrograms } from './programs.ts'

@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeSync } from 'node:fs'
 import { systemScheduler } from '../../base/index.ts'
-import { PipeWriter } from './late-reader.ts'
+import { PipeWriter } from './pipe-writer.ts'
 import { isNpmShell, npmGone, whenGone } from './npm-shell.ts'
 import { parentGone, type StopSource } from './shutdown.ts'
 

@@ -5,7 +5,7 @@
  *   /readyz   the node can serve; send it traffic while this holds
  *   /health   the same as /readyz, in etcd's form: {"health":"true"}
  *   /v3/...   the JSON form of etcd's API, which the gateway answers
- *   /v1/...   logins of people and devices; see `people.ts`
+ *   /v1/...   logins of people and devices; see `login-routes.ts`
  *   /.well-known/jwks.json   the public keys of logins, by which others check them
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -14,8 +14,8 @@ import type { Scheduler } from '../../base/index.ts'
 import { headerBlock } from '../../net/http2/index.ts'
 import type { RequestHandler } from '../../net/http2/index.ts'
 import type { NodeAuth, NodeStatus } from '../api/index.ts'
-import { applyCors } from './pages.ts'
-import { serveLogin, isLoginPath } from './people.ts'
+import { applyCors } from './cors.ts'
+import { serveLogin, isLoginPath } from './login-routes.ts'
 
 export interface HttpSources {
   /** Facts of the node; undefined while the node is being opened and after it has ended. */

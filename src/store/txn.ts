@@ -7,7 +7,7 @@ import { decodeTxnResult, encodeTxnArgs, maxCommandBytes } from '../../execution
 import type { Operation, OperationAnswer, TxnAnswer } from '../../execution/codec.ts'
 import type { Condition, Engine, Op, RequestOptions, StoreTxn, Txn } from '../api/index.ts'
 import type { UpdatePorts } from './conditional.ts'
-import { completeTruncatedReads } from './cut-reads.ts'
+import { completeTruncatedReads } from './truncated-reads.ts'
 import { owned } from './entry.ts'
 import { expected } from './operations.ts'
 import { commitRules } from './options.ts'

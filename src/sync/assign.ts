@@ -15,7 +15,7 @@ import type { Grant } from './grant.ts'
 import { Scope } from './reentrancy.ts'
 import { groupResource } from './names.ts'
 import { sharesOf } from './shares.ts'
-import { callOnError } from './tell.ts'
+import { callOnError } from './report-error.ts'
 
 const retryMs = 1_000
 const graceDefaultMs = 10_000

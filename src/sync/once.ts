@@ -18,7 +18,7 @@ import type { Acquirer } from './acquire.ts'
 import { Cell } from './cell.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import type { Grant } from './grant.ts'
-import { callOnError } from './tell.ts'
+import { callOnError } from './report-error.ts'
 import { Scope } from './reentrancy.ts'
 import type { Schedule } from './schedule.ts'
 

@@ -3,7 +3,7 @@
  * work under virtual time and in web pages.
  */
 export { onAbort, unlessAborted, whenAborted } from './aborts.ts'
-export { Wakeup } from './bell.ts'
+export { Wakeup } from './wakeup.ts'
 export { atMost, inTime, withinLimits } from './deadlines.ts'
 export { FairQueue } from './fair-queue.ts'
 export { nextTurn, pause } from './pause.ts'

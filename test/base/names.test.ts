@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isServiceName, reservedCommands } from '../../base/index.ts'
-import { root } from '../cli/tree.ts'
+import { root } from '../cli/command-tree.ts'
 
 /** The commands that existed before services could be called by name. */
 const first = [

@@ -5,10 +5,10 @@ import { decodeResult, errorResult } from '../../execution/codec.ts'
 import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
-import { simulatedSecrets } from '../../src/testing/secrets.ts'
+import { simulatedSecrets } from '../../src/testing/ports/secrets.ts'
 import { FakeStore } from './fake-store.ts'
 import { errorText } from '../../src/cli/index.ts'
-import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './harness.ts'
 
 const world = new World()
 let node: Node

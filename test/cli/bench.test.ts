@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 import { benchReport } from '../../src/cli/bench/report.ts'
 import { keySource, numberedKey, recordLatency, startLoad } from '../../src/cli/index.ts'
 

@@ -7,7 +7,7 @@ import { openNode, type Node } from '../../src/node/index.ts'
 import { bytesOf, releaseKey, wantedKey } from '../../src/platform/runner/codec.ts'
 import { ServiceError, createApp, many, service, type App } from '../../src/platform/service/index.ts'
 import { VirtualTime } from '../net/schedulers.ts'
-import { runInHarness, type HarnessOptions, type Outcome } from './box.ts'
+import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
 const order = z.object({
   firstName: z.string().describe('who orders'),

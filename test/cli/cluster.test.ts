@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../../src/api/index.ts'
-import { nodeStatus, runInHarness } from './box.ts'
-import type { HarnessOptions } from './box.ts'
+import { nodeStatus, runInHarness } from './harness.ts'
+import type { HarnessOptions } from './harness.ts'
 import { compareHashes } from '../../src/cli/index.ts'
 
 const endpoints = ['--endpoints', 'a:1,b:2']

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { TestAuthority, pkcs8 } from '../identity/issued.ts'
+import { TestAuthority, pkcs8 } from '../identity/test-authority.ts'
 import { root } from '../sources.ts'
 
 const directory = join(root, 'tmp/dev-test')

@@ -5,8 +5,8 @@ import { inlineFolding, openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import type { DocumentChanges } from '../../src/api/index.ts'
 import { World } from '../node/world.ts'
-import { permissionHint } from '../../src/cli/denied.ts'
-import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
+import { permissionHint } from '../../src/cli/permission-hint.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './harness.ts'
 
 const world = new World()
 let node: Node

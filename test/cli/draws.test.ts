@@ -6,12 +6,12 @@ import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'v
 import { NitroError } from '../../base/index.ts'
 import type { DrawsStatus, NodeStatus } from '../../src/api/index.ts'
 import { errorText, runCli } from '../../src/cli/index.ts'
-import { shareNotes } from '../../src/cli/share-notes.ts'
+import { shareNotes } from '../../src/cli/draw-status.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
 import { verifyDraw } from '../../src/draws/index.ts'
 import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
 import { DrawingCluster, missing } from '../node/draws/cluster.ts'
-import { cliHarness, nodeStatus, runInHarness, type Outcome } from './box.ts'
+import { cliHarness, nodeStatus, runInHarness, type Outcome } from './harness.ts'
 
 let cluster: DrawingCluster
 beforeEach(() => void (cluster = new DrawingCluster()))

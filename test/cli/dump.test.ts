@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 
 test('what export writes, import reads: any bytes, any order of chunks', async () => {
   const record = fc.tuple(

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { bytesOf, wantedKey } from '../../src/platform/runner/codec.ts'
-import { runInHarness, type HarnessOptions, type Outcome } from './box.ts'
+import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 import { FakeStore } from './fake-store.ts'
 
 let home = ''

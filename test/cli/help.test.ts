@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { runInHarness } from './box.ts'
-import { actions, commands, mistakesIn } from './tree.ts'
+import { runInHarness } from './harness.ts'
+import { actions, commands, mistakesIn } from './command-tree.ts'
 
 const defaults = ['127.0.0.1:7401', '127.0.0.1:7402', '127.0.0.1:7403']
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { FakeStore } from './fake-store.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 
 test('put takes the value from the argument and prints the revision', async () => {
   const store = new FakeStore()

@@ -12,7 +12,7 @@ import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { root } from '../sources.ts'
-import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './harness.ts'
 
 const world = new World()
 let node: Node

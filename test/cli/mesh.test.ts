@@ -2,8 +2,8 @@
 import { beforeEach, expect, test } from 'vitest'
 import { runCli } from '../../src/cli/index.ts'
 import type { Mesh } from '../../src/platform/mesh/index.ts'
-import { MeshFixture } from '../mesh/shed.ts'
-import { type HarnessOptions, type Outcome, cliHarness } from './box.ts'
+import { MeshFixture } from '../mesh/fixture.ts'
+import { type HarnessOptions, type Outcome, cliHarness } from './harness.ts'
 
 let fixture: MeshFixture
 let door: Mesh

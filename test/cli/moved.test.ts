@@ -12,7 +12,7 @@ import { readIdentityFile, writeIdentityFile } from '../../src/identity/index.ts
 import type { Node } from '../../src/node/index.ts'
 import { freePorts } from '../e2e/harness/index.ts'
 import { TrustWorld, until } from '../node/trust/world.ts'
-import { cliHarness, type Outcome } from './box.ts'
+import { cliHarness, type Outcome } from './harness.ts'
 
 const world = new TrustWorld()
 const sizes = { logSegmentBytes: 1 << 20 }

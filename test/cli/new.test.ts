@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { root } from '../sources.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'nitrostate-new-'))
 afterAll(() => rmSync(directory, { recursive: true }))

@@ -7,7 +7,7 @@ import { utf8 } from '../../base/index.ts'
 import type { Auth } from '../../src/api/index.ts'
 import { root } from '../sources.ts'
 import { FakeStore } from './fake-store.ts'
-import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './harness.ts'
 
 /** Runs `user add ada` or `user passwd ada`, and returns the password that the CLI sends. */
 async function given(

@@ -7,13 +7,13 @@ import { NitroError, concatBytes, utf8 } from '../../base/index.ts'
 import { ProgramError } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { errorText, runCli } from '../../src/cli/index.ts'
-import { callFailure } from '../../src/cli/programs/advice.ts'
+import { callFailure } from '../../src/cli/programs/hints.ts'
 import { argumentsOf } from '../../src/cli/programs/call-arguments.ts'
 import { connect as connectTo } from '../../src/client/index.ts'
 import type { Node, NodeOptions } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { counterModule, guestModule } from '../support/wasm.ts'
-import { cliHarness, runInHarness, type HarnessOptions, type Outcome } from './box.ts'
+import { cliHarness, runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'nitrostate-program-'))
 afterAll(() => rmSync(directory, { recursive: true }))

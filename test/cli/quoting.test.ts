@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { shellLine } from '../../src/server/index.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 
 const odd = 'a b\'"$(echo ran)\\\u001b[31m\u202e\nz'
 

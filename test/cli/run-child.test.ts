@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { runChild } from '../../src/cli/run-child.ts'
 import { obstacleOf } from '../../src/cli/runnable.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 
 let root: string
 beforeAll(async () => {

@@ -14,7 +14,7 @@ import {
 } from '../../src/platform/runner/codec.ts'
 import { createApp } from '../../src/platform/service/index.ts'
 import { folderWith } from '../runner/folders.ts'
-import { runInHarness, type Outcome } from './box.ts'
+import { runInHarness, type Outcome } from './harness.ts'
 
 let node: Node
 beforeAll(async () => {

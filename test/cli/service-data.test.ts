@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { createApp, type App } from '../../src/platform/service/index.ts'
 import { World } from '../node/world.ts'
-import { runInHarness, type HarnessOptions, type Outcome } from './box.ts'
+import { runInHarness, type HarnessOptions, type Outcome } from './harness.ts'
 
 let node: Node
 let app: App

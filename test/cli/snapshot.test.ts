@@ -3,7 +3,7 @@ import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 
 let root: string
 beforeAll(async () => {

@@ -9,7 +9,7 @@ import { openNode } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from '../node/world.ts'
 import { readSource } from '../sources.ts'
-import { type HarnessOptions, type Outcome, runInHarness } from './box.ts'
+import { type HarnessOptions, type Outcome, runInHarness } from './harness.ts'
 
 const world = new World()
 const directory = mkdtempSync(join(tmpdir(), 'nitrostate-cli-'))

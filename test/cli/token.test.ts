@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { encodeInvite } from '../../src/identity/index.ts'
-import { runInHarness } from './box.ts'
-import type { HarnessOptions, Outcome } from './box.ts'
+import { runInHarness } from './harness.ts'
+import type { HarnessOptions, Outcome } from './harness.ts'
 
 let HOME: string
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { NitroError, errorCodes, type ErrorCode } from '../../base/index.ts'
 import { FakeStore } from './fake-store.ts'
-import { runInHarness } from './box.ts'
+import { runInHarness } from './harness.ts'
 import { errorText, exitCodeFor, exitCodes } from '../../src/cli/index.ts'
 
 test('usage errors exit with 2, print nothing on standard output and never connect', async () => {

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { metricTable } from '../../base/index.ts'
 import { Measure, bytesOf, exactTime, millisecondsOf, shortSize } from '../../src/cli/measures.ts'
-import { verbs } from '../../src/cli/mistakes.ts'
-import { withOptionsBehind } from '../../src/cli/path.ts'
+import { verbs } from '../../src/cli/usage-errors.ts'
+import { withOptionsBehind } from '../../src/cli/command-path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'
 import { namespacesPrefix, runsInKey, wantedKey } from '../../src/platform/runner/codec.ts'
-import { runInHarness, type Outcome } from './box.ts'
-import { actions, commands, root } from './tree.ts'
+import { runInHarness, type Outcome } from './harness.ts'
+import { actions, commands, root } from './command-tree.ts'
 
 let node: Node
 beforeAll(async () => {

@@ -9,7 +9,7 @@ import { Cluster, expect, nitrostate } from '../e2e/harness/index.ts'
 import type { Report } from '../e2e/harness/index.ts'
 import { isSince } from './builds.ts'
 import type { Build, Builds } from './builds.ts'
-import { laterSessions, sessions } from './typed-lines.ts'
+import { laterSessions, sessions } from './command-lines.ts'
 
 interface Method {
   readonly path: string

@@ -1,8 +1,8 @@
 /** Compliance suite for elections, shared locks, barriers and latches. */
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Lock, Sync } from '../../src/api/index.ts'
-import { SyncFixture, outcome } from './sync-scene.ts'
-import type { OpenSync } from './sync-scene.ts'
+import { SyncFixture, outcome } from './sync-fixture.ts'
+import type { OpenSync } from './sync-fixture.ts'
 
 /** Registers the suite. */
 export function leaderSuite(open: () => OpenSync): void {

@@ -7,8 +7,8 @@ import { utf8 } from '../../base/index.ts'
 import { graceMs } from '../support/protocol.ts'
 import type { Lock, Store, Sync } from '../../src/api/index.ts'
 import { leaderSuite } from './sync-leaders.ts'
-import { SyncFixture, outcome } from './sync-scene.ts'
-import type { OpenSync } from './sync-scene.ts'
+import { SyncFixture, outcome } from './sync-fixture.ts'
+import type { OpenSync } from './sync-fixture.ts'
 
 /** Registers all suites for `Sync`. */
 export function syncSuite(open: () => OpenSync): void {

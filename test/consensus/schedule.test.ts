@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Settings } from './draws.ts'
+import type { Settings } from './run-inputs.ts'
 import { World } from './world.ts'
 
 const elections = { preVote: true, checkQuorum: true }

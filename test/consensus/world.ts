@@ -14,8 +14,8 @@ import {
   isLocalTarget,
 } from '../../consensus/index.ts'
 import type { ConfChangeSingle, ConfState, Entry, HardState, Message, Snapshot } from '../../consensus/index.ts'
-import { seededIntegers } from './draws.ts'
-import type { Settings } from './draws.ts'
+import { seededIntegers } from './run-inputs.ts'
+import type { Settings } from './run-inputs.ts'
 
 interface SimulatedNode {
   readonly id: number

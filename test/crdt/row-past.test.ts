@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
-import { RowPast } from '../../crdt/doc/past.ts'
+import { RowPast } from '../../crdt/doc/causal-past.ts'
 import { emptyHistory, historySteps, playHistory } from './histories.ts'
 
 test('the past of a row is that of its parents, however few vectors are kept', () => {

@@ -4,7 +4,7 @@ import { isNitroError } from '../../base/index.ts'
 import { documentLimits } from '../../execution/index.ts'
 import type { DocumentChanges, DocumentOptions, LiveDocument } from '../../src/api/index.ts'
 import { unchanged } from '../../src/store/index.ts'
-import { Fixture } from './scene.ts'
+import { Fixture } from './fixture.ts'
 
 /** Returns the code of the thrown or rejected error, or its name if it has no code. */
 async function codeOf(work: () => unknown): Promise<string> {

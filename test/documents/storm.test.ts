@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import type { LiveDocument } from '../../src/api/index.ts'
 import { MemoryDisk } from '../../src/documents/device/memory.ts'
 import { seededRandom } from '../net/schedulers.ts'
-import { Fixture } from './scene.ts'
+import { Fixture } from './fixture.ts'
 
 const runs = Number(process.env['DOCUMENT_STORMS'] ?? 5)
 const first = Number(process.env['DOCUMENT_SEED'] ?? 1)

@@ -10,7 +10,7 @@ import type { VerifyDealingTask } from '../../base/index.ts'
 import { Fr, G1, G2, hashToG1, readCoordinates, writeCoordinates, writeSignature } from '../../src/draws/curve.ts'
 import { drawSuite } from '../../src/draws/encoding.ts'
 import { inThreadSharing } from '../../src/draws/in-thread.ts'
-import { LruCache } from '../../src/draws/recent.ts'
+import { LruCache } from '../../src/draws/lru-cache.ts'
 import { gather, keyOf, nth, once, seedOf, shareKey, signaturesOf, withParts } from '../compliance/sharing.ts'
 import { compressed, identity, isOutsideG2, outsideG1, outsideG2 } from './points.ts'
 

@@ -21,7 +21,7 @@ import { revoked, rough } from './dashboard/rough.ts'
 import { returning } from './dashboard/returning.ts'
 import { services } from './dashboard/services.ts'
 import { sizes } from './dashboard/sizes.ts'
-import { runWithFixture } from './dashboard/stage.ts'
+import { runWithFixture } from './dashboard/fixture.ts'
 
 await runWithFixture({
   // One part on each line.

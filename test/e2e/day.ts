@@ -1,6 +1,6 @@
 /**
  * Follows the manual as a new user would on their first day, with the packed package and in empty folders. Commands and
- * programs are taken from the installed manual, and their output is compared with the manual's; `day/places.ts` lists
+ * programs are taken from the installed manual, and their output is compared with the manual's; `day/substitutions.ts` lists
  * all substitutions. At the end it prints how long each step took, and how many lines the user typed or pasted. Needs
  * chromium, etcdctl, curl, openssl, and npm's registry.
  *
@@ -13,15 +13,15 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { packedRelease } from '../compat/builds.ts'
-import { setUpDeployment, type Deployment } from './day/company.ts'
+import { setUpDeployment, type Deployment } from './day/deployment.ts'
 import { Day, type StepCost } from './day/day.ts'
-import { summaryTable } from './day/efforts.ts'
+import { summaryTable } from './day/summary.ts'
 import { install, pack } from './day/install.ts'
-import { quickstart } from './day/morning.ts'
-import { note } from './day/note.ts'
-import { Substitutions } from './day/places.ts'
+import { quickstart } from './day/quickstart.ts'
+import { note } from './day/document.ts'
+import { Substitutions } from './day/substitutions.ts'
 import { money, settings } from './day/services.ts'
-import { killServer, replaceMember, restoreBackup } from './day/trouble.ts'
+import { killServer, replaceMember, restoreBackup } from './day/recovery.ts'
 import { upgrade } from './day/upgrade.ts'
 import { chosenParts, CheckFailed, main } from './harness/index.ts'
 

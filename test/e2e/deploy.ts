@@ -7,7 +7,7 @@
  */
 import { scriptArgs } from '../../bench/harness/usage.ts'
 import { alerts } from './deploy/alerts.ts'
-import { runInBackground } from './deploy/aside.ts'
+import { runInBackground } from './deploy/background.ts'
 import { docker } from './deploy/docker.ts'
 import { Image } from './deploy/image.ts'
 import { kubernetes } from './deploy/kubernetes.ts'

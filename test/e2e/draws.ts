@@ -5,7 +5,7 @@
  * Parts: three, beacons, cheat, five, closed. Name some to run only those.
  */
 import { join } from 'node:path'
-import { cheat, closed, five } from './draws/others.ts'
+import { cheat, closed, five } from './draws/special-clusters.ts'
 import { three } from './draws/three.ts'
 import { beacons } from './draws/verifying.ts'
 import { chosenParts, main } from './harness/index.ts'

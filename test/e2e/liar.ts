@@ -12,9 +12,9 @@ import { parseArgs } from 'node:util'
 import { connect } from '../../src/client/index.ts'
 import { Writers } from './failover/writers.ts'
 import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterProgram } from './harness/index.ts'
-import { verifyAnswers } from './liar/asking.ts'
-import { answersFalsely, behaviours, votesTwice } from './liar/lies.ts'
-import { CrashInjector } from './liar/ordeal.ts'
+import { verifyAnswers } from './liar/verify-answers.ts'
+import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
+import { CrashInjector } from './liar/crashes.ts'
 
 const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'

@@ -2,8 +2,8 @@
  * Tests cross-origin protection in a real browser: only pages of listed origins and the address bar may call an app's
  * services. Needs Debian's `chromium`.
  */
-import { serve } from '../service/door/fake.ts'
-import type { TestServer, TestServerOptions } from '../service/door/fake.ts'
+import { serve } from '../service/http/fake.ts'
+import type { TestServer, TestServerOptions } from '../service/http/fake.ts'
 import { expect, main, until } from './harness/index.ts'
 import { attempts, listedCall } from './pages/attempts.ts'
 import { open } from './pages/browser.ts'

@@ -9,7 +9,7 @@ import { nodeCrypto } from '../../src/storage/index.ts'
 import { anyCapacity } from './capacities.ts'
 import { MachineHarness, call, codeOf, del, numbered, open, put } from './harness.ts'
 import type { Disk, Options } from './harness.ts'
-import { acquire, cancel, grantLease, keepAlive, resource, revoke } from './sync-box.ts'
+import { acquire, cancel, grantLease, keepAlive, resource, revoke } from './sync-harness.ts'
 
 const salt = new Uint8Array(32).fill(7)
 

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { anyCapacity } from './capacities.ts'
-import { Writer, merge } from './documents-box.ts'
+import { Writer, merge } from './documents-harness.ts'
 import { Node, Run, step } from './documents-run.ts'
 
 describe('documents', () => {

@@ -4,8 +4,8 @@ import { expect } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { Doc } from '../../crdt/index.ts'
 import { EntryBuilder, encodeDocumentKey, encodeLeaseGrantArgs, encodeLeaseRevokeArgs } from '../../execution/index.ts'
-import { RevisionWindow } from '../../execution/keys/kept-revisions.ts'
-import { DocumentHarness, Writer, eventsOf, fold, merge } from './documents-box.ts'
+import { RevisionWindow } from '../../execution/keys/revision-window.ts'
+import { DocumentHarness, Writer, eventsOf, fold, merge } from './documents-harness.ts'
 import { call, codeOf, put } from './harness.ts'
 
 const keepRevisions = 6

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { latin1, utf8 } from '../../base/index.ts'
 import { documentLimits } from '../../execution/index.ts'
-import { DocumentHarness, Writer, eventsOf, fold, hold, merge } from './documents-box.ts'
+import { DocumentHarness, Writer, eventsOf, fold, hold, merge } from './documents-harness.ts'
 import { MachineHarness, codeOf, put } from './harness.ts'
 
 describe('merging', () => {

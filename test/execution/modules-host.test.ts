@@ -4,7 +4,7 @@ import type { Value } from '../../base/index.ts'
 import { guestModule } from '../support/wasm.ts'
 import { put } from './harness.ts'
 import type { Options } from './harness.ts'
-import { ModulesHarness } from './modules-box.ts'
+import { ModulesHarness } from './modules-harness.ts'
 
 /** A machine with the program `p`, which has these methods. Each may use the locals `$n` and `$l`. */
 function harnessWith(methods: Record<string, string>, options?: Options): ModulesHarness {

@@ -5,7 +5,7 @@ import { defineProgram, flagsUpTo, moduleLimits } from '../../execution/index.ts
 import { moduleMaker } from '../../execution/wasm/index.ts'
 import { counterModule, engine, guestModule, wat } from '../support/wasm.ts'
 import { call, codeOf, numbered, open, put } from './harness.ts'
-import { ModulesHarness, command, deploy, outcomeOf } from './modules-box.ts'
+import { ModulesHarness, command, deploy, outcomeOf } from './modules-harness.ts'
 
 const [first, second, third] = [1, 2, 3].map(counterModule) as [Uint8Array, Uint8Array, Uint8Array]
 const change = (harness: ModulesHarness, method: string, name = 'counter'): unknown =>

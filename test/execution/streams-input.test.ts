@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { EventStreams } from '../../src/api/index.ts'
-import { StreamHarness } from './streams-box.ts'
+import { StreamHarness } from './streams-harness.ts'
 
 const name = 'shop/orders'
 

@@ -7,7 +7,7 @@ import { deepStrictEqual as same, ok, rejects } from 'node:assert'
 import { text } from '../../base/index.ts'
 import { partitionOf } from '../../execution/index.ts'
 import type { StreamSizes } from '../../execution/index.ts'
-import { StreamHarness } from './streams-box.ts'
+import { StreamHarness } from './streams-harness.ts'
 
 const stream = fc.constantFrom('n/a', 'n/b', 'n/c')
 const few = (most: number) => fc.integer({ min: 0, max: most })

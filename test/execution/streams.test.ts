@@ -5,7 +5,7 @@ import { StateDigest } from '../../execution/machine/digest.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { key, put } from '../../src/store/index.ts'
 import { call, codeOf } from './harness.ts'
-import { StreamHarness } from './streams-box.ts'
+import { StreamHarness } from './streams-harness.ts'
 
 const name = 'shop/orders'
 const events = (...values: string[]) => values.map((value) => ({ value }))

@@ -17,7 +17,7 @@ import {
   set,
   setOf,
   tokenOf,
-} from './sync-box.ts'
+} from './sync-harness.ts'
 
 describe('a cell', () => {
   const cellOf = (harness: MachineHarness) => {

@@ -15,7 +15,18 @@ import {
 } from '../../execution/index.ts'
 import type { Condition, Operation, Program, Txn } from '../../execution/index.ts'
 import { MachineHarness, call, codeOf, del, errorOf, payloadOf, put } from './harness.ts'
-import { acquire, cancel, grantLease, guard, holds, release, resource, revoke, queueOf, tokenOf } from './sync-box.ts'
+import {
+  acquire,
+  cancel,
+  grantLease,
+  guard,
+  holds,
+  release,
+  resource,
+  revoke,
+  queueOf,
+  tokenOf,
+} from './sync-harness.ts'
 
 const door = resource('door')
 const held = (token: number, at = door): Condition => ({ target: 'held', grant: { ...at, token } })

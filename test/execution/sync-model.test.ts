@@ -8,7 +8,7 @@ import { decodeSyncEntry, decodeSyncKey, syncKinds } from '../../execution/index
 import type { SyncResource } from '../../execution/index.ts'
 import { fromLatin1 } from '../../base/index.ts'
 import { MachineHarness, codeOf } from './harness.ts'
-import type { Mode } from './sync-box.ts'
+import type { Mode } from './sync-harness.ts'
 import {
   acquire,
   answerOf,
@@ -25,7 +25,7 @@ import {
   resource,
   revoke,
   queueOf,
-} from './sync-box.ts'
+} from './sync-harness.ts'
 
 const ttlMs = 4000
 

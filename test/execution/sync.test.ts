@@ -26,7 +26,7 @@ import {
   revoke,
   queueOf,
   tokenOf,
-} from './sync-box.ts'
+} from './sync-harness.ts'
 
 describe('a lock', () => {
   it('is granted at once when it is free, with the revision of the grant as its token', () => {

@@ -6,7 +6,7 @@ import type { Builtin } from '../../execution/index.ts'
 import { tables } from '../../execution/tables/all.ts'
 import { checkedBeforeProposal } from '../../execution/tables/permissions.ts'
 import { activateCommand } from '../support/activation.ts'
-import { AuthHarness, command } from './auth/box.ts'
+import { AuthHarness, command } from './auth/harness.ts'
 
 const programs = Object.keys(tables) as Builtin[]
 const commands = programs.flatMap((program) =>

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { text, utf8 } from '../../base/index.ts'
 import { encodeUpdateArgs } from '../../execution/format/update-codec.ts'
 import { documentLimits, encodeFoldArgs, unfoldedDocuments } from '../../execution/index.ts'
-import { DocumentHarness, Writer, fold, hold, merge } from './documents-box.ts'
+import { DocumentHarness, Writer, fold, hold, merge } from './documents-harness.ts'
 import { call } from './harness.ts'
 
 const { baseBytes, wholeBytes, tailUpdates } = documentLimits

@@ -3,8 +3,8 @@ import { X509Certificate, createPublicKey } from 'node:crypto'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { utf8 } from '../../base/index.ts'
 import { readOperatorAuthorities, readOperatorPair, ticketKeysFor } from '../../src/identity/index.ts'
-import { TestAuthority, endMs, pkcs8 } from './issued.ts'
-import type { IssuedPair } from './issued.ts'
+import { TestAuthority, endMs, pkcs8 } from './test-authority.ts'
+import type { IssuedPair } from './test-authority.ts'
 
 const nowMs = Date.UTC(2026, 0)
 let authority: TestAuthority

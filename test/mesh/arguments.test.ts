@@ -1,6 +1,6 @@
 /** A mesh rejects invalid arguments at the call, instead of crashing the process later from a timer. */
 import { expect, test } from 'vitest'
-import { MeshFixture } from './shed.ts'
+import { MeshFixture } from './fixture.ts'
 
 const invalid = { code: 'InvalidArgument' }
 

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { NitroError, below } from '../../base/index.ts'
 import type { DocumentOptions } from '../../src/api/index.ts'
-import { MeshFixture } from './shed.ts'
-import type { Device } from './shed.ts'
+import { MeshFixture } from './fixture.ts'
+import type { Device } from './fixture.ts'
 
 async function pair(options?: DocumentOptions) {
   const shed = new MeshFixture()

@@ -6,7 +6,7 @@ import { decode, encode, roomMessage } from '../../net/gossip/codec.ts'
 import { PresenceQueue, Relay } from '../../net/gossip/rooms.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { documentMessage } from '../../src/documents/rooms/messages.ts'
-import { MeshFixture } from './shed.ts'
+import { MeshFixture } from './fixture.ts'
 
 test('a change whose writer has gone is taken although it comes before what it builds on', async () => {
   const fixture = new MeshFixture()

@@ -7,7 +7,7 @@ import { connect } from '../../src/client/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
-import { MeshFixture } from './shed.ts'
+import { MeshFixture } from './fixture.ts'
 
 async function formed(size: number, options: (at: number) => Partial<MeshOptions> = () => ({})) {
   const shed = new MeshFixture()

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { mustBeSafe, socketAddressOf } from '../../net/sockets/bind.ts'
-import { dialing, listening } from './secured.ts'
+import { dialing, listening } from './tls-fixtures.ts'
 
 describe('the places where a server may listen', () => {
   const check =

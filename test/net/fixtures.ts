@@ -15,7 +15,7 @@ import {
 import { bufferLimit, frameLimit, type TransportFixture } from '../compliance/transport.ts'
 import { seededRandom, VirtualTime } from './schedulers.ts'
 import { socketOf } from './page-socket.ts'
-import { dialing, listening, secured, testCredentials } from './secured.ts'
+import { dialing, listening, secured, testCredentials } from './tls-fixtures.ts'
 
 const limits = { maxFrameBytes: frameLimit, maxBufferedBytes: bufferLimit }
 

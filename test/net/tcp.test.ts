@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { systemScheduler } from '../../base/index.ts'
 import { type Encryption, type Link, type Listener, socketTransport, type Transport } from '../../net/node.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
-import { dialing, listening, testCredentials } from './secured.ts'
+import { dialing, listening, testCredentials } from './tls-fixtures.ts'
 
 const listeners: Listener[] = []
 const transportOf = (encryption?: Encryption): Transport => socketTransport({ scheduler: systemScheduler, encryption })

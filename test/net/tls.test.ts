@@ -16,7 +16,7 @@ import { TlsDialer, isBrowserHello } from '../../net/sockets/tls.ts'
 import type { SecureConnection } from '../../net/sockets/tls.ts'
 import type { WsTransportOptions } from '../../net/sockets/ws.ts'
 import { codeOf, Recorder } from '../compliance/transport.ts'
-import { dialing, listening, secured, testCredentials } from './secured.ts'
+import { dialing, listening, secured, testCredentials } from './tls-fixtures.ts'
 
 const timeoutMs = 10_000
 const ends: (() => unknown)[] = []

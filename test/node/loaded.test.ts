@@ -10,7 +10,7 @@ test('whoever embeds a plain node loads no code for encryption, issuing certific
   const loaded = stdout.split('\n')
   expect(loaded.filter((url) => /\/net\/sockets\/ws\.ts|\/src\/node\/trust\/index\.ts/.test(url))).toHaveLength(2)
   const wrong =
-    /\/net\/sockets\/(?:tls|handshake-turns)\.ts|\/src\/identity\/issuing\.ts|\/node_modules\/(?:@peculiar|jose)\//
+    /\/net\/sockets\/(?:tls|handshake-limiter)\.ts|\/src\/identity\/issuing\.ts|\/node_modules\/(?:@peculiar|jose)\//
   expect(loaded.filter((url) => wrong.test(url))).toEqual([])
   expect(loaded.filter((url) => /\/execution\/wasm\/|\/replica\/modules\/(?!member-)/.test(url))).toEqual([])
   expect(loaded.filter((url) => /\/(?:consensus|replica)\/simplex\/|\/@noble\/curves\//.test(url))).toEqual([])

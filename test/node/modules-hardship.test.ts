@@ -3,7 +3,7 @@ import { encodeValue, isNitroError, silentMetrics } from '../../base/index.ts'
 import type { Metrics, Value, Wasm } from '../../base/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import * as code from '../../src/replica/modules/index.ts'
-import { ProgramMetrics } from '../../src/replica/modules/tally.ts'
+import { ProgramMetrics } from '../../src/replica/modules/program-metrics.ts'
 import { counterModule, engine } from '../support/wasm.ts'
 import { World } from './world.ts'
 

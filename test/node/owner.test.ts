@@ -9,7 +9,7 @@ import type { Node } from '../../src/index.ts'
 import type { LocalAuth } from '../../src/node/auth/node-auth.ts'
 import { ConnectionLogin } from '../../src/node/auth/login.ts'
 import type { OtherEnd, Session } from '../../net/index.ts'
-import { runInHarness } from '../cli/box.ts'
+import { runInHarness } from '../cli/harness.ts'
 
 let directory: string
 let nodes: Node[]

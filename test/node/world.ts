@@ -10,8 +10,8 @@ import type { Node, NodeOptions } from '../../src/node/index.ts'
 import type { CodeLoaders, Folding } from '../../src/replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, nodeCrypto } from '../../src/storage/index.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
-import { preloadedCode } from '../../src/testing/loaded-code.ts'
-import { simulatedSecrets } from '../../src/testing/secrets.ts'
+import { preloadedCode } from '../../src/testing/ports/preloaded-code.ts'
+import { simulatedSecrets } from '../../src/testing/ports/secrets.ts'
 import { consensus } from '../support/protocol.ts'
 
 // Virtual time would run away while other threads compile.

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { del, get, keys, openNode, put } from '../../src/index.ts'
 import { service } from '../../src/platform/service/index.ts'
-import { StreamFixture } from '../service/streams/scene.ts'
+import { StreamFixture } from '../service/streams/fixture.ts'
 
 /** Runs a test with a client of a virtual cluster that holds the keys a/1, a/2 and b. */
 async function withClient(run): Promise<void> {

@@ -6,7 +6,7 @@ import * as nitro from '../../src/index.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import * as service from '../../src/platform/service/index.ts'
 import * as testing from '../../src/testing/index.ts'
-import type { StreamFixture } from '../service/streams/scene.ts'
+import type { StreamFixture } from '../service/streams/fixture.ts'
 
 export type Calls = Record<string, (options: unknown) => unknown>
 

@@ -1,6 +1,6 @@
 /** Calls every public function that takes options as a caller without types might. The compiler supplies the functions and options. */
 import { expect, test } from 'vitest'
-import { StreamFixture } from '../service/streams/scene.ts'
+import { StreamFixture } from '../service/streams/fixture.ts'
 import { engineCalls, hostCalls, libraryCalls, serviceCalls } from './calls.ts'
 import type { Calls } from './calls.ts'
 import { functionsWithOptions } from './surface.ts'

@@ -5,7 +5,7 @@ import type { Flusher } from '../../src/replica/data/flusher.ts'
 import { decodeChunk } from '../../src/replica/snapshots/snapshot-frames.ts'
 import { nodeCrypto } from '../../src/storage/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
-import { SnapshotPeer, senderAndReceiver } from './snapshot-ends.ts'
+import { SnapshotPeer, senderAndReceiver } from './snapshot-peers.ts'
 import { ManualClock, settled } from './support.ts'
 
 async function backupOf(end: SnapshotPeer): Promise<Uint8Array[]> {

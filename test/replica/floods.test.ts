@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { silentLogger } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import type { Effects, FinalBlock, Note } from '../../consensus/simplex/index.ts'
-import { PeerBans } from '../../src/replica/members/cut-off.ts'
-import { BftMetrics } from '../../src/replica/simplex/measures.ts'
+import { PeerBans } from '../../src/replica/members/peer-bans.ts'
+import { BftMetrics } from '../../src/replica/simplex/bft-metrics.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
 function counting() {

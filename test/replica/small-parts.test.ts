@@ -16,7 +16,7 @@ import {
   encodeHashNote,
   hashInterval,
 } from '../../src/replica/snapshots/hash-check.ts'
-import { EventLoopLag } from '../../src/replica/ports/lateness.ts'
+import { EventLoopLag } from '../../src/replica/ports/event-loop-lag.ts'
 import { LogClock } from '../../src/replica/raft/log-clock.ts'
 import { Outbox, readMessages } from '../../src/replica/raft/outbox.ts'
 import { decodeChunk, decodeControl, encodeChunk, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'

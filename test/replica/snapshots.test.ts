@@ -5,8 +5,8 @@ import { decodeChunk, decodeControl, encodeControl } from '../../src/replica/sna
 import { frameKinds } from '../../src/wire/index.ts'
 import { ManualClock, settled } from './support.ts'
 
-import { SnapshotPeer, exchange, isSame, senderAndReceiver } from './snapshot-ends.ts'
-import type { Frame } from './snapshot-ends.ts'
+import { SnapshotPeer, exchange, isSame, senderAndReceiver } from './snapshot-peers.ts'
+import type { Frame } from './snapshot-peers.ts'
 
 describe('a snapshot for a follower', () => {
   test('that needs what the follower lacks is not taken, and is the end of it', async () => {

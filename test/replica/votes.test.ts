@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { silentLogger, silentMetrics, systemClock, systemRandom, systemScheduler } from '../../base/index.ts'
 import type { Certificate, Note, Vote } from '../../consensus/simplex/index.ts'
-import { openVoteLog } from '../../src/replica/data/votes.ts'
+import { openVoteLog } from '../../src/replica/data/vote-log-files.ts'
 import type { ReplicaPorts } from '../../src/replica/index.ts'
 import { Notes } from '../../src/replica/simplex/notes.ts'
 import { MemoryFiles, nodeCrypto } from '../../src/storage/index.ts'

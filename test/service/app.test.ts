@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { NitroError, silentLogger, utf8 } from '../../base/index.ts'
 import { openNode } from '../../src/index.ts'
 import { servicesPrefix } from '../../src/platform/service/codec.ts'
-import { hostsIn } from '../../src/platform/service/listening.ts'
+import { hostsIn } from '../../src/platform/service/listen-address.ts'
 import { ServiceError, createApp, env, file, fixed, stored } from '../../src/platform/service/index.ts'
 import type { App, AppOptions, Config, Plugin } from '../../src/platform/service/index.ts'
 

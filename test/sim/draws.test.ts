@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { hex } from '../../base/index.ts'
 import { DrawsRuntime } from '../../src/replica/draws/index.ts'
-import { simulatedSharing } from '../../src/testing/draws/sharing.ts'
+import { simulatedSharing } from '../../src/testing/ports/secret-sharing.ts'
 import { cluster, knobsOf, simulate } from '../../src/testing/index.ts'
 import { frameKinds } from '../../src/wire/index.ts'
 import { testSharing } from '../compliance/sharing.ts'

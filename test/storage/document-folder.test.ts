@@ -6,7 +6,7 @@ import { NitroError, below, concatBytes, fromLatin1, latin1, utf8 } from '../../
 import type { Files, Kv, KvFactory, Random } from '../../base/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
 import { openFolder } from '../../src/storage/device.ts'
-import { encodeItem } from '../../src/storage/documents/content.ts'
+import { encodeItem } from '../../src/storage/documents/file-format.ts'
 import { FolderStorage } from '../../src/storage/documents/folder.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeFiles } from '../../src/storage/index.ts'
 import type { MemoryDelay } from '../../src/storage/index.ts'

@@ -7,7 +7,7 @@ import { checked, moduleMaker, started } from '../../execution/wasm/index.ts'
 import type { Sliced } from '../../execution/wasm/index.ts'
 import { ModuleProgram } from '../../execution/wasm/program.ts'
 import { runToCompletion } from '../../execution/wasm/rewrite.ts'
-import { callerOf, engine } from './calling.ts'
+import { callerOf, engine } from './call-module.ts'
 
 /** V8's default. */
 const engineStackBytes = 984 * 1024

@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { scriptArgs } from '../../bench/harness/usage.ts'
-import { refusalOf } from './calling.ts'
+import { refusalOf } from './call-module.ts'
 import { Child, compilers, nodesOf } from './children.ts'
 import { deep, large, slow } from './hostile.ts'
 import type { Shapes } from './hostile.ts'

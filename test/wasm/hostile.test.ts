@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { moduleMaker } from '../../execution/wasm/index.ts'
-import { callerOf, engine } from './calling.ts'
+import { callerOf, engine } from './call-module.ts'
 import { Child, compilers } from './children.ts'
 import { deep, slow } from './hostile.ts'
 

@@ -5,7 +5,7 @@ import { wasmLimits } from '../../execution/wasm/limits.ts'
 import { rewriteModule, runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { Sections } from '../../execution/wasm/sections.ts'
 import { times } from './binary.ts'
-import { engine } from './calling.ts'
+import { engine } from './call-module.ts'
 import { generateModule, globalCount } from './generator.ts'
 
 /** Low, so that calls reach both soon. */

@@ -9,7 +9,7 @@ import { Sections } from '../../execution/wasm/sections.ts'
 import { counterModule, guestModule, wat } from '../support/wasm.ts'
 import { binary, flat, get, header, int, sized, times, unsigned, vector } from './binary.ts'
 import type { Body, Bytes, Parts } from './binary.ts'
-import { engine, refusalOf } from './calling.ts'
+import { engine, refusalOf } from './call-module.ts'
 import { generateModule } from './generator.ts'
 
 const nothing = { takes: [], gives: [] }

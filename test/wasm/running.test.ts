@@ -4,7 +4,7 @@ import { far } from '../../execution/wasm/opcodes.ts'
 import type { ModuleProgram } from '../../execution/wasm/program.ts'
 import { guestModule } from '../support/wasm.ts'
 import { times } from './binary.ts'
-import { callerOf, engine } from './calling.ts'
+import { callerOf, engine } from './call-module.ts'
 import { observed } from './observe.ts'
 
 /** Calls `run` of a module with this code and these other fields. */

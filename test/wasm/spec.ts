@@ -13,7 +13,7 @@ import { rewriteModule, runToCompletion } from '../../execution/wasm/rewrite.ts'
 import { Sections } from '../../execution/wasm/sections.ts'
 import type { Signature } from '../../execution/wasm/sections.ts'
 import { get, flat, header, sized, times, vector } from './binary.ts'
-import { engine } from './calling.ts'
+import { engine } from './call-module.ts'
 import { bytesOf, constantOf, listsOf, moduleOf } from './wast.ts'
 import type { Constant, List } from './wast.ts'
 

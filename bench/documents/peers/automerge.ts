@@ -3,7 +3,7 @@ import { decodeSyncMessage, getHeads, splice } from '@automerge/automerge'
 import { Repo } from '@automerge/automerge-repo'
 import type { AutomergeUrl, DocHandle } from '@automerge/automerge-repo'
 import { WebSocketClientAdapter } from '@automerge/automerge-repo-network-websocket'
-import type { Peer, SharedText } from '../sharing.ts'
+import type { Peer, SharedText } from '../shared-text.ts'
 
 interface Root {
   body: string

@@ -1,7 +1,7 @@
 /** The document benchmark's adapter for our own documents. */
 import type { LiveDocument } from '../../../src/api/index.ts'
 import { openClients } from '../../cluster/nitrostate.ts'
-import type { Peer, SharedText } from '../sharing.ts'
+import type { Peer, SharedText } from '../shared-text.ts'
 
 const arrivalTimeoutMs = 30_000
 

@@ -5,7 +5,7 @@
 import type { Store } from '../../../src/api/index.ts'
 import { openClients } from '../../cluster/nitrostate.ts'
 import { seededRandom } from '../../harness/random.ts'
-import type { Peer, SharedText } from '../sharing.ts'
+import type { Peer, SharedText } from '../shared-text.ts'
 
 const value = seededRandom().bytes(256)
 

@@ -2,7 +2,7 @@
 import { WebSocket } from 'ws'
 import { WebsocketProvider, messageSync } from 'y-websocket'
 import { Doc } from 'yjs'
-import type { Peer, SharedText } from '../sharing.ts'
+import type { Peer, SharedText } from '../shared-text.ts'
 
 // Each provider adds an exit listener to the process.
 process.setMaxListeners(0)

@@ -2,7 +2,7 @@
 import { Command } from 'commander'
 import { note, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 Examples:

@@ -8,7 +8,7 @@ import { startLoad, type LoadOptions, type LoadResult } from '../bench/load.ts'
 import { benchReport, reportText } from '../bench/report.ts'
 import { note, type CliContext } from '../context.ts'
 import { showProgress } from '../progress.ts'
-import { consistencyOption, openClient, sharedOptions, addSharedOptions } from '../shared.ts'
+import { consistencyOption, openClient, sharedOptions, addSharedOptions } from '../shared-options.ts'
 
 interface BenchOptions {
   readonly clients: number

@@ -1,10 +1,10 @@
 /** `nitrostate call SERVICE ENDPOINT`: calls an endpoint of a service, with flags derived from its input schema. */
 import { Command } from 'commander'
 import { withApp } from '../app.ts'
-import { callService } from '../call/calling.ts'
+import { callService } from '../call/call-service.ts'
 import type { CliContext } from '../context.ts'
 import { addServiceArgument } from '../namespace.ts'
-import { addCallOptions } from '../service-words.ts'
+import { addCallOptions } from '../service-shorthand.ts'
 
 const examples = `
 After the endpoint every flag is a field of its input; options of nitrostate go before it.

@@ -3,7 +3,7 @@ import { Argument, Command } from 'commander'
 import { integer } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 No current value is deleted. Only reads and watches of revisions before the given one fail

@@ -1,10 +1,10 @@
 /** `nitrostate completion SHELL`: prints a shell script for tab completion of commands, flags and their values. */
 import { Argument, Command } from 'commander'
 import { oneOf } from '../arguments.ts'
-import { lookUpCompletions } from '../completion/asked.ts'
+import { lookUpCompletions } from '../completion/lookup.ts'
 import { scripts, type CommandCompletions } from '../completion/scripts.ts'
 import type { CliContext } from '../context.ts'
-import { addCallOptions } from '../service-words.ts'
+import { addCallOptions } from '../service-shorthand.ts'
 
 const examples = `
 Examples:

@@ -5,7 +5,7 @@ import type { DeleteResult, Store } from '../../api/index.ts'
 import { del, get, key as keyIs } from '../../store/index.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 import { ifRevisionOption, revisionMismatch } from './if-revision.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 

@@ -11,12 +11,12 @@ import { observeDocuments } from '../../documents/observe.ts'
 import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
-import { documentEventJson, documentEventLines } from '../doc/news.ts'
+import { documentEventJson, documentEventLines } from '../doc/events.ts'
 import { isMap, jsonValue, outline } from '../doc/values.ts'
 import { printListing } from '../listing.ts'
 import { Measure } from '../measures.ts'
 import { printRecord, valueFor, writeText } from '../output.ts'
-import { consistencyOption, addSharedOptions, withClient, type SharedOptions } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient, type SharedOptions } from '../shared-options.ts'
 
 const examples = `
 A document is a value that many people change at once, offline too. It has nothing to do with a key

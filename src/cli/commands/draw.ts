@@ -7,7 +7,7 @@ import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../ba
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 interface Options {
   readonly key?: true

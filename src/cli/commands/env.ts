@@ -12,7 +12,7 @@ import { environmentsPath, localName, readEnvironments, writeEnvironments, type 
 import { identityOf } from '../identity.ts'
 import { namespaceName } from '../namespace.ts'
 import { printRows, type OutputFormat } from '../output.ts'
-import { addSharedOptions } from '../shared.ts'
+import { addSharedOptions } from '../shared-options.ts'
 
 const examples = `
 An environment is an identity, which names its cluster, and a namespace. It holds for all commands.

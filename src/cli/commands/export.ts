@@ -5,7 +5,7 @@ import { note, type CliContext } from '../context.ts'
 import { dumpLine } from '../dump.ts'
 import { writeText } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
 import { keyRange } from './key-range.ts'
 
 const examples = `

@@ -4,7 +4,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { defaultEndpoints, duration, endpointList, listenAddress, oneOf, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
-import type { GatewayFlags } from '../gateway/run.ts'
+import type { GatewayFlags } from '../gateway/http.ts'
 import { processOptions } from '../process-options.ts'
 
 const examples = `
@@ -63,7 +63,7 @@ function httpCommand(context: CliContext): Command {
   const command = new Command('http').description('pass HTTP on to all services of a cluster, until SIGTERM or Ctrl-C')
   for (const one of options) command.addOption(one)
   return command.addHelpText('after', examples).action(async () => {
-    const { runGateway } = await import('../gateway/run.ts')
+    const { runGateway } = await import('../gateway/http.ts')
     await runGateway(context, command.optsWithGlobals<GatewayFlags>())
   })
 }

@@ -6,7 +6,7 @@ import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord, valueFor } from '../output.ts'
-import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
 
 interface Options {
   readonly rev?: number

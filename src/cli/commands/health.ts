@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { printRows } from '../output.ts'
-import { sharedOptions, addSharedOptions } from '../shared.ts'
+import { sharedOptions, addSharedOptions } from '../shared-options.ts'
 import { hintIfUnreachable, probeNodes } from './node-probe.ts'
 
 const examples = `

@@ -6,7 +6,7 @@ import { integer } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRows, type Row } from '../output.ts'
-import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
 
 interface Options {
   readonly rev?: number

@@ -9,7 +9,7 @@ import { note, type CliContext } from '../context.ts'
 import { parseDump, recordLocation } from '../dump.ts'
 import { jsonTexts, type JsonText } from '../json-records.ts'
 import { showProgress } from '../progress.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 The input is what "nitrostate export" writes. Objects may also span several lines, or be elements of

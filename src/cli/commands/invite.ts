@@ -10,7 +10,7 @@ import { duration, integer } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { exactTime } from '../measures.ts'
 import { printRecord, writeText } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 The output is the line to run where the invite is used. Whoever sees it can use it.

@@ -9,7 +9,7 @@ import { integer, lifetime } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 Examples:

@@ -9,8 +9,8 @@ import type { AcquireOptions } from '../../api/index.ts'
 import { duration, lifetime } from '../arguments.ts'
 import { splitOperands } from '../child.ts'
 import type { CliContext } from '../context.ts'
-import { holdFor } from '../holding.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { holdFor } from '../hold-lock.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 interface Options {
   readonly ttl: number

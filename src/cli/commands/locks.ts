@@ -9,7 +9,7 @@ import { oneOf } from '../arguments.ts'
 import { displayBytes } from '../bytes-text.ts'
 import type { CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const kinds: readonly SyncKind[] = ['lock', 'rwlock', 'semaphore', 'leader', 'doubleBarrier', 'once', 'assign']
 

@@ -13,8 +13,8 @@ import { reportFailure } from '../failure.ts'
 import { millisecondsOf } from '../measures.ts'
 import { namespaceOf, addNamespaceOptions, addServiceArgument } from '../namespace.ts'
 import { writeText, type OutputFormat } from '../output.ts'
-import { withDeployScope } from '../run/site.ts'
-import { withRunners } from '../runner/asker.ts'
+import { withDeployScope } from '../run/scope.ts'
+import { withRunners } from '../runner/client.ts'
 
 interface Options {
   readonly follow?: true

@@ -7,8 +7,8 @@ import { shellLine } from '../../server/index.ts'
 import { endpoint } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, printRows } from '../output.ts'
-import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared.ts'
-import { changeMembers, operatorKeyOption, type NewMember } from '../signed-members.ts'
+import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
+import { changeMembers, operatorKeyOption, type NewMember } from '../signed-membership.ts'
 
 const examples = `
 A new member is first a learner: it receives all data, but does not vote. When it has caught up, it

@@ -5,7 +5,7 @@
 import { Command } from 'commander'
 import { endpoint, endpointList, integer, listenAddress, wordList } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
-import { addSharedOptions } from '../shared.ts'
+import { addSharedOptions } from '../shared-options.ts'
 
 const examples = `
 A mesh is processes that find each other and gossip, without a cluster. Each of these commands is a

@@ -5,7 +5,7 @@ import { NitroError } from '../../../base/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
-import { isReservedWord } from '../service-words.ts'
+import { isReservedWord } from '../service-shorthand.ts'
 import { linkPackage, templates, writeProject } from '../templates/write.ts'
 
 interface Options {

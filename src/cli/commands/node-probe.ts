@@ -2,11 +2,11 @@
 import type { Command } from 'commander'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { unreachableHint } from '../advice.ts'
+import { unreachableHint } from '../hints.ts'
 import type { CliContext } from '../context.ts'
 import { hintLine } from '../failure.ts'
-import { followMembers } from '../moved.ts'
-import { openClient, sharedOptions, withNode, type SharedOptions } from '../shared.ts'
+import { followMembers } from '../endpoint-update.ts'
+import { openClient, sharedOptions, withNode, type SharedOptions } from '../shared-options.ts'
 import { onlyReason } from '../unreachable.ts'
 
 /** The answer of one node, or the error if there is no answer. */

@@ -5,7 +5,7 @@ import { displayBytes } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { jsonOf, printRecord, writeText, type OutputFormat, type Row } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 Examples:

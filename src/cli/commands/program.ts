@@ -12,10 +12,10 @@ import { printJson } from '../json-output.ts'
 import { printList } from '../listing.ts'
 import { Measure } from '../measures.ts'
 import { printDone, printRecord, valueFor, type OutputFormat, type Row } from '../output.ts'
-import { callFailure, changeFailure } from '../programs/advice.ts'
+import { callFailure, changeFailure } from '../programs/hints.ts'
 import { argumentsOf } from '../programs/call-arguments.ts'
 import { nameOfFile, readModule } from '../programs/module-file.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 A program is state code of your own that runs on every member. A deployed one is a module of

@@ -3,7 +3,7 @@ import { Command, Option } from 'commander'
 import { integer, timeWithUnit } from '../arguments.ts'
 import { note, readInput, type CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 import { ifRevisionOption, revisionMismatch } from './if-revision.ts'
 
 interface Options {

@@ -7,7 +7,7 @@ import { integer, oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printListing, tableRows } from '../listing.ts'
 import { printRecord, type OutputFormat, type Row } from '../output.ts'
-import { consistencyOption, addSharedOptions, withClient } from '../shared.ts'
+import { consistencyOption, addSharedOptions, withClient } from '../shared-options.ts'
 import { addKeyRange, keyRange, type KeyRangeOptions } from './key-range.ts'
 
 interface Options extends KeyRangeOptions {

@@ -9,7 +9,7 @@ import { oneOf } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import type { Row } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 import { change } from './user.ts'
 
 const examples = `

@@ -9,10 +9,10 @@ import { splitOperands } from '../child.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith, exitCodes } from '../exit-codes.ts'
 import { announce, serviceNameParser, addNamespaceOptions } from '../namespace.ts'
-import { runAtEachSave, runOnce } from '../run/running.ts'
+import { runAtEachSave, runOnce } from '../run/deploy.ts'
 import { addSettingOptions } from '../run/settings.ts'
 import type { SettingFlags } from '../run/settings.ts'
-import { withDeployScope } from '../run/site.ts'
+import { withDeployScope } from '../run/scope.ts'
 
 interface RunFlags extends SettingFlags {
   readonly wait: boolean

@@ -8,7 +8,7 @@ import {
   settingNames,
   settings,
 } from '../../server/index.ts'
-import { startServerSidecars } from '../beside/server.ts'
+import { startServerSidecars } from '../sidecars/server.ts'
 import type { CliContext } from '../context.ts'
 import { ExitWith } from '../exit-codes.ts'
 import { takeSystemd } from '../systemd.ts'

@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import type { CliContext } from '../context.ts'
 import { addNamespaceOptions, addServiceArgument } from '../namespace.ts'
 import { printInstances, printReleases, printServices } from '../run/lists.ts'
-import { withDeployScope } from '../run/site.ts'
+import { withDeployScope } from '../run/scope.ts'
 
 export function servicesCommand(context: CliContext): Command {
   return addServiceArgument(addNamespaceOptions(new Command('services')), '[name]')

@@ -12,7 +12,7 @@ import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, type Row } from '../output.ts'
 import { showProgress } from '../progress.ts'
-import { sharedOptions, addSharedOptions, withClient } from '../shared.ts'
+import { sharedOptions, addSharedOptions, withClient } from '../shared-options.ts'
 
 interface RestoreFlags {
   readonly name: string

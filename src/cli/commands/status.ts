@@ -9,10 +9,10 @@ import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { shortTime } from '../measures.ts'
-import { followMove } from '../moved.ts'
+import { followMove } from '../endpoint-update.ts'
 import { printRows, type Row } from '../output.ts'
-import { shareNotes } from '../share-notes.ts'
-import { sharedOptions, addSharedOptions } from '../shared.ts'
+import { shareNotes } from '../draw-status.ts'
+import { sharedOptions, addSharedOptions } from '../shared-options.ts'
 import { hintIfUnreachable, probeNodes, type Probe } from './node-probe.ts'
 
 const examples = `

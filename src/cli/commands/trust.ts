@@ -8,7 +8,7 @@ import { homePath } from '../../server/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printDone, printRecord, printRows, type OutputFormat } from '../output.ts'
-import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared.ts'
+import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
 
 const examples = `
 Examples:

@@ -8,7 +8,7 @@ import type { CliContext } from '../context.ts'
 import { printList } from '../listing.ts'
 import { printRecord, type Row } from '../output.ts'
 import { readPassword } from '../password.ts'
-import { addSharedOptions, withClient } from '../shared.ts'
+import { addSharedOptions, withClient } from '../shared-options.ts'
 
 const examples = `
 On a terminal, you are asked for the password. In scripts, it is the first line of standard input.

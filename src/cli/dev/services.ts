@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { LogFields, Logger } from '../../../base/index.ts'
 import { prettyLine } from '../../server/index.ts'
 import { createLogger } from '../../server/logger.ts'
-import { startSidecars, within } from '../beside/services.ts'
+import { startSidecars, within } from '../sidecars/start.ts'
 import type { CliContext } from '../context.ts'
 
 export interface DevServicesOptions {

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { NitroError, silentLogger } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import type { Certificate } from '../../platform/gateway/http/index.ts'
-import { OperatorCertificates } from '../../node/trust/operator.ts'
+import { OperatorCertificates } from '../../node/trust/operator-certificates.ts'
 import { homePath } from '../../server/index.ts'
 import type { CliContext } from '../context.ts'
 

@@ -2,7 +2,7 @@
 import { NitroError } from '../../../base/index.ts'
 import { SharedClient } from '../../client/shared/shared-client.ts'
 import type { CliContext } from '../context.ts'
-import type { ClusterConnection } from '../runner/reaching.ts'
+import type { ClusterConnection } from '../runner/connect.ts'
 import { runProcess } from './process.ts'
 import type { ProcessFlags } from './process.ts'
 

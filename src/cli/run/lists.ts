@@ -17,7 +17,7 @@ import {
 import type { ServiceState } from '../../platform/runner/deploy/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { decodeEntry, servicesPrefix } from '../../platform/service/codec.ts'
-import { restoredBackupHint } from '../advice.ts'
+import { restoredBackupHint } from '../hints.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { hintLine, lastLines } from '../failure.ts'
@@ -25,8 +25,8 @@ import { printList } from '../listing.ts'
 import { Measure, mebibyte, shortTime } from '../measures.ts'
 import { printRows } from '../output.ts'
 import type { Row } from '../output.ts'
-import { namespacesWith } from './elsewhere.ts'
-import type { DeployScope } from './site.ts'
+import { namespacesWith } from './namespace-search.ts'
+import type { DeployScope } from './scope.ts'
 
 /** Local reads, because these lists are needed most while the cluster has no leader. */
 const readOptions = { consistency: 'committed' } as const

@@ -12,8 +12,8 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../device/storage.ts'
-import { resultOf, databaseError, transact } from './indexed.ts'
-import type { Database, Durability, Mode, Store } from './indexed.ts'
+import { resultOf, databaseError, transact } from './indexed-db.ts'
+import type { Database, Durability, Mode, Store } from './indexed-db.ts'
 import type { Tabs } from './tabs.ts'
 
 export const stores = ['records', 'lists', 'items']

@@ -6,13 +6,13 @@ import { NitroError, hex, systemClock, systemRandom, systemScheduler } from '../
 import type { Random, Scheduler } from '../../../base/index.ts'
 import type { DocumentStorage } from '../device/storage.ts'
 import { DatabaseStorage, stores } from './database.ts'
-import { databaseError, open } from './indexed.ts'
-import type { IndexedDatabases } from './indexed.ts'
-import { tabConnection } from './tab-line.ts'
+import { databaseError, open } from './indexed-db.ts'
+import type { IndexedDatabases } from './indexed-db.ts'
+import { tabConnection } from './tab-connection.ts'
 import { answeringTabs, lockedTabs } from './tabs.ts'
 import type { Channel, Locks } from './tabs.ts'
 
-export { keyOfDevice } from './keys.ts'
+export { keyOfDevice } from './device-key.ts'
 
 /** The browser globals that the storage needs. */
 export interface DatabaseGlobals {

@@ -21,7 +21,7 @@ const about = { created: uint, revision: uint }
 
 export const documentMessage = oneOf({
   ask: { ...about, version: list(count, 100_000) },
-  /** The receiver must know the log's compaction frontier as of the revision `floorAt` or later, see `floor.ts`. */
+  /** The receiver must know the log's compaction frontier as of the revision `floorAt` or later, see `compaction-guard.ts`. */
   update: { ...about, floorAt: uint, bytes: blob(roomPayloadBytesMax) },
   /** A snapshot of the committed document, for a peer that is too far behind for an update. */
   whole: { ...about, bytes: blob(roomPayloadBytesMax) },

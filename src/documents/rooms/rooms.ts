@@ -3,11 +3,11 @@
  * other browser tabs.
  */
 import type { RelayConnection } from '../../../net/gossip/codec.ts'
-import type { CommitPipeline } from '../anchoring.ts'
+import type { CommitPipeline } from '../commit-pipeline.ts'
 import type { DocumentPresence } from '../presence.ts'
 import type { DocumentPorts } from '../sender.ts'
-import { RelayClient } from './lobby.ts'
-import { RelayedPresence } from './seated.ts'
+import { RelayClient } from './relay-client.ts'
+import { RelayedPresence } from './relayed-presence.ts'
 import { ChangeSharing } from './sharing.ts'
 
 export class Rooms {

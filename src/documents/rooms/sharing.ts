@@ -6,12 +6,12 @@ import { fraction, hex } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { Version } from '../../../crdt/index.ts'
 import { spansIn } from '../../../crdt/internal.ts'
-import type { CommitPipeline, PeerSharing } from '../anchoring.ts'
-import { countOf, markShared } from '../shared.ts'
+import type { CommitPipeline, PeerSharing } from '../commit-pipeline.ts'
+import { countOf, markShared } from '../shared-changes.ts'
 import { PeerExchange, lateMs } from './exchange.ts'
 import type { ExchangeOwner } from './exchange.ts'
-import { CompactionGuard } from './floor.ts'
-import type { RelayClient } from './lobby.ts'
+import { CompactionGuard } from './compaction-guard.ts'
+import type { RelayClient } from './relay-client.ts'
 
 /** A peer gets at least this long to commit its own changes. Otherwise every reader would send them too. */
 const forwardMs = 1_000

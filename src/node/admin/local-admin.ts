@@ -3,8 +3,8 @@ import { NitroError } from '../../../base/index.ts'
 import { addMemberRules, checkLocalRequest } from '../../api/codec.ts'
 import type { Admin, Deployments, RequestOptions } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { auditedCall, runUnaudited } from './acts.ts'
-import type { RunAudited } from './acts.ts'
+import { auditedCall, runUnaudited } from './audit-recorder.ts'
+import type { RunAudited } from './audit-recorder.ts'
 import type { AdminService } from './admin-service.ts'
 
 /** The part of `Admin` that is served by control calls rather than by log commands. */

@@ -10,8 +10,8 @@
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 import type { Clock, Random, Scheduler, ScryptCost, Secrets } from '../../../base/index.ts'
 import type { LoginOptions, RequestOptions } from '../../api/index.ts'
-import { LoginThrottle, throttleKey } from './guesses.ts'
-import { PasswordCache } from './known-passwords.ts'
+import { LoginThrottle, throttleKey } from './login-throttle.ts'
+import { PasswordCache } from './password-cache.ts'
 import { sameSecret } from './same-secret.ts'
 import { FairQueue } from '../../waiting/index.ts'
 

@@ -16,7 +16,7 @@ import type {
   PlainPort,
   PlainText,
 } from '../../../net/index.ts'
-import type { OperatorCertificates } from './operator.ts'
+import type { OperatorCertificates } from './operator-certificates.ts'
 
 /** The `tls` option. `both` is for migrating a cluster from plaintext to TLS, or back. */
 export type TlsMode = 'on' | 'both' | 'off'

@@ -13,7 +13,7 @@ import { Authority, revoked } from './authority.ts'
 import type { CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { measureTrust } from './gauges.ts'
-import { TrustReconciler } from './keeper.ts'
+import { TrustReconciler } from './reconciler.ts'
 import { TrustService } from './service.ts'
 
 export interface NodeTrustOptions {

@@ -3,8 +3,8 @@
  */
 import { checkLocalRequest, inviteRules } from '../../api/codec.ts'
 import type { Engine, Trust } from '../../api/index.ts'
-import { auditedCall } from '../admin/acts.ts'
-import type { RunAudited } from '../admin/acts.ts'
+import { auditedCall } from '../admin/audit-recorder.ts'
+import type { RunAudited } from '../admin/audit-recorder.ts'
 import type { TrustService } from './service.ts'
 
 /** `by` is the engine of the caller. */

@@ -7,7 +7,7 @@ import type { Crypto, Files, Random } from '../../../base/index.ts'
 import { isTrustKey, readTrustRecord } from '../../../execution/index.ts'
 import { MemberKeys } from '../../replica/index.ts'
 import { SnapshotReceiver, nodeKeys, readSnapshotFile } from '../../storage/index.ts'
-import { restoredSecretName } from './keeper.ts'
+import { restoredSecretName } from './reconciler.ts'
 
 /** The trust records found in a backup. */
 export interface BackupTrust {

@@ -3,5 +3,5 @@
  * Entry point of `nitrostate/mesh` in Node. A mesh is a group of processes that gossip and share documents without a
  * cluster.
  */
-export * from './everywhere.ts'
+export * from './common-exports.ts'
 export { openMesh } from './node-mesh.ts'

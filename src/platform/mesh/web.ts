@@ -8,7 +8,7 @@ import type { Mesh } from './mesh.ts'
 import { checkMeshOptions, invalid } from './options.ts'
 import type { MeshOptions } from './options.ts'
 
-export * from './everywhere.ts'
+export * from './common-exports.ts'
 
 /**
  * Connects a web page as a relay client of the members in `join`, which must list its origin in `allowOrigin`. Resolves

@@ -8,14 +8,14 @@ export { describeEndpoint } from './definition/describe.ts'
 export { serviceName } from './definition/names.ts'
 export type { Discovery, InstanceWatch, Instance } from './discovery/discovery.ts'
 export { decodeEntry, servicePrefix, servicesPrefix } from './discovery/entry.ts'
-export { RetryDelay } from './discovery/pauses.ts'
-export { noHeaders, sendError } from './door/answers.ts'
-export { createBareListener, type HttpListener } from './door/door.ts'
-export { HttpError } from './door/errors.ts'
-export { forwardedCodecs, Forwarder } from './door/forwarder.ts'
-export { remoteOf, tokenOf } from './door/head.ts'
-export { headerOf, Http1Exchange, isEncrypted } from './door/http1.ts'
-export { type BuiltInRoute, pathAndQuery } from './door/requests.ts'
+export { RetryDelay } from './discovery/retry-delay.ts'
+export { noHeaders, sendError } from './http/response-writers.ts'
+export { createBareListener, type HttpListener } from './http/listener.ts'
+export { HttpError } from './http/errors.ts'
+export { forwardedCodecs, Forwarder } from './http/forwarder.ts'
+export { remoteOf, tokenOf } from './http/head.ts'
+export { headerOf, Http1Exchange, isEncrypted } from './http/http1.ts'
+export { type BuiltInRoute, pathAndQuery } from './http/router.ts'
 export {
   type RequestHeaders,
   type TargetFinder,
@@ -24,9 +24,9 @@ export {
   type Target,
   Targets,
   firstWordOf,
-} from './door/targets.ts'
-export { settle, type MaybePromise, andThen } from './door/turns.ts'
+} from './http/targets.ts'
+export { settle, type MaybePromise, andThen } from './http/maybe-promise.ts'
 export { defaultLimits } from './options.ts'
-export { createAuthorizer } from './rights/create.ts'
-export type { Authorizer } from './rights/rights.ts'
-export type { InboundCall, CallerCredentials } from './wire/arrival.ts'
+export { createAuthorizer } from './auth/create.ts'
+export type { Authorizer } from './auth/authorizer.ts'
+export type { InboundCall, CallerCredentials } from './wire/inbound-call.ts'

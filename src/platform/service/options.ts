@@ -5,7 +5,7 @@ import type { AppOptions, Plugin, ServiceLimits } from './api.ts'
 import type { Codec } from './codecs/codec.ts'
 import { serviceName } from './definition/names.ts'
 import type { Environment, Host } from './host.ts'
-import { addressesOf } from './listening.ts'
+import { addressesOf } from './listen-address.ts'
 import { wrongOption } from './wrong-option.ts'
 
 export const defaultLimits: ServiceLimits = {

@@ -17,7 +17,7 @@ import {
 import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'

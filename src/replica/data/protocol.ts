@@ -2,7 +2,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
-import { votesFolder } from './votes.ts'
+import { votesFolder } from './vote-log-files.ts'
 
 /**
  * The grace period that a BFT cluster adds to leases. Its log time may be stale by a second, and its members' clocks

@@ -3,15 +3,15 @@
  * otherwise, and updates the document metrics.
  */
 import type { MemberSender } from '../members/peers.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { Folding } from '../ports/folding.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { FoldVerifier } from './comparer.ts'
-import type { FoldTiming } from './due.ts'
+import { FoldVerifier } from './fold-verifier.ts'
+import type { FoldTiming } from './fold-schedule.ts'
 import { decodeFoldFrame, encodeFoldResponse, encodeFoldRequest } from './fold-frames.ts'
-import { FoldLeader } from './folder.ts'
-import type { FoldLeaderOptions } from './folder.ts'
-import type { MachineDocuments } from './reading.ts'
+import { FoldLeader } from './fold-leader.ts'
+import type { FoldLeaderOptions } from './fold-leader.ts'
+import type { MachineDocuments } from './read-document.ts'
 
 export interface FoldsOptions {
   readonly memberStatus: MemberStatus

@@ -4,7 +4,7 @@
 import { baseOf, unfoldedDocument, unfoldedDocuments, updatesOf } from '../../../execution/index.ts'
 import type { EventView, Machine, ReadBase, ReadUpdates, UnfoldedDocument } from '../../../execution/index.ts'
 import type { EventSource } from '../watch/types.ts'
-import type { MachineDocuments } from './reading.ts'
+import type { MachineDocuments } from './read-document.ts'
 
 /** One adapter is cached per machine, because watches ask for it constantly. */
 const adapters = new WeakMap<Machine, DocumentsAdapter>()

@@ -7,7 +7,7 @@ import { drawLimits } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Collector } from './collector.ts'
-import type { DrawsContext } from './seat.ts'
+import type { DrawsContext } from './context.ts'
 
 /** The most draws that may be pending on one member. */
 export const waitingMax = 10_000

@@ -6,7 +6,7 @@
 import { thresholdOf } from '../../../execution/index.ts'
 import type { Shared } from '../../../execution/index.ts'
 import { Wakeup } from '../../waiting/index.ts'
-import type { DrawsContext } from './seat.ts'
+import type { DrawsContext } from './context.ts'
 import type { Signer } from './signer.ts'
 
 /**

@@ -4,7 +4,7 @@ import type { CommandOwner } from '../../wire/index.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { Peers } from '../members/peers.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 /** A member's directory and keys. */

@@ -4,7 +4,7 @@
  */
 import { asNitroError, hex } from '../../../base/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
-import type { DrawsContext } from './seat.ts'
+import type { DrawsContext } from './context.ts'
 import type { Secret, Secrets, ShareFile } from './share-file.ts'
 
 const seedBytes = 32

@@ -5,7 +5,7 @@
 import { emptyBytes, latin1, messageOf } from '../../../base/index.ts'
 import type { SignRequest } from './frames.ts'
 import type { OwnShares } from './own-shares.ts'
-import type { DrawsContext } from './seat.ts'
+import type { DrawsContext } from './context.ts'
 
 /** The most concurrent requests per peer. */
 const requestsMax = 4

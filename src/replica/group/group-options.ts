@@ -2,7 +2,7 @@
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { DrawsHome } from '../draws/options.ts'
-import type { AddressBook } from '../members/directory.ts'
+import type { AddressBook } from '../members/address-book.ts'
 import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { LoadModules } from '../modules/member-modules.ts'

@@ -10,9 +10,9 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import type { Hello } from '../../../net/index.ts'
 import { isClaimed } from './configuration.ts'
 import type { Configuration } from './configuration.ts'
-import { decodeExtra } from './directory.ts'
+import { decodeExtra } from './address-book.ts'
 import type { Peers } from './peers.ts'
-import type { MemberStatus } from './standing.ts'
+import type { MemberStatus } from './member-status.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 
 /** Caches decoded offers, because the leader compares them every turn while an activation is pending. */

@@ -1,7 +1,7 @@
 /** Addresses a member's peers by raft id. Links are keyed by name, and the address book maps between the two. */
 import type { Hello } from '../../../net/index.ts'
 import { memberById, memberByName } from './configuration.ts'
-import type { IndexedTable, AddressBook } from './directory.ts'
+import type { IndexedTable, AddressBook } from './address-book.ts'
 import type { Links, PeerChannel } from './links.ts'
 
 /** Sends a frame to a member; false when the link is down or full. */

@@ -5,11 +5,11 @@
 import { isNitroError } from '../../../base/index.ts'
 import type { Machine, ModuleWatcher } from '../../../execution/index.ts'
 import { pause } from '../../waiting/index.ts'
-import { DeployValidator } from './examiner.ts'
+import { DeployValidator } from './deploy-validator.ts'
 import type { ModulesOptions } from './options.ts'
-import { Throttle } from './share.ts'
-import { ProgramMetrics } from './tally.ts'
-import { WasmCompiler } from './workshop.ts'
+import { Throttle } from './throttle.ts'
+import { ProgramMetrics } from './program-metrics.ts'
+import { WasmCompiler } from './wasm-compiler.ts'
 
 /** Modules up to this size compile in a few time slices, and start without a staggered delay. */
 const atOnceBytes = 64 * 1024

@@ -1,7 +1,7 @@
 /** The dependencies of the code that compiles and throttles deployed WebAssembly programs on a member. */
 import type { NitroError } from '../../../base/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 export interface ModulesOptions {

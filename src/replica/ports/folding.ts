@@ -23,7 +23,7 @@ export interface Folded {
  * source: its buffers are transferred to the thread.
  */
 export interface Folding {
-  /** When to fold, as `documents/due.ts` explains it. Default: as in production. */
+  /** When to fold, as `documents/fold-schedule.ts` explains it. Default: as in production. */
   readonly timing?: { readonly updateBytes: number; readonly quietMs: number; readonly againMs: number } | undefined
   /**
    * Folds a document into a new base. With `all` it drops the entire history, even the part that late changes would

@@ -10,7 +10,7 @@
 import type { Clock, Logger, Scheduler } from '../../../base/index.ts'
 import { isVoteRequest, localAppendThread, localApplyThread } from '../../../consensus/index.ts'
 import type { Message, RawNode, SoftState } from '../../../consensus/index.ts'
-import { CommitNotifier } from './commit-news.ts'
+import { CommitNotifier } from './commit-notifier.ts'
 import type { LogWriter } from './log-writer.ts'
 import type { Outbox } from './outbox.ts'
 import type { ReplicaObserver } from '../ports/ports.ts'

@@ -21,7 +21,7 @@ import { nextKeys, nextPromotion } from '../members/membership.ts'
 import type { MembershipView } from '../members/membership.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaTiming } from '../ports/ports.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 
 export interface MemberChangesOptions {
   readonly memberStatus: MemberStatus

@@ -13,7 +13,7 @@ import type { Proposals } from '../commands/proposals.ts'
 import type { LogWriter } from './log-writer.ts'
 import { encodeOffer } from '../members/offers.ts'
 import type { Peers } from '../members/peers.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { LogClock } from './log-clock.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 

@@ -12,7 +12,7 @@ import type { ProgramSet } from '../../../execution/index.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { decodeOffer, encodeOffer, offersOf } from '../members/offers.ts'
 import type { Peers } from '../members/peers.ts'
-import type { MemberStatus } from '../members/standing.ts'
+import type { MemberStatus } from '../members/member-status.ts'
 import type { Verdict } from './batches.ts'
 
 export interface ActivationsOptions {

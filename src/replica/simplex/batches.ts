@@ -7,14 +7,14 @@
  *
  *   batch   u64 last view, u32 salt, u32 kind, an entry without timestamps        its id is the SHA-256 of these bytes
  *
- * Kind 1 is a checkpoint mark (`marks.ts`), kind 0 anything else.
+ * Kind 1 is a checkpoint mark (`checkpoint-marks.ts`), kind 0 anything else.
  */
 import { ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
 import type { Block, Content, Validity } from '../../../consensus/simplex/index.ts'
 import { EntryBuilder, forEachCommandOf, isWithinEntryLimits, readEntryHeader } from '../../../execution/index.ts'
-import { Marks } from './marks.ts'
-import type { MarkTiming } from './marks.ts'
+import { Marks } from './checkpoint-marks.ts'
+import type { MarkTiming } from './checkpoint-marks.ts'
 
 /**
  * A batch expires this many views after it was made. Ordered ids are remembered equally long, which is enough to reject

@@ -6,7 +6,7 @@
  *
  *   u32 magic, proof, u32 checksum of the preceding bytes (base checksum32)
  *   proof   u8 format, blob first member table, blob operator's public keys or nothing, uint count,
- *           {block with its certificate, see `ends.ts`}*
+ *           {block with its certificate, see `block-proof.ts`}*
  */
 import {
   ByteReader,
@@ -32,8 +32,8 @@ import {
 } from '../members/configuration.ts'
 import type { Configuration, Founder } from '../members/configuration.ts'
 import { readChange, tableAfter } from '../members/signed-change.ts'
-import { baseAfter, readBlockProof, writeBlockProof } from './ends.ts'
-import type { BlockProof } from './ends.ts'
+import { baseAfter, readBlockProof, writeBlockProof } from './block-proof.ts'
+import type { BlockProof } from './block-proof.ts'
 
 const fileName = 'epochs'
 const magic = 0x3145534e

@@ -5,7 +5,7 @@
  * No response waits for these writes: a quorum made the block and its batches durable in their vote logs (`notes.ts`)
  * before voting to finalize it. So entries are written periodically.
  *
- *   block   a block with its certificate (`ends.ts`), then the first 16 bytes of each batch
+ *   block   a block with its certificate (`block-proof.ts`), then the first 16 bytes of each batch
  */
 import { ByteReader, ByteWriter, NitroError, concatBytes } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
@@ -16,8 +16,8 @@ import { stampEntry } from '../../../execution/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import { viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
-import { readBlockProof, writeBlockProof } from './ends.ts'
-import type { BlockProof } from './ends.ts'
+import { readBlockProof, writeBlockProof } from './block-proof.ts'
+import type { BlockProof } from './block-proof.ts'
 import type { RecoveryPoint } from './notes.ts'
 
 const headBytes = 16

@@ -5,7 +5,7 @@
 import { NitroError } from '../../../base/index.ts'
 import type { MemberPlan, SignedMembers } from '../commands/ordering.ts'
 import type { Configuration } from '../members/configuration.ts'
-import type { VoterSet } from './electorate.ts'
+import type { VoterSet } from './voter-set.ts'
 
 export abstract class Leaderless {
   readonly forwarded = 0

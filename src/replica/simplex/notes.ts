@@ -14,8 +14,8 @@ import { decodeCertificate, decodeNote, encodeCertificate, encodeNote } from '..
 import type { Base, Note } from '../../../consensus/simplex/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
 import type { GroupParts } from '../data/group-parts.ts'
-import { openVoteLog } from '../data/votes.ts'
-import type { VoteLogLocation } from '../data/votes.ts'
+import { openVoteLog } from '../data/vote-log-files.ts'
+import type { VoteLogLocation } from '../data/vote-log-files.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 const kinds = { note: 0, batch: 1, base: 2 } as const

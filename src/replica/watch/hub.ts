@@ -15,7 +15,7 @@ import { Cohort, Watcher } from './cohort.ts'
 import type { PassEvents, PassSizes } from './cohort.ts'
 import { Matcher } from './matcher.ts'
 import type { EventBuffer, EventSource, OpenWatch, WatchGate, Watching, WatchOutlet, WatchSpec } from './types.ts'
-import { WaitingCohorts } from './waiting.ts'
+import { WaitingCohorts } from './waiting-cohorts.ts'
 
 export interface WatchHubOptions {
   readonly clock: Clock

@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 import { systemRandom } from '../../../base/index.ts'
 import type { DocumentStorage } from '../../documents/index.ts'
 import { FolderStorage } from '../documents/folder.ts'
-import type { ThisProcess } from '../documents/holders.ts'
+import type { ThisProcess } from '../documents/process-locks.ts'
 import { levelFactory } from './level.ts'
 import { nodeFiles } from './node-files.ts'
 

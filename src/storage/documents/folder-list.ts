@@ -4,8 +4,8 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { ChangeList } from '../../documents/index.ts'
-import { decodeContent, encodeItem } from './content.ts'
-import type { FileContent } from './content.ts'
+import { decodeContent, encodeItem } from './file-format.ts'
+import type { FileContent } from './file-format.ts'
 import type { FolderStorage } from './folder.ts'
 
 export class FolderList implements ChangeList {

@@ -12,11 +12,11 @@
 import { NitroError, checksum32, concatBytes, fromLatin1, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
-import { decodeContent, encodeHead, encodeItem, headBytesMax } from './content.ts'
+import { decodeContent, encodeHead, encodeItem, headBytesMax } from './file-format.ts'
 import { FolderList } from './folder-list.ts'
-import { ProcessLocks, noHolder } from './holders.ts'
-import type { ProcessLockPorts } from './holders.ts'
-import { fileNameOf, nameOfFile } from './names.ts'
+import { ProcessLocks, noHolder } from './process-locks.ts'
+import type { ProcessLockPorts } from './process-locks.ts'
+import { fileNameOf, nameOfFile } from './file-names.ts'
 
 /** The error codes that callers of a `DocumentStorage` expect. Other errors are converted to one of these. */
 const documentedCodes: ReadonlySet<string> = new Set([

@@ -24,8 +24,8 @@ import type {
   KvSnapshot,
 } from '../../../base/index.ts'
 import { NitroError, fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
-import { valuesToMove } from './places.ts'
-import type { ValueFile, ValueLocation } from './places.ts'
+import { valuesToMove } from './garbage-collection.ts'
+import type { ValueFile, ValueLocation } from './garbage-collection.ts'
 import { decodeStored, encodeInline, encodePointer } from './pointer.ts'
 import type { Pointer } from './pointer.ts'
 

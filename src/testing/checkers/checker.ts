@@ -13,8 +13,8 @@ import type { ObservedMember, ReplicaObserver } from '../../replica/index.ts'
 import type { LogBatch } from '../../storage/index.ts'
 import type { BftAction } from './bft/action.ts'
 import type { Fact } from './facts.ts'
-import type { History, Operation } from './history.ts'
-import type { InterceptedFrame, SentFrame } from './said.ts'
+import type { History, Operation } from '../history/history.ts'
+import type { InterceptedFrame, SentFrame } from './trust/frames.ts'
 import type { Violations } from './violations.ts'
 
 /** The names of the checked properties. Violations and the table of mutants use them. */

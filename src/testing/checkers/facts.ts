@@ -7,7 +7,7 @@ import type { RunnerFact } from './runners/facts.ts'
 import type { ServiceFact } from './services/facts.ts'
 import type { StreamFact } from './streams/facts.ts'
 import type { SyncFact } from './sync/facts.ts'
-import type { Change, SeenRecord, WatchRecord } from './watch.ts'
+import type { Change, SeenRecord, WatchRecord } from './store/watch.ts'
 
 export interface KeyedRecord extends SeenRecord {
   readonly key: string

@@ -5,7 +5,7 @@
  */
 import { below } from '../../../base/index.ts'
 import type { MemoryFiles } from '../../storage/index.ts'
-import type { SeededRandom } from '../random.ts'
+import type { SeededRandom } from '../runtime/random.ts'
 
 const sectorBytes = 512
 const triesMax = 8

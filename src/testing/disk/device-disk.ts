@@ -6,8 +6,8 @@
  */
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
 import { MemoryDisk, MemoryStorage } from '../../documents/device/memory.ts'
-import type { Life } from '../process.ts'
-import type { SeededRandom } from '../random.ts'
+import type { Life } from '../runtime/process.ts'
+import type { SeededRandom } from '../runtime/random.ts'
 
 /** The range of each of the two delays. */
 const latencyMs = [0.02, 4] as const

@@ -5,7 +5,7 @@
  */
 import { below } from '../../../base/index.ts'
 import type { Kv, KvChange, KvFactory, KvRange, KvRecord } from '../../../base/index.ts'
-import type { SeededRandom } from '../random.ts'
+import type { SeededRandom } from '../runtime/random.ts'
 
 /** Damage that takes effect when the store is opened next. */
 export type KvDamage =

@@ -5,9 +5,9 @@
 import { indexCases } from './indexes.ts'
 import { modelCase } from './model.ts'
 import { rowCases } from './rows.ts'
-import type { RecordCase } from './scene.ts'
+import type { RecordCase } from './fixture.ts'
 
-export { RecordFixture } from './scene.ts'
-export type { RecordBackend } from './scene.ts'
+export { RecordFixture } from './fixture.ts'
+export type { RecordBackend } from './fixture.ts'
 
 export const recordCases: readonly RecordCase[] = [...rowCases, ...indexCases, modelCase]

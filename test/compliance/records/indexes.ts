@@ -3,8 +3,8 @@ import { deepStrictEqual as same, rejects } from 'node:assert'
 import { isNitroError } from '../../../base/index.ts'
 import type { RecordStore, Records } from '../../../src/platform/service/index.ts'
 import type { Change } from '../../../src/platform/service/records/store.ts'
-import { all, ids } from './scene.ts'
-import type { UntypedRecord, RecordCase, RecordFixture } from './scene.ts'
+import { all, ids } from './fixture.ts'
+import type { UntypedRecord, RecordCase, RecordFixture } from './fixture.ts'
 
 /** Values in the order of an index. */
 export const rising: readonly unknown[] = [

@@ -3,8 +3,8 @@ import { deepStrictEqual as same } from 'node:assert'
 import type { RecordQuery } from '../../../src/platform/service/index.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { rising } from './indexes.ts'
-import { all } from './scene.ts'
-import type { UntypedRecord, RecordCase } from './scene.ts'
+import { all } from './fixture.ts'
+import type { UntypedRecord, RecordCase } from './fixture.ts'
 
 const seed = 11
 const rounds = 6

@@ -1,8 +1,8 @@
 /** Compliance cases for single records: values, ids, versions, TTLs and invalid input. */
 import { deepStrictEqual as same, notStrictEqual, rejects, throws } from 'node:assert'
 import { z } from 'zod'
-import { all, ids } from './scene.ts'
-import type { UntypedRecord, RecordCase } from './scene.ts'
+import { all, ids } from './fixture.ts'
+import type { UntypedRecord, RecordCase } from './fixture.ts'
 
 const conflict = { code: 'Conflict', retryable: false }
 

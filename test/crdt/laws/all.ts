@@ -1,11 +1,11 @@
 /** The list of all CRDT laws (property tests). */
 import { decoderLaws } from './decoder-laws.ts'
 import { docLaws } from './doc-laws.ts'
-import { snapshotLaws } from './ground-laws.ts'
+import { snapshotLaws } from './snapshot-laws.ts'
 import type { Law } from './law.ts'
 import { ledgerLaws } from './ledger-laws.ts'
 import { operationLaws } from './operation-laws.ts'
-import { partialRebaseLaws, rebaseLaws } from './redo-laws.ts'
+import { partialRebaseLaws, rebaseLaws } from './rebase-laws.ts'
 import { sequenceLaws } from './sequence-laws.ts'
 import { storeLaws } from './store-laws.ts'
 import { undoLaws } from './undo-laws.ts'

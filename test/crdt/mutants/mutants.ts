@@ -246,14 +246,14 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'an event is taken for one that has seen what was compacted',
-    file: 'crdt/doc/floor.ts',
+    file: 'crdt/doc/compaction-frontier.ts',
     find: 'return this.heads.every(',
     replace: 'return this.heads.length >= 0 || this.heads.every(',
     among: 'G2   document with a multi-value',
   },
   {
     name: 'to have seen one of the last events compacted is enough',
-    file: 'crdt/doc/floor.ts',
+    file: 'crdt/doc/compaction-frontier.ts',
     find: 'return this.heads.every(',
     replace: 'return this.heads.length === 0 || this.heads.some(',
     among: 'G2   document with a multi-value',
@@ -261,7 +261,7 @@ export const mutants: readonly Mutant[] = [
   // undo
   {
     name: 'a unit comes back although somebody else has deleted it, too',
-    file: 'crdt/text/returns.ts',
+    file: 'crdt/text/deletion-counts.ts',
     find: 'const last = data[first] === 1',
     replace: 'const last = (data[first] as number) > 0',
     among: 'U2   document with a text',
@@ -325,7 +325,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'nobody tells that text at a growing edge is marked',
-    file: 'crdt/text/followed.ts',
+    file: 'crdt/text/mark-tracker.ts',
     find: 'if (this.edges.includes(position)) return false',
     replace: 'if (this.edges.length === 0) return false',
     among: 'C5   document with a marked text',
@@ -376,28 +376,28 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'an event has just the parents that its author names',
-    file: 'crdt/graph/seen.ts',
+    file: 'crdt/graph/ancestry.ts',
     find: 'if (graph.isFrontier(named)) return named',
     replace: 'if (named !== undefined) return named',
     among: 'K1',
   },
   {
     name: 'an element of a movable list is not deleted again',
-    file: 'crdt/doc/redo-movable.ts',
+    file: 'crdt/doc/rebase-movable.ts',
     find: 'const there = taken ? into.indexOf(ids.of(element)) : -1',
     replace: 'const there = taken && element.seq < 0 ? 0 : -1',
     among: 'R1   changes of a movable list',
   },
   {
     name: 'text that is made again stands at its old position, not beside its old neighbours',
-    file: 'crdt/doc/redo-sequence.ts',
+    file: 'crdt/doc/rebase-sequence.ts',
     find: 'placeBeside(start, end, all.length, find) ?? (from === 0 ? 0 : into.length)',
     replace: 'Math.min(from, into.length)',
     among: 'R1   changes of a text',
   },
   {
     name: 'a deletion is not made again',
-    file: 'crdt/doc/redo-sequence.ts',
+    file: 'crdt/doc/rebase-sequence.ts',
     find: '    this.deleteUnits([...gone.values()])\n',
     replace: '',
     among: 'R1   changes of a list',
@@ -413,7 +413,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'a ground forgets the names of what others wrote',
-    file: 'crdt/graph/ground.ts',
+    file: 'crdt/graph/snapshot.ts',
     find: 'runs[runs.length - 1] = { ...last, length: last.length + length }',
     replace: 'runs[runs.length - 1] = { ...last, seq: last.seq + 1, length: last.length + length }',
     among: 'G3   document with a list:',
@@ -441,7 +441,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: 'an operation leaves in place what is forgotten',
-    file: 'crdt/doc/past.ts',
+    file: 'crdt/doc/causal-past.ts',
     find: ' || this.graph.isForgotten(rid, seq)',
     replace: '',
     among: 'G3   document with a tree',

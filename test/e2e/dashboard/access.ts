@@ -1,9 +1,9 @@
 /** Tests the dashboard's Access page, logged in as root on an encrypted cluster. */
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { submitDialog, button, expectText, fillIn, hostileMarkup, link, openAs, paste, tabTo } from './acting.ts'
+import { submitDialog, button, expectText, fillIn, hostileMarkup, link, openAs, paste, tabTo } from './actions.ts'
 import type { Site } from './sites.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 async function ask(tab: Tab, user: string, wish: string, what: string): Promise<void> {

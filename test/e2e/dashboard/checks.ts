@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 
 const pageOn = (port: number): string => `<!doctype html><html lang="en"><title>Faults</title>
 <link rel="icon" href="data:,"><meta name="viewport" content="width=device-width">

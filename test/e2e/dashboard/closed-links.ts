@@ -11,11 +11,11 @@ import { Identity, enter } from '../../../src/client/index.ts'
 import { decodeInvite, nodeCertificates } from '../../../src/identity/index.ts'
 import { connect } from '../../../src/index.ts'
 import { hostsPrefix } from '../../../src/platform/runner/codec.ts'
-import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
+import { TestAuthority, pkcs8 } from '../../identity/test-authority.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { dashboardOn, refusalOf } from './links.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 
 export async function closedLinks(report: Report, fixture: Fixture): Promise<void> {
   report.section('links with TLS and permissions')

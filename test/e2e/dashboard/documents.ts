@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import type { WebSocketRoute } from 'playwright-core'
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { submitDialog, button, expectText, hostileMarkup, link } from './acting.ts'
-import type { Fixture } from './stage.ts'
+import { submitDialog, button, expectText, hostileMarkup, link } from './actions.ts'
+import type { Fixture } from './fixture.ts'
 
 export async function documents(report: Report, fixture: Fixture): Promise<void> {
   report.section('documents')

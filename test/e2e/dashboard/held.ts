@@ -1,8 +1,8 @@
 /** Tests the views of locks, leases and watches on the dashboard's Data page. */
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { submitDialog, button, expectText, hostileMarkup } from './acting.ts'
-import type { Fixture } from './stage.ts'
+import { submitDialog, button, expectText, hostileMarkup } from './actions.ts'
+import type { Fixture } from './fixture.ts'
 
 export async function held(report: Report, fixture: Fixture): Promise<void> {
   report.section('locks, leases and watches')

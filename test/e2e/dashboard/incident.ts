@@ -9,7 +9,7 @@ import { expect, recordFigure } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { logIn } from './logins.ts'
 import { mailer, markup } from './programs.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 
 export async function incident(report: Report, fixture: Fixture): Promise<void> {
   report.section('an incident')

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, recordFigure, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { submitDialog, button, expectText, fillIn, hostileMarkup, link, paste, tabTo } from './acting.ts'
+import { submitDialog, button, expectText, fillIn, hostileMarkup, link, paste, tabTo } from './actions.ts'
 import type { Site } from './sites.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 export async function keys(report: Report, fixture: Fixture): Promise<void> {

@@ -5,9 +5,9 @@
 import { bytesOf, wantedKey } from '../../../src/platform/runner/codec.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { submitDialog, createSampleData, openAs } from './acting.ts'
+import { submitDialog, createSampleData, openAs } from './actions.ts'
 import { gatewayOn } from './sites.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 /** Buttons that change nothing in the cluster. */

@@ -17,8 +17,8 @@ import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { peakMemory } from '../run/daemon.ts'
 import type { Daemon } from '../run/daemon.ts'
-import type { RunnerFixture } from '../run/stage.ts'
-import type { Fixture } from './stage.ts'
+import type { RunnerFixture } from '../run/fixture.ts'
+import type { Fixture } from './fixture.ts'
 
 const linksMax = 1_000
 const megabyte = 1_000_000

@@ -7,7 +7,7 @@ import type { Report } from '../harness/index.ts'
 import { helloworld } from './programs.ts'
 import { startSecure } from './sites.ts'
 import type { Site } from './sites.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 export async function logIn(

@@ -1,8 +1,8 @@
 /** Tests the dashboard's Data and Access pages while the cluster has no majority and cannot write. */
 import { expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { createSampleData } from './acting.ts'
-import type { Fixture } from './stage.ts'
+import { createSampleData } from './actions.ts'
+import type { Fixture } from './fixture.ts'
 
 const places = {
   '#/data?key=kept/price': /1 key in all[^]*the price of kept[^]*Versions/,

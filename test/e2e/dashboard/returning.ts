@@ -5,7 +5,7 @@
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Daemon } from '../run/daemon.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 
 export async function returning(report: Report, fixture: Fixture): Promise<void> {
   report.section('a gateway that comes back')

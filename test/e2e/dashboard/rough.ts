@@ -7,9 +7,9 @@ import type { Schema } from '../../../src/platform/service/index.ts'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Daemon } from '../run/daemon.ts'
-import { button, hostileMarkup, openAs } from './acting.ts'
+import { button, hostileMarkup, openAs } from './actions.ts'
 import type { Site } from './sites.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 const names = ['n1', 'n2', 'n3']

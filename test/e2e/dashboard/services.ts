@@ -12,7 +12,7 @@ import type { Report } from '../harness/index.ts'
 import { helloworld, markup } from './programs.ts'
 import { gatewayOn } from './sites.ts'
 import type { Site } from './sites.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 import type { Tab } from './tab.ts'
 
 export async function services(report: Report, fixture: Fixture): Promise<void> {

@@ -4,7 +4,7 @@ import type { Client } from '../../../src/client/index.ts'
 import { ownerOf } from '../../../src/index.ts'
 import { Cluster, freePorts, freePortsInRow, until } from '../harness/index.ts'
 import { Daemon } from '../run/daemon.ts'
-import { RunnerFixture } from '../run/stage.ts'
+import { RunnerFixture } from '../run/fixture.ts'
 
 export interface Site {
   /** The dashboard's URL: `http://127.0.0.1:PORT`. */

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 import { root } from '../../sources.ts'
 import { expect } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import type { Fixture } from './stage.ts'
+import type { Fixture } from './fixture.ts'
 
 export async function sizes(report: Report, fixture: Fixture): Promise<void> {
   report.section('sizes')

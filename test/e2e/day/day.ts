@@ -8,7 +8,7 @@ import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { atExit, type Report } from '../harness/index.ts'
 import { Section } from './manual.ts'
-import type { Substitutions, Variables } from './places.ts'
+import type { Substitutions, Variables } from './substitutions.ts'
 import { Terminal, type TerminalContext } from './terminal.ts'
 
 /** The cost of a step: its duration, and the lines that the user typed. */

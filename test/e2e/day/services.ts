@@ -2,10 +2,10 @@
  * Steps of the `day` scenario that deploy two services from the manual: one transfers money through a stream, and the
  * other watches its settings.
  */
-import type { Deployment } from './company.ts'
+import type { Deployment } from './deployment.ts'
 import type { Day } from './day.ts'
 import type { Line, Section } from './manual.ts'
-import { sourceOf } from './morning.ts'
+import { sourceOf } from './quickstart.ts'
 import { reworded } from './terminal.ts'
 
 async function deploy(deployment: Deployment, section: Section): Promise<void> {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { atExit, expect, until } from '../harness/index.ts'
 import { isAsShown, type Line } from './manual.ts'
-import type { Substitutions } from './places.ts'
+import type { Substitutions } from './substitutions.ts'
 
 /** The state that all terminals of a run share. */
 export interface TerminalContext {

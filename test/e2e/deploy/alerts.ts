@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import { expect, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { healthy, lostKey, faultsByAlert } from './hours.ts'
-import type { HourOfMetrics } from './hours.ts'
+import { healthy, lostKey, faultsByAlert } from './alert-series.ts'
+import type { HourOfMetrics } from './alert-series.ts'
 import type { Image } from './image.ts'
-import { deployFile, output } from './programs.ts'
+import { deployFile, output } from './processes.ts'
 
 export interface Rule {
   readonly alert: string

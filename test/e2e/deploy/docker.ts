@@ -4,7 +4,7 @@ import { expect, freePorts, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { entrypoint, instruction, uid } from './image.ts'
 import type { Image } from './image.ts'
-import { RunningProcess, deployFile, runToExit, output } from './programs.ts'
+import { RunningProcess, deployFile, runToExit, output } from './processes.ts'
 
 export async function docker(report: Report, image: Image): Promise<void> {
   report.section('Docker: layout.sh, and a server from there')

@@ -6,8 +6,8 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { atExit, expect, root } from '../harness/index.ts'
-import { deployFile, output } from './programs.ts'
-import type { Environment, Launch } from './programs.ts'
+import { deployFile, output } from './processes.ts'
+import type { Environment, Launch } from './processes.ts'
 
 const isRoot = process.getuid?.() === 0
 const dockerfile = readFileSync(deployFile('docker/Dockerfile'), 'utf8')

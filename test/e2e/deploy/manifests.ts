@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
-import { deployFile, output } from './programs.ts'
+import { deployFile, output } from './processes.ts'
 
 type Labels = Readonly<Record<string, string>>
 

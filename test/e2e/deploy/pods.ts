@@ -10,8 +10,8 @@ import type { CliRun } from '../harness/index.ts'
 import type { Container, Workload } from './manifests.ts'
 import { entrypoint } from './image.ts'
 import type { Image } from './image.ts'
-import { RunningProcess, runToExit, output, overTls } from './programs.ts'
-import type { Environment } from './programs.ts'
+import { RunningProcess, runToExit, output, overTls } from './processes.ts'
+import type { Environment } from './processes.ts'
 
 /** Replaces the cluster's DNS in each process: a name resolves to 127.0.0.1 if it has a file in this folder. */
 const resolver = `const dns = require('node:dns')

@@ -9,7 +9,7 @@ import { expect, freePorts } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { rules } from './alerts.ts'
 import type { Image } from './image.ts'
-import { RunningProcess, deployFile, runToExit } from './programs.ts'
+import { RunningProcess, deployFile, runToExit } from './processes.ts'
 import { Units } from './units.ts'
 
 interface Settings {

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path'
 import { atExit, expect, freePorts } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import type { Image } from './image.ts'
-import { deployFile, runToExit, output, overTls } from './programs.ts'
+import { deployFile, runToExit, output, overTls } from './processes.ts'
 import { Units, kinds, setting, unitPath } from './units.ts'
 import type { Unit } from './units.ts'
 

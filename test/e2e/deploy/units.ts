@@ -6,8 +6,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, root } from '../harness/index.ts'
 import type { Image } from './image.ts'
-import { RunningProcess, deployFile, output } from './programs.ts'
-import type { Environment } from './programs.ts'
+import { RunningProcess, deployFile, output } from './processes.ts'
+import type { Environment } from './processes.ts'
 
 export const kinds = ['node', 'gateway', 'runner'] as const
 export type Kind = (typeof kinds)[number]

@@ -8,7 +8,7 @@ import type { Client, ConnectOptions } from '../../../src/client/index.ts'
 import { systemClock } from '../../../base/index.ts'
 import { expect, freePorts, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { checkLostPermission } from './withheld.ts'
+import { checkLostPermission } from './lost-permission.ts'
 
 const names = ['n1', 'n2', 'n3']
 const editors = 4

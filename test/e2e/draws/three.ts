@@ -6,8 +6,8 @@ import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from '
 import { join } from 'node:path'
 import { Cluster, expect, nitrostate } from '../harness/index.ts'
 import type { Report, ScenarioContext } from '../harness/index.ts'
-import { waitForHolders, expectUnavailable, commandOutput, sameOnAll, runCommand } from './asking.ts'
-import type { PrintedDraw } from './asking.ts'
+import { waitForHolders, expectUnavailable, commandOutput, sameOnAll, runCommand } from './assertions.ts'
+import type { PrintedDraw } from './assertions.ts'
 import { checkVerification } from './verifying.ts'
 
 const founders = ['n1', 'n2', 'n3']

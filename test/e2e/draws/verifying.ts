@@ -11,7 +11,7 @@ import { expect, until } from '../harness/index.ts'
 import type { ScenarioContext } from '../harness/index.ts'
 import { Browser } from '../notes/tab.ts'
 import type { Tab } from '../notes/tab.ts'
-import type { PrintedDraw } from './asking.ts'
+import type { PrintedDraw } from './assertions.ts'
 
 const checks = { verifyDraw, verifyBeacon }
 

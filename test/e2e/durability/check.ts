@@ -4,7 +4,7 @@
 import type { Message } from '../../../consensus/index.ts'
 import { DiskReplay } from './disk.ts'
 import type { OnDisk } from './disk.ts'
-import { sentMessages } from './sent.ts'
+import { sentMessages } from './sent-messages.ts'
 import { readTrace } from './strace.ts'
 
 /** The kinds of message that may only be sent once their data is on disk. */

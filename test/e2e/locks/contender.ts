@@ -12,7 +12,7 @@ import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Lock } from '../../../src/api/index.ts'
 import { connect, put } from '../../../src/client/index.ts'
 import type { Client } from '../../../src/client/index.ts'
-import { SeededRandom } from '../../../src/testing/random.ts'
+import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import type { ContenderOptions, Increment, ContenderCommand, ContenderEvent } from './messages.ts'
 
 const options = JSON.parse(process.argv[2] ?? '{}') as ContenderOptions

@@ -10,7 +10,7 @@ import { Contender } from './contender-process.ts'
 import type { Programs } from './contender-process.ts'
 import { Ledger } from './ledger.ts'
 import type { ResourceWrite } from './messages.ts'
-import { FaultInjector } from './trouble.ts'
+import { FaultInjector } from './faults.ts'
 
 export interface RoundOptions {
   readonly cluster: Cluster

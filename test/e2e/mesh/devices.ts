@@ -5,8 +5,8 @@ import { Doc } from '../../../crdt/index.ts'
 import { documentBounds, documentEventOf } from '../../../execution/format/document-codec.ts'
 import { expect, freePorts, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { closeAll, waitForReplies, startDevice } from './asking.ts'
-import type { Device } from './asking.ts'
+import { closeAll, waitForReplies, startDevice } from './device-control.ts'
+import type { Device } from './device-control.ts'
 import { proxyTo } from './proxy.ts'
 
 export async function devices(report: Report, cluster: Cluster, directory: string): Promise<void> {

@@ -8,8 +8,8 @@ import { Site } from '../browser/site.ts'
 import { atExit, expect, freePorts, mainPath, nitrostate, ServerProcess, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { Browser } from '../notes/tab.ts'
-import { closeAll, waitForReplies, startDevice } from './asking.ts'
-import type { Device } from './asking.ts'
+import { closeAll, waitForReplies, startDevice } from './device-control.ts'
+import type { Device } from './device-control.ts'
 
 async function pageOf(browser: Browser, origin: string): Promise<Device> {
   const tab = await browser.open(origin)

@@ -5,7 +5,7 @@ import { decodeInvite, nodeCertificates, writeIdentityFile } from '../../../src/
 import { Cluster, expect, nitrostate, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { Machine } from '../trust/machine.ts'
-import { closeAll, startDevice } from './asking.ts'
+import { closeAll, startDevice } from './device-control.ts'
 
 /** Issues identity files from a temporary cluster. */
 async function identities(directory: string, users: readonly string[]): Promise<string[]> {

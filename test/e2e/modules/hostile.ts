@@ -9,9 +9,9 @@ import type { Client } from '../../../src/client/index.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
 import { expect, recordFigure } from '../harness/index.ts'
 import type { ScenarioContext } from '../harness/index.ts'
-import { founders, withCluster } from './asking.ts'
-import { Counter, fullSpeed, retainedThroughput, rates, recordThroughput, times } from './others.ts'
-import type { AttackRates } from './others.ts'
+import { founders, withCluster } from './setup.ts'
+import { Counter, fullSpeed, retainedThroughput, rates, recordThroughput, times } from './regular-load.ts'
+import type { AttackRates } from './regular-load.ts'
 
 const growAll = '(drop (memory.grow (i32.const 255)))'
 const puts = (bytes: number): string => `(local $i i32)

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import { installed, packedRelease } from '../../compat/builds.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
-import { commandOutput, runCommand } from '../draws/asking.ts'
+import { commandOutput, runCommand } from '../draws/assertions.ts'
 import { expect, mainPath, nitrostate, until } from '../harness/index.ts'
 import type { Cluster, ScenarioContext, StartOptions } from '../harness/index.ts'
-import { expectCountOnAll, founders, saveModule, withCluster } from './asking.ts'
+import { expectCountOnAll, founders, saveModule, withCluster } from './setup.ts'
 
 const nodes = (process.env['NODES'] ?? process.execPath).split(':')
 

@@ -5,10 +5,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../compat/builds.ts'
-import { commandOutput, runCommand } from '../draws/asking.ts'
+import { commandOutput, runCommand } from '../draws/assertions.ts'
 import { expect, nitrostate, root, until } from '../harness/index.ts'
 import type { Cluster, Report, ScenarioContext } from '../harness/index.ts'
-import { expectCountOnAll, founders, metric, withCluster } from './asking.ts'
+import { expectCountOnAll, founders, metric, withCluster } from './setup.ts'
 
 const add = `#include "nitro.h"
 

@@ -13,8 +13,8 @@ import type { Cluster, Report } from '../harness/index.ts'
 import { peakMemory } from './daemon.ts'
 import { gatewayOn } from './gateways.ts'
 import { expectCounted, expectOnlyReported, runProgram } from './programs.ts'
-import { withFixture } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 const callsPerSecond = 500
 

@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { SecureCluster } from '../trust/closed.ts'
+import { SecureCluster } from '../trust/secure-cluster.ts'
 import { runProgram } from './programs.ts'
-import { withFixture } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 /** Skipped with `--short`. Starts its own cluster, because the shared one has no authentication. */
 export async function closedRunner(

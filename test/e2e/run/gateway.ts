@@ -11,8 +11,8 @@ import { checkPages } from './gateway-pages.ts'
 import { expectResponse, gatewayOn, keepCalling, responseOf } from './gateways.ts'
 import type { RunningGateway } from './gateways.ts'
 import { runProgram } from './programs.ts'
-import { withFixture, signal } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture, signal } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 const require = createRequire(import.meta.url)
 const hello = '200 {"msg":"Hello Jane"}'

@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { expect, sleep } from '../harness/index.ts'
 import { curl } from '../service/curl.ts'
 import type { Daemon } from './daemon.ts'
-import type { RunnerFixture } from './stage.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 export interface RunningGateway {
   readonly daemon: Daemon

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, recordFigure, until, type Cluster, type Report } from '../harness/index.ts'
-import { answers, startDev, startedIn, takenPort, whoAmI } from './beside.ts'
+import { answers, startDev, startedIn, takenPort, whoAmI } from './sidecars.ts'
 import { completed, shells } from './shells.ts'
-import { RunnerFixture, withFixture, signal } from './stage.ts'
+import { RunnerFixture, withFixture, signal } from './fixture.ts'
 
 export async function hello(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('hello world')

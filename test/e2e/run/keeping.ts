@@ -7,8 +7,8 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, freePorts, recordFigure, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { runProgram } from './programs.ts'
-import { withFixture, signal } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture, signal } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 /** Skipped with `--short`. */
 export async function keeping(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {

@@ -10,8 +10,8 @@ import { expect, freePorts, recordFigure, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'
 import { expectOnlyReported, runProgram } from './programs.ts'
-import { withFixture, signal } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture, signal } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 /** Longer than other waits, because the lease of the lost host has to end first. */
 const movedTimeoutMs = 120_000

@@ -5,8 +5,8 @@ import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { peakMemory } from './daemon.ts'
 import { runProgram } from './programs.ts'
-import { withFixture } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 const lines = 200_000
 

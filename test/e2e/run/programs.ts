@@ -1,6 +1,6 @@
 /** Small services for the end-to-end tests of runners, and assertions about their output and processes. */
 import { expect } from '../harness/index.ts'
-import type { RunnerFixture } from './stage.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 const manifest = { 'package.json': '{ "type": "module" }' }
 

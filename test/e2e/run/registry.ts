@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { dirname } from 'node:path'
-import type { RunnerFixture } from './stage.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 interface Manifest extends Readonly<Record<string, unknown>> {
   readonly name: string

@@ -5,8 +5,8 @@
 import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { withFixture } from './stage.ts'
-import type { RunnerFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 const callsMin = 1_000
 const callers = 4

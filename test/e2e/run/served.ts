@@ -1,8 +1,8 @@
 /** Tests `server --services` on an encrypted node, with a user who connects through a saved CLI environment. */
 import { existsSync } from 'node:fs'
 import { expect, freePorts, until, type Cluster, type Report } from '../harness/index.ts'
-import { startedIn, takenPort, whoAmI } from './beside.ts'
-import { withFixture, signal, type RunnerFixture } from './stage.ts'
+import { startedIn, takenPort, whoAmI } from './sidecars.ts'
+import { withFixture, signal, type RunnerFixture } from './fixture.ts'
 
 export async function served(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('server --services')

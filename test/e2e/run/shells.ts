@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { chmodSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { atExit, mainPath, until } from '../harness/index.ts'
-import type { RunnerFixture } from './stage.ts'
+import type { RunnerFixture } from './fixture.ts'
 
 /** For each shell, the command that starts it without user settings, and the manual's line that enables completion. */
 export const shells = {

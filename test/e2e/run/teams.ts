@@ -3,9 +3,9 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { SecureCluster } from '../trust/closed.ts'
+import { SecureCluster } from '../trust/secure-cluster.ts'
 import { refused } from './releases.ts'
-import { RunnerFixture } from './stage.ts'
+import { RunnerFixture } from './fixture.ts'
 
 const secret = 'postgres://ada:the-password-of-the-shop@db'
 const code = {

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CheckFailed, expect, root, type Cluster, type Report } from '../harness/index.ts'
-import { withFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
 
 export async function templates(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('templates')

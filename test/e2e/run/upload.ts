@@ -8,7 +8,7 @@ import { expect, recordFigure, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { peakMemory } from './daemon.ts'
 import { refused } from './releases.ts'
-import { withFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
 
 const writers = 100
 /** Headroom for the other files, and for gzip's overhead on incompressible data. */

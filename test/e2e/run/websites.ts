@@ -8,7 +8,7 @@ import { expect, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { expectResponse, gatewayOn, keepCalling } from './gateways.ts'
 import { runProgram } from './programs.ts'
-import { withFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
 
 const callsPerSecond = 500
 

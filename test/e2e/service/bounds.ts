@@ -8,8 +8,8 @@ import { median } from '../../../bench/harness/spread.ts'
 import { recordFigure, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
-import { withFixture } from './stage.ts'
-import type { AppFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { AppFixture } from './fixture.ts'
 
 const attempts = 5
 /** How long memory is watched. */

@@ -18,7 +18,7 @@ import { protoService } from '../../../bench/harness/proto.ts'
 import { hasPackages } from '../etcd/packages.ts'
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { withFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
 
 const proto = fileURLToPath(new URL('guide.proto', import.meta.url))
 const pythonProgram = fileURLToPath(new URL('guide_client.py', import.meta.url))

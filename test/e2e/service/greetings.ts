@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect, freePorts, freePortsInRow, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { curl } from './curl.ts'
-import { withFixture } from './stage.ts'
-import type { AppFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { AppFixture } from './fixture.ts'
 
 /** The socket address in the source of Nitro's example. */
 const socket = 'unix:run/hw.sock'

@@ -3,7 +3,7 @@ import { served } from '../../../bench/budgets/limits.ts'
 import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { LoadReport } from './apps/load.ts'
-import { withFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
 
 const perSecond = 500
 /** Longer than an instance's registry entry lasts without renewal. */

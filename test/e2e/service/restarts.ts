@@ -4,7 +4,7 @@ import { expect, recordFigure, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
 import type { Failure, LoadReport } from './apps/load.ts'
-import { withFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
 
 const instances = 3
 const rounds = 10

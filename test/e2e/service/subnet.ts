@@ -8,8 +8,8 @@ import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from './app-process.ts'
 import type { Neighbours } from './apps/neighbour.ts'
-import { withFixture } from './stage.ts'
-import type { AppFixture } from './stage.ts'
+import { withFixture } from './fixture.ts'
+import type { AppFixture } from './fixture.ts'
 
 const broadcast = '127.255.255.255'
 const randomPackets = 2_000

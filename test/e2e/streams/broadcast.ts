@@ -5,8 +5,8 @@
 import { expect } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from '../service/app-process.ts'
-import { withFixture } from '../service/stage.ts'
-import type { AppFixture } from '../service/stage.ts'
+import { withFixture } from '../service/fixture.ts'
+import type { AppFixture } from '../service/fixture.ts'
 
 const notices = 3_000
 const share = { min: 800, max: 1_200 }

@@ -3,7 +3,7 @@ import { createApp } from '../../../src/platform/service/index.ts'
 import type { App } from '../../../src/platform/service/index.ts'
 import { expect, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { withFixture } from '../service/stage.ts'
+import { withFixture } from '../service/fixture.ts'
 
 const attempts = 5
 

@@ -10,8 +10,8 @@ import type { App, Stream } from '../../../src/platform/service/index.ts'
 import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import type { AppProcess } from '../service/app-process.ts'
-import { withFixture } from '../service/stage.ts'
-import type { AppFixture } from '../service/stage.ts'
+import { withFixture } from '../service/fixture.ts'
+import type { AppFixture } from '../service/fixture.ts'
 
 interface Plan {
   readonly events: number

@@ -5,8 +5,8 @@ import { memory } from '../../../bench/budgets/limits.ts'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { expect, recordFigure } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { withFixture } from '../service/stage.ts'
-import type { AppFixture } from '../service/stage.ts'
+import { withFixture } from '../service/fixture.ts'
+import type { AppFixture } from '../service/fixture.ts'
 
 const inFlightMax = 2_000
 

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { ownerOf } from '../../../src/index.ts'
 import { Cluster, expect, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { names } from './closed.ts'
-import { ClientGroup } from './crowd.ts'
+import { names } from './secure-cluster.ts'
+import { ClientGroup } from './client-group.ts'
 import { Machine } from './machine.ts'
 
 export async function change(report: Report, directory: string, isShort: boolean): Promise<void> {

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { expect, sleep } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { SecureCluster, names } from './closed.ts'
+import { SecureCluster, names } from './secure-cluster.ts'
 
 const certificateMs = 5_000
 

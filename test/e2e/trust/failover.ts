@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
-import { SecureCluster, names } from './closed.ts'
-import { ClientGroup } from './crowd.ts'
+import { SecureCluster, names } from './secure-cluster.ts'
+import { ClientGroup } from './client-group.ts'
 import { EtcdFiles } from './etcd-files.ts'
 
 /** How long after the kill the cluster is watched for further elections. */

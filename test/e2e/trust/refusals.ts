@@ -13,7 +13,7 @@ import { readIdentityFile, nodeCertificates } from '../../../src/identity/index.
 import { Identity, connect } from '../../../src/client/index.ts'
 import { expect, freePorts, ServerProcess, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { names } from './closed.ts'
+import { names } from './secure-cluster.ts'
 import { identityBy } from './identity.ts'
 import { EtcdFiles } from './etcd-files.ts'
 import type { SharedSetup } from './lines.ts'

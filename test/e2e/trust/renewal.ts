@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { served } from '../../../bench/budgets/limits.ts'
 import { expect, recordFigure, sleep } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { SecureCluster } from './closed.ts'
-import { ClientGroup } from './crowd.ts'
+import { SecureCluster } from './secure-cluster.ts'
+import { ClientGroup } from './client-group.ts'
 
 const certificateMs = 10_000
 

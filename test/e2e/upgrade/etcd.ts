@@ -6,8 +6,8 @@ import { EtcdLockFailedError, Etcd3 } from 'etcd3'
 import { sleep, until } from '../harness/index.ts'
 import { Etcdctl } from './etcdctl.ts'
 import { hold } from './holder.ts'
-import { EtcdWriter } from './lane.ts'
-import type { EtcdOptions } from './lane.ts'
+import { EtcdWriter } from './etcd-writer.ts'
+import type { EtcdOptions } from './etcd-writer.ts'
 
 const pauseMs = 300
 

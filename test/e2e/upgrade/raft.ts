@@ -8,7 +8,7 @@ import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { Cluster, expect, recordFigure, nitrostate, sleep, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { ClientGroup } from './crowd.ts'
+import { ClientGroup } from './client-group.ts'
 import { Documents } from './documents.ts'
 import { EtcdClients } from './etcd.ts'
 import { Features } from './features.ts'
@@ -16,7 +16,7 @@ import { HashMonitor } from './hashes.ts'
 import { refusal } from './refusal.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
-import { Violations } from './wrongs.ts'
+import { Violations } from './violations.ts'
 
 interface UpgradeOptions {
   readonly directory: string

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { chromium } from 'playwright-core'
 import type { Browser, Page } from 'playwright-core'
-import { browserFlags } from '../dashboard/stage.ts'
+import { browserFlags } from '../dashboard/fixture.ts'
 import { root, until } from '../harness/index.ts'
 
 const html =

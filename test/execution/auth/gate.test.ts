@@ -30,9 +30,9 @@ import {
   syncRange,
 } from '../../../execution/index.ts'
 import type { AcquireRequest, Access, Condition, Operation, PutOperation, Txn } from '../../../execution/index.ts'
-import { acquireId, resource } from '../sync-box.ts'
+import { acquireId, resource } from '../sync-harness.ts'
 import { payloadOf } from '../harness.ts'
-import { AuthHarness, command, noArgs } from './box.ts'
+import { AuthHarness, command, noArgs } from './harness.ts'
 
 type Need = readonly [access: 'read' | 'write', key: string, rangeEnd?: string]
 

@@ -9,7 +9,7 @@ import {
   encodeAuthArgs,
 } from '../../../execution/index.ts'
 import { MachineHarness, call, codeOf, payloadOf } from '../harness.ts'
-import { AuthHarness, command, noArgs, signingKey } from './box.ts'
+import { AuthHarness, command, noArgs, signingKey } from './harness.ts'
 
 const status = (harness: AuthHarness) => decodeAuthStatus(payloadOf(harness.machine.query('auth', 'status', noArgs)))
 const roles = (harness: AuthHarness, user: string) =>

@@ -15,7 +15,7 @@ import {
 import type { Access, Caller, Operation } from '../../../execution/index.ts'
 import { activateCommand } from '../../support/activation.ts'
 import { MachineHarness, codeOf } from '../harness.ts'
-import { command, noArgs } from './box.ts'
+import { command, noArgs } from './harness.ts'
 
 const letters = ['a', 'b', 'c', 'd', 'e'] as const
 /** Product keys. Only permissions whose range starts among them apply. */

@@ -7,7 +7,7 @@ import { decodeValue, emptyBytes, utf8 } from '../../../base/index.ts'
 import { decodeResult, encodePutArgs, encodeTrustArgs } from '../../../execution/index.ts'
 import type { InviteArgs } from '../../../execution/index.ts'
 import { activateCommand } from '../../support/activation.ts'
-import { AuthHarness, command, signingKey } from '../auth/box.ts'
+import { AuthHarness, command, signingKey } from '../auth/harness.ts'
 import type { Disk } from '../harness.ts'
 
 const hash = new Uint8Array(32).fill(5)

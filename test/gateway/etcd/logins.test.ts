@@ -2,7 +2,7 @@
 import { request as httpRequest } from 'node:http'
 import { expect, test, vi } from 'vitest'
 import type { Secrets } from '../../../base/index.ts'
-import { simulatedSecrets } from '../../../src/testing/secrets.ts'
+import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
 import { without } from '../../support/protocol.ts'
 import { openWorld } from './world.ts'
 import type { World } from './world.ts'

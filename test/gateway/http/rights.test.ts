@@ -6,7 +6,7 @@ import { requireSecureAddress } from '../../../src/platform/gateway/http/listeni
 import { relayedHeader } from '../../../src/platform/runner/codec.ts'
 import { allowCalls } from '../../../src/platform/service/codec.ts'
 import type { Context } from '../../../src/platform/service/index.ts'
-import { TestAuthority, pkcs8 } from '../../identity/issued.ts'
+import { TestAuthority, pkcs8 } from '../../identity/test-authority.ts'
 import { GatewayWorld, ask, inDefault } from './world.ts'
 
 const world = new GatewayWorld()

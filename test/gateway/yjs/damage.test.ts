@@ -5,7 +5,7 @@ import { systemScheduler } from '../../../base/index.ts'
 import type { StoredUpdate } from '../../../src/api/index.ts'
 import { Copy } from '../../../src/platform/gateway/yjs/copy.ts'
 import { folded } from '../../../src/platform/gateway/yjs/folding.ts'
-import { docOf } from '../../../src/platform/gateway/yjs/opening.ts'
+import { docOf } from '../../../src/platform/gateway/yjs/load.ts'
 import { checkUpdate, continues } from '../../../src/platform/gateway/yjs/updates.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 

@@ -1,6 +1,6 @@
 /** Opens a node in the given directory, or in memory, and prints its state. A new node gets a key and a counter. */
 import { openNode } from 'nitrostate'
-import { modules } from './given.ts'
+import { modules } from './injected-modules.ts'
 
 const dataDir = process.argv[2]
 const node = await openNode(dataDir === undefined ? {} : { name: 'n1', dataDir })

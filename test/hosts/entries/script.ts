@@ -1,5 +1,5 @@
 /** Runs the cross-runtime determinism check as a script. */
 import { prove } from '../proof.ts'
-import { modules } from './given.ts'
+import { modules } from './injected-modules.ts'
 
 process.stdout.write(JSON.stringify(prove(modules)))

@@ -7,7 +7,7 @@ import type { Logger, Metrics } from '../../../base/index.ts'
 import { decodeFoldArgs, documentKinds } from '../../../execution/index.ts'
 import type { Machine, ReadBase, ReadUpdates, UnfoldedDocument } from '../../../execution/index.ts'
 import { Folds } from '../../../src/replica/documents/folds.ts'
-import type { MachineDocuments } from '../../../src/replica/documents/reading.ts'
+import type { MachineDocuments } from '../../../src/replica/documents/read-document.ts'
 import type { Folded, Folding, FoldSource } from '../../../src/replica/index.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 

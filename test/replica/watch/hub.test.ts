@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import type { FakeSource } from '../../support/event-source.ts'
 
-import { RecordingOutlet, HubFixture, prefixA } from './hub-scene.ts'
+import { RecordingOutlet, HubFixture, prefixA } from './hub-fixture.ts'
 
 describe('opening', () => {
   test('from now waits for the barrier, and sees what is written behind it', async () => {

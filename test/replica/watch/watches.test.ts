@@ -6,7 +6,7 @@ import type { WatchGate } from '../../../src/replica/watch/types.ts'
 import { Watches } from '../../../src/replica/watch/watches.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
 import { FakeSource } from '../../support/event-source.ts'
-import { RecordingOutlet } from './hub-scene.ts'
+import { RecordingOutlet } from './hub-fixture.ts'
 
 /** Two logs with common revisions, as a machine has them. */
 function setUp() {

@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Host, DesiredState } from '../../../src/platform/runner/codec.ts'
-import type { Step } from '../../../src/platform/runner/plan/situation.ts'
+import type { Step } from '../../../src/platform/runner/plan/model.ts'
 import { World } from './world.ts'
 import type { Instance } from './world.ts'
 

@@ -6,9 +6,9 @@ import { utf8 } from '../../../base/index.ts'
 import type { Entry } from '../../../src/api/index.ts'
 import * as run from '../../../src/platform/runner/codec.ts'
 import type { Host, InstanceId, Placement, Progress, Report, DesiredState } from '../../../src/platform/runner/codec.ts'
-import { ClusterView } from '../../../src/platform/runner/plan/picture.ts'
+import { ClusterView } from '../../../src/platform/runner/plan/cluster-view.ts'
 import { plan } from '../../../src/platform/runner/plan/plan.ts'
-import type { Plan } from '../../../src/platform/runner/plan/situation.ts'
+import type { Plan } from '../../../src/platform/runner/plan/model.ts'
 import { host, reportOf, wanted } from './values.ts'
 
 export interface Instance extends InstanceId, Placement {

@@ -4,9 +4,9 @@ import { Subscriptions, subscriptionOf } from '../../../src/platform/service/bro
 import type { SubscriptionsOptions } from '../../../src/platform/service/broadcast/subscriptions.ts'
 import { topicsService } from '../../../src/platform/service/broadcast/topic.ts'
 import { VirtualTime } from '../../net/schedulers.ts'
-import type { Answer } from '../support/fake-arrival.ts'
+import type { Answer } from '../support/fake-inbound-call.ts'
 import { engineOfMachine } from '../support/engine.ts'
-import { newWorld } from '../support/serving.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 type Subscribing = readonly [topic: string, handler: (message: never, context: Context) => unknown, queue?: string]
 

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import { isNitroError } from '../../../base/index.ts'
-import { withParentCall } from '../../../src/platform/service/ambient.ts'
+import { withParentCall } from '../../../src/platform/service/parent-call.ts'
 import type { PassingCall } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { parentCall, withParentCall } from '../../../src/platform/service/ambient.ts'
+import { parentCall, withParentCall } from '../../../src/platform/service/parent-call.ts'
 import type { PassingCall } from '../../../src/platform/service/api.ts'
 import { CallWorld } from './world.ts'
 import type { Peer, SeenCall } from './world.ts'

@@ -1,12 +1,12 @@
 /** Test fixture for the calling side of services: one app, and scripted instances that it reaches without a network. */
 import { NitroError, silentLogger, text, utf8 } from '../../../base/index.ts'
 import type { ErrorCode, ErrorOptions, MetricName, Metrics } from '../../../base/index.ts'
-import type { Caller, CallerOptions } from '../../../src/platform/service/call/calling.ts'
+import type { Caller, CallerOptions } from '../../../src/platform/service/call/caller.ts'
 import { createCaller } from '../../../src/platform/service/call/create.ts'
 import type { Codec } from '../../../src/platform/service/codecs/codec.ts'
 import type { Instance, Instances, Source } from '../../../src/platform/service/discovery/discovery.ts'
-import type { CallHead, Headers } from '../../../src/platform/service/wire/arrival.ts'
-import type { ResponseListener, RpcConnection, CallHandle } from '../../../src/platform/service/wire/line.ts'
+import type { CallHead, Headers } from '../../../src/platform/service/wire/inbound-call.ts'
+import type { ResponseListener, RpcConnection, CallHandle } from '../../../src/platform/service/wire/connection.ts'
 import { VirtualTime, seededRandom } from '../../net/schedulers.ts'
 
 export const json: Codec = {

@@ -10,7 +10,7 @@ import { env } from '../../../src/platform/service/config/env.ts'
 import { file } from '../../../src/platform/service/config/file.ts'
 import type { ConfigSource, Layer } from '../../../src/platform/service/config/source.ts'
 import type { Schema, SchemaResult } from '../../../src/platform/service/definition/contract.ts'
-import { ConfigFixture } from './scene.ts'
+import { ConfigFixture } from './fixture.ts'
 
 const Shop = z.object({
   port: z.number().default(80),

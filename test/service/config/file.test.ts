@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
 import { file } from '../../../src/platform/service/config/file.ts'
 import { systemHost } from '../../../src/platform/service/host.ts'
-import { ConfigFixture } from './scene.ts'
+import { ConfigFixture } from './fixture.ts'
 
 /** Encodes a text as Windows does: UTF-16 with a byte order mark. */
 const utf16 = (text: string, isBigEndian = false): Uint8Array => {

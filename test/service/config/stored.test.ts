@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Node } from '../../../src/node/index.ts'
 import { stored } from '../../../src/platform/service/config/stored.ts'
 import { World } from '../../node/world.ts'
-import { ConfigFixture } from './scene.ts'
+import { ConfigFixture } from './fixture.ts'
 
 let world: World
 let node: Node

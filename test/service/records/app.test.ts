@@ -3,7 +3,7 @@ import { expect, expectTypeOf, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { createApp, postgresRecords } from '../../../src/platform/service/index.ts'
 import type { App, AppOptions } from '../../../src/platform/service/index.ts'
-import { ids } from '../../compliance/records/scene.ts'
+import { ids } from '../../compliance/records/fixture.ts'
 import { TrustWorld } from '../../node/trust/world.ts'
 
 const options = { schema: z.object({ email: z.string(), age: z.number() }), indexes: ['email', 'age'] } as const

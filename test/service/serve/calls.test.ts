@@ -1,11 +1,11 @@
 import { describe, expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
-import { parentCall } from '../../../src/platform/service/ambient.ts'
-import type { ParentCall } from '../../../src/platform/service/ambient.ts'
+import { parentCall } from '../../../src/platform/service/parent-call.ts'
+import type { ParentCall } from '../../../src/platform/service/parent-call.ts'
 import type { Around, Context } from '../../../src/platform/service/api.ts'
 import { many, service, type } from '../../../src/platform/service/definition/service.ts'
-import { newWorld } from '../support/serving.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 const greet = ({ name }: { name: string }): { message: string } => ({ message: `Hello ${name}` })
 

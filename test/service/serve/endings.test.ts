@@ -4,7 +4,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { Context } from '../../../src/platform/service/api.ts'
 import { service } from '../../../src/platform/service/definition/service.ts'
-import { newWorld } from '../support/serving.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 const never = (): Promise<never> => new Promise(() => {})
 

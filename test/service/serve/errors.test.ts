@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { NitroError } from '../../../base/index.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
 import { service } from '../../../src/platform/service/definition/service.ts'
-import { newWorld } from '../support/serving.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 const throws = (error: unknown) => (): never => {
   throw error

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Idempotency } from '../../../src/platform/service/serve/once.ts'
-import { newWorld } from '../support/serving.ts'
+import type { Idempotency } from '../../../src/platform/service/serve/idempotency.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 test('a keyed call that is told that it did not run, while its key was waited for, does not run later', async () => {
   let claim = (): void => undefined

@@ -2,8 +2,8 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NitroError } from '../../../base/index.ts'
 import type { Context } from '../../../src/platform/service/api.ts'
-import type { FakeInboundCall } from '../support/fake-arrival.ts'
-import { newWorld } from '../support/serving.ts'
+import type { FakeInboundCall } from '../support/fake-inbound-call.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 const ms = fc.integer({ min: 0, max: 200 })
 const calls = fc.array(

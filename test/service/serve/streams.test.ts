@@ -4,7 +4,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { Context } from '../../../src/platform/service/api.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
 import { many, service } from '../../../src/platform/service/definition/service.ts'
-import { newWorld } from '../support/serving.ts'
+import { newWorld } from '../support/dispatcher.ts'
 
 const numbers = service('numbers', {
   count: { input: z.object({ to: z.number() }), output: many(z.number()) },

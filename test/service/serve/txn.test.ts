@@ -6,9 +6,9 @@ import type { Context } from '../../../src/platform/service/api.ts'
 import { codecTable } from '../../../src/platform/service/codecs/table.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
 import { many, service } from '../../../src/platform/service/definition/service.ts'
-import type { KeyedCall, Idempotency } from '../../../src/platform/service/serve/once.ts'
+import type { KeyedCall, Idempotency } from '../../../src/platform/service/serve/idempotency.ts'
 import { get, key, put } from '../../../src/store/index.ts'
-import { newWorld } from '../support/serving.ts'
+import { newWorld } from '../support/dispatcher.ts'
 import { engineOfMachine } from '../support/engine.ts'
 
 const { encode } = codecTable().named('msgpack')

@@ -7,7 +7,7 @@ import { env } from '../../../src/platform/service/config/env.ts'
 import { StoredSettings } from '../../../src/platform/service/settings/settings.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 import { World } from '../../node/world.ts'
-import { ConfigFixture } from '../config/scene.ts'
+import { ConfigFixture } from '../config/fixture.ts'
 
 let world: World
 let node: Node

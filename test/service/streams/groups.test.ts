@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Context, From } from '../../../src/platform/service/index.ts'
-import { StreamFixture, upTo } from './scene.ts'
+import { StreamFixture, upTo } from './fixture.ts'
 
 const earliest = { from: 'earliest' } as const
 

@@ -1,6 +1,6 @@
 /** A second consumer joins while the first one handles events that take much longer than `drainMs`. */
 import { expect, test } from 'vitest'
-import { StreamFixture } from './scene.ts'
+import { StreamFixture } from './fixture.ts'
 
 async function joinBusyConsumer() {
   const scene = await StreamFixture.begin()

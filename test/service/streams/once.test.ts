@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Context, Event } from '../../../src/platform/service/index.ts'
 import { key, put } from '../../../src/store/index.ts'
 import { SeededRandom } from '../../../src/testing/index.ts'
-import { StreamFixture, upTo } from './scene.ts'
+import { StreamFixture, upTo } from './fixture.ts'
 
 const options = { from: 'earliest', ttlMs: 2_000 } as const
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { createApp } from '../../../src/platform/service/index.ts'
 import { key, put } from '../../../src/store/index.ts'
-import { StreamFixture, upTo } from './scene.ts'
+import { StreamFixture, upTo } from './fixture.ts'
 
 const Order = z.object({ id: z.string(), total: z.number().default(0) })
 

@@ -2,10 +2,10 @@ import { X509Certificate } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { NitroError, text, utf8 } from '../../../base/index.ts'
 import { ServiceError } from '../../../src/platform/service/definition/service-error.ts'
-import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/inbound-call.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, tcpFixture, tlsFixture, unixFixture, wsFixture } from '../../net/fixtures.ts'
-import { testCredentials } from '../../net/secured.ts'
+import { testCredentials } from '../../net/tls-fixtures.ts'
 import { echo, head, ResponseRecorder, world } from './world.ts'
 
 describe.each([

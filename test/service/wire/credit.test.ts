@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { equalBytes, utf8 } from '../../../base/index.ts'
-import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/inbound-call.ts'
 import type { TransportFixture } from '../../compliance/transport.ts'
 import { memoryFixture, wsFixture } from '../../net/fixtures.ts'
 import { echo, head, limits, ResponseRecorder, world } from './world.ts'

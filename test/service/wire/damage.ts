@@ -7,11 +7,11 @@
 import { pathToFileURL } from 'node:url'
 import { below, isNitroError, NitroError, type Random, systemScheduler, utf8 } from '../../../base/index.ts'
 import type { Session, SessionHandlers } from '../../../net/index.ts'
-import { ServerConnection } from '../../../src/platform/service/wire/answering.ts'
-import type { InboundCall } from '../../../src/platform/service/wire/arrival.ts'
-import { ClientConnection } from '../../../src/platform/service/wire/calling.ts'
-import type { ResponseListener, CallHandle } from '../../../src/platform/service/wire/line.ts'
-import { appHello } from '../../../src/platform/service/wire/terms.ts'
+import { ServerConnection } from '../../../src/platform/service/wire/server-connection.ts'
+import type { InboundCall } from '../../../src/platform/service/wire/inbound-call.ts'
+import { ClientConnection } from '../../../src/platform/service/wire/client-connection.ts'
+import type { ResponseListener, CallHandle } from '../../../src/platform/service/wire/connection.ts'
+import { appHello } from '../../../src/platform/service/wire/limits.ts'
 import { seededRandom } from '../../net/schedulers.ts'
 
 const limits = { callsMax: 20, messageBytesMax: 2_000, creditBytes: 1_000 }

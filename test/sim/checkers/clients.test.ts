@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
-import { AcknowledgedKept } from '../../../src/testing/checkers/acknowledged-kept.ts'
+import { AcknowledgedKept } from '../../../src/testing/checkers/store/acknowledged-kept.ts'
 import type { Checker, Final, Report } from '../../../src/testing/checkers/checker.ts'
-import { CommittedIsDurable } from '../../../src/testing/checkers/committed-is-durable.ts'
-import { CommittedEntries } from '../../../src/testing/checkers/committed.ts'
-import { ExactlyOnce } from '../../../src/testing/checkers/exactly-once.ts'
-import { MemberLogs } from '../../../src/testing/checkers/member-logs.ts'
-import { RepliesAfterDurability } from '../../../src/testing/checkers/replies-after-durability.ts'
-import { RevisionsRise } from '../../../src/testing/checkers/revisions-rise.ts'
-import { History } from '../../../src/testing/checkers/history.ts'
-import { entries, entry, machine, member, ready } from './reports.ts'
+import { CommittedIsDurable } from '../../../src/testing/checkers/raft/committed-is-durable.ts'
+import { CommittedEntries } from '../../../src/testing/checkers/raft/committed-entries.ts'
+import { ExactlyOnce } from '../../../src/testing/checkers/store/exactly-once.ts'
+import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
+import { RepliesAfterDurability } from '../../../src/testing/checkers/raft/replies-after-durability.ts'
+import { RevisionsRise } from '../../../src/testing/checkers/store/revisions-rise.ts'
+import { History } from '../../../src/testing/history/history.ts'
+import { entries, entry, machine, member, ready } from './fixtures.ts'
 
 function put(history: History, key: string, value: string, revision: number): void {
   history.answered(history.begin('a', 'put', key, value), undefined, revision)

@@ -12,10 +12,10 @@ import { DocumentsConverge } from '../../../src/testing/checkers/documents/docum
 import type { DocumentFact } from '../../../src/testing/checkers/documents/facts.ts'
 import { FoldsKeepValues } from '../../../src/testing/checkers/documents/folds-keep.ts'
 import { DocumentLog } from '../../../src/testing/checkers/documents/log.ts'
-import { markChange } from '../../../src/testing/checkers/documents/marks.ts'
-import { RefusalsReported } from '../../../src/testing/checkers/documents/refused-told.ts'
+import { markChange } from '../../../src/testing/checkers/documents/change-markers.ts'
+import { RefusalsReported } from '../../../src/testing/checkers/documents/refusals-reported.ts'
 import { must } from '../../crdt/support.ts'
-import { entry } from './reports.ts'
+import { entry } from './fixtures.ts'
 
 const [start] = documentBounds('note')
 const updateKey = `${start.slice(0, -1)}\x01${'\0'.repeat(8)}`

@@ -6,12 +6,12 @@ import { nodeCrypto } from '../../../src/storage/index.ts'
 import { DrawLog, thresholdFor } from '../../../src/testing/checkers/draws/log.ts'
 import { fewAreNotEnough, honestDealersStay } from '../../../src/testing/checkers/draws/rounds.ts'
 import { NoPartBeforeCommit, SecretsAreErased } from '../../../src/testing/checkers/draws/secrets.ts'
-import { KeyStays, OneValue, drawError } from '../../../src/testing/checkers/draws/values.ts'
-import { ShareInspector } from '../../../src/testing/draws/disks.ts'
-import { signatureOf, simulatedSharing } from '../../../src/testing/draws/sharing.ts'
+import { KeyStays, OneValue, drawError } from '../../../src/testing/simulator/workloads/draws/result-checkers.ts'
+import { ShareInspector } from '../../../src/testing/simulator/workloads/draws/share-inspector.ts'
+import { signatureOf, simulatedSharing } from '../../../src/testing/ports/secret-sharing.ts'
 import { cluster } from '../../../src/testing/index.ts'
 import { seedOf } from '../../compliance/sharing.ts'
-import { entry } from './reports.ts'
+import { entry } from './fixtures.ts'
 
 let found: string[] = []
 const report = (what: string): void => void found.push(what)

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { CommittedEntries } from '../../../src/testing/checkers/committed.ts'
-import { ElectionSafety } from '../../../src/testing/checkers/election-safety.ts'
-import { LeaderCompleteness } from '../../../src/testing/checkers/leader-completeness.ts'
-import { MemberLogs } from '../../../src/testing/checkers/member-logs.ts'
-import { PersistBeforeSend } from '../../../src/testing/checkers/promises-before-answers.ts'
-import { StableLeader } from '../../../src/testing/checkers/stable-leader.ts'
-import { entries, entry, machine, member, message, ready } from './reports.ts'
+import { CommittedEntries } from '../../../src/testing/checkers/raft/committed-entries.ts'
+import { ElectionSafety } from '../../../src/testing/checkers/raft/election-safety.ts'
+import { LeaderCompleteness } from '../../../src/testing/checkers/raft/leader-completeness.ts'
+import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
+import { PersistBeforeSend } from '../../../src/testing/checkers/raft/persist-before-send.ts'
+import { StableLeader } from '../../../src/testing/checkers/raft/stable-leader.ts'
+import { entries, entry, machine, member, message, ready } from './fixtures.ts'
 
 /** Creates members 1, 2, ... with these votes in `term`. */
 function voted(term: number, ...votes: number[]): { logs: MemberLogs; checker: ElectionSafety; found: string[] } {

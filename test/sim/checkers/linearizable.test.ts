@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Linearizable } from '../../../src/testing/checkers/linearizable.ts'
-import { History } from '../../../src/testing/checkers/history.ts'
-import type { Operation } from '../../../src/testing/checkers/history.ts'
-import { registerModel } from '../../../src/testing/checkers/register-model.ts'
-import type { Register } from '../../../src/testing/checkers/register-model.ts'
-import { linearize } from '../../../src/testing/checkers/search.ts'
-import type { Model, Timed } from '../../../src/testing/checkers/search.ts'
+import { Linearizable } from '../../../src/testing/checkers/store/linearizable.ts'
+import { History } from '../../../src/testing/history/history.ts'
+import type { Operation } from '../../../src/testing/history/history.ts'
+import { registerModel } from '../../../src/testing/history/register-model.ts'
+import type { Register } from '../../../src/testing/history/register-model.ts'
+import { linearize } from '../../../src/testing/history/linearize.ts'
+import type { Model, Timed } from '../../../src/testing/history/linearize.ts'
 
 function found(history: History): string[] {
   const texts: string[] = []

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import type { Entry } from '../../../consensus/index.ts'
-import { CommittedIsDurable } from '../../../src/testing/checkers/committed-is-durable.ts'
-import { CommittedEntries } from '../../../src/testing/checkers/committed.ts'
-import { CountedCopiesExist } from '../../../src/testing/checkers/counted-copies-exist.ts'
-import { LeaderAppendOnly } from '../../../src/testing/checkers/leader-append-only.ts'
-import { LogMatching } from '../../../src/testing/checkers/log-matching.ts'
-import { MemberLogs } from '../../../src/testing/checkers/member-logs.ts'
-import { LogDurability } from '../../../src/testing/checkers/written-stays.ts'
-import type { FakeVoters } from './reports.ts'
-import { entries, entry, machine, member, message, ready } from './reports.ts'
+import { CommittedIsDurable } from '../../../src/testing/checkers/raft/committed-is-durable.ts'
+import { CommittedEntries } from '../../../src/testing/checkers/raft/committed-entries.ts'
+import { CountedCopiesExist } from '../../../src/testing/checkers/raft/counted-copies-exist.ts'
+import { LeaderAppendOnly } from '../../../src/testing/checkers/raft/leader-append-only.ts'
+import { LogMatching } from '../../../src/testing/checkers/raft/log-matching.ts'
+import { MemberLogs } from '../../../src/testing/checkers/raft/member-logs.ts'
+import { LogDurability } from '../../../src/testing/checkers/raft/log-durability.ts'
+import type { FakeVoters } from './fixtures.ts'
+import { entries, entry, machine, member, message, ready } from './fixtures.ts'
 
 test('a leader may append; one that writes over its log or takes a snapshot is found', () => {
   const found: string[] = []

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { encodeValue, utf8 } from '../../../base/index.ts'
-import { ModuleResultChecker } from '../../../src/testing/checkers/modules/answers.ts'
-import type { Request } from '../../../src/testing/checkers/modules/answers.ts'
-import { ModuleLog } from '../../../src/testing/checkers/modules/log.ts'
-import { probe } from '../../../src/testing/modules/probe.ts'
-import type { ProbeResult } from '../../../src/testing/modules/probe.ts'
+import { ModuleResultChecker } from '../../../src/testing/simulator/workloads/modules/result-checker.ts'
+import type { Request } from '../../../src/testing/simulator/workloads/modules/result-checker.ts'
+import { ModuleLog } from '../../../src/testing/simulator/workloads/modules/log.ts'
+import { probe } from '../../../src/testing/simulator/workloads/modules/probe.ts'
+import type { ProbeResult } from '../../../src/testing/simulator/workloads/modules/probe.ts'
 
 /**
  * Edition 1 is active from 1,000 on and edition 2 from 3,000; call 1 took effect at revision 2, and the log is at

@@ -2,13 +2,13 @@
 import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import type { CallEnded, ServiceFact } from '../../../src/testing/checkers/services/facts.ts'
-import { InstancesMatchRegistry } from '../../../src/testing/checkers/services/instances-true.ts'
+import { InstancesMatchRegistry } from '../../../src/testing/checkers/services/instances-match-registry.ts'
 import { KeyedEffectsOnce, effectsPrefix } from '../../../src/testing/checkers/services/keyed-effects.ts'
 import { RestartsFailNoCall } from '../../../src/testing/checkers/services/restarts.ts'
 import { RunsOnce } from '../../../src/testing/checkers/services/runs-once.ts'
 import { UnexecutedIsUnseen } from '../../../src/testing/checkers/services/unexecuted-unseen.ts'
-import { OneHistory } from '../../../src/testing/checkers/one-history.ts'
-import { entry } from './reports.ts'
+import { OneHistory } from '../../../src/testing/checkers/store/one-history.ts'
+import { entry } from './fixtures.ts'
 
 const began = (call: string, mayRunTwice = false, key?: string): ServiceFact => ({
   kind: 'call began',

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../../../base/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import { EndedLeases } from '../../../src/testing/checkers/ended-leases.ts'
-import { LeaseBound } from '../../../src/testing/checkers/lease-bound.ts'
-import { OneHistory } from '../../../src/testing/checkers/one-history.ts'
-import type { TrueEvent } from '../../../src/testing/checkers/one-history.ts'
-import { ReadsAgree } from '../../../src/testing/checkers/reads-agree.ts'
-import { TransactionsAtomic } from '../../../src/testing/checkers/transactions-atomic.ts'
+import { EndedLeases } from '../../../src/testing/checkers/store/ended-leases.ts'
+import { LeaseBound } from '../../../src/testing/checkers/store/lease-bound.ts'
+import { OneHistory } from '../../../src/testing/checkers/store/one-history.ts'
+import type { TrueEvent } from '../../../src/testing/checkers/store/one-history.ts'
+import { ReadsAgree } from '../../../src/testing/checkers/store/reads-agree.ts'
+import { TransactionsAtomic } from '../../../src/testing/checkers/store/transactions-atomic.ts'
 import type { Fact, ReadFact, WriteFact } from '../../../src/testing/checkers/facts.ts'
-import { entry } from './reports.ts'
+import { entry } from './fixtures.ts'
 
 const bytes = new TextEncoder()
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { EqualState } from '../../../src/testing/checkers/equal-state.ts'
-import { RevisionsRise } from '../../../src/testing/checkers/revisions-rise.ts'
-import { StateSurvivesCrashes } from '../../../src/testing/checkers/state-survives-crashes.ts'
-import { StateMachineSafety } from '../../../src/testing/checkers/state-machine-safety.ts'
-import { entry, machine } from './reports.ts'
+import { EqualState } from '../../../src/testing/checkers/replica/equal-state.ts'
+import { RevisionsRise } from '../../../src/testing/checkers/store/revisions-rise.ts'
+import { StateSurvivesCrashes } from '../../../src/testing/checkers/replica/state-survives-crashes.ts'
+import { StateMachineSafety } from '../../../src/testing/checkers/replica/state-machine-safety.ts'
+import { entry, machine } from './fixtures.ts'
 
 test('equal entries in order are right; other entries, other terms and gaps are found', () => {
   const run = (...second: Parameters<typeof entry>): string[] => {

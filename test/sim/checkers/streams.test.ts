@@ -6,14 +6,14 @@ import { expect, test } from 'vitest'
 import { present } from '../../../base/index.ts'
 import { put } from '../../../src/store/index.ts'
 import { Checkers } from '../../../src/testing/checkers/checker.ts'
-import { History } from '../../../src/testing/checkers/history.ts'
-import { OneHistory } from '../../../src/testing/checkers/one-history.ts'
+import { History } from '../../../src/testing/history/history.ts'
+import { OneHistory } from '../../../src/testing/checkers/store/one-history.ts'
 import { effectKey, labelled } from '../../../src/testing/checkers/streams/facts.ts'
 import type { StreamFact } from '../../../src/testing/checkers/streams/facts.ts'
 import { addStreamCheckers } from '../../../src/testing/checkers/streams/standard.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
-import { StreamHarness } from '../../execution/streams-box.ts'
-import { entry } from './reports.ts'
+import { StreamHarness } from '../../execution/streams-harness.ts'
+import { entry } from './fixtures.ts'
 
 const [stream, group, name] = ['orders', 'billing', 'default/orders']
 

@@ -6,7 +6,7 @@ import { encodeSyncEntry } from '../../../execution/format/sync-entry.ts'
 import { entryName, resourceName } from '../../../execution/format/sync-key.ts'
 import type { SyncFact } from '../../../src/testing/checkers/sync/facts.ts'
 import { guardedPrefix, SyncLog } from '../../../src/testing/checkers/sync/log.ts'
-import { entry } from './reports.ts'
+import { entry } from './fixtures.ts'
 
 interface Event {
   readonly kind: 'put' | 'delete'

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import type { LinkSecurity } from '../../../net/index.ts'
-import { CertificateValidity } from '../../../src/testing/checkers/certificates-end.ts'
-import { EncryptionIsRequired } from '../../../src/testing/checkers/encryption-required.ts'
-import { MemberAuthentication } from '../../../src/testing/checkers/members-prove.ts'
-import type { SentFrame } from '../../../src/testing/checkers/said.ts'
-import { SeededRandom } from '../../../src/testing/random.ts'
-import { simulatedCertificates } from '../../../src/testing/trust/certificates.ts'
-import { entry } from './reports.ts'
+import { CertificateValidity } from '../../../src/testing/checkers/trust/certificate-validity.ts'
+import { EncryptionIsRequired } from '../../../src/testing/checkers/trust/encryption-required.ts'
+import { MemberAuthentication } from '../../../src/testing/checkers/trust/member-authentication.ts'
+import type { SentFrame } from '../../../src/testing/checkers/trust/frames.ts'
+import { SeededRandom } from '../../../src/testing/runtime/random.ts'
+import { simulatedCertificates } from '../../../src/testing/ports/certificates.ts'
+import { entry } from './fixtures.ts'
 
 const [hello, refusal, message, hint] = [
   [0, 1],

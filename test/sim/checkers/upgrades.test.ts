@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import type { Machine } from '../../../execution/index.ts'
 import { encodeConfiguration } from '../../../src/replica/index.ts'
 import type { Member } from '../../../src/replica/index.ts'
-import { StableMemberKeys } from '../../../src/testing/checkers/first-keys-count.ts'
-import { FlagActivation } from '../../../src/testing/checkers/flags-wait.ts'
-import { entry } from './reports.ts'
+import { StableMemberKeys } from '../../../src/testing/checkers/trust/stable-member-keys.ts'
+import { FlagActivation } from '../../../src/testing/checkers/replica/flag-activation.ts'
+import { entry } from './fixtures.ts'
 
 const member = (id: number, key?: number): Member => ({
   id,

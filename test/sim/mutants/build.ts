@@ -14,7 +14,7 @@ export async function bundle(mutant: Mutant | undefined, outfile: string): Promi
     entryPoints: [join(import.meta.dirname, 'child.ts')],
     outfile,
     bundle: true,
-    alias: { 'nitrostate/mesh': './src/platform/mesh/everywhere.ts' },
+    alias: { 'nitrostate/mesh': './src/platform/mesh/common-exports.ts' },
     platform: 'node',
     format: 'esm',
     target: 'node20',

@@ -4,12 +4,12 @@
  * violated.
  */
 import { openNode } from '../../../src/node/index.ts'
-import { simulate } from '../../../src/testing/simulation.ts'
-import type { SimulationOptions } from '../../../src/testing/simulation.ts'
+import { simulate } from '../../../src/testing/simulator/simulation.ts'
+import type { SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
 import { simulateMesh } from '../mesh/runs.ts'
 import { climates } from './climates.ts'
 import type { Climate } from './climates.ts'
-import { usersUnderFaults } from './users.ts'
+import { usersUnderFaults } from './permissions-scenario.ts'
 
 /** Members that know one flag only, until they are upgraded. */
 const earlier: NonNullable<SimulationOptions['older']> = {

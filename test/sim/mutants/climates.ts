@@ -2,12 +2,12 @@
  * Climates: named presets of the simulator's knobs, each of which concentrates on one kind of fault. A mutant runs in
  * the climate in which its bug does harm, and the unpatched product has to pass the same seeds in the same climate.
  */
-import type { Knobs } from '../../../src/testing/knobs.ts'
+import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
 import { drawClimates } from './draw-climates.ts'
 import { moduleClimates } from './module-climates.ts'
-import { appClimates } from './guest-climates.ts'
+import { appClimates } from './app-climates.ts'
 import { runnerClimates } from './runner-climates.ts'
-import { dense, only, steady } from './weather.ts'
+import { dense, only, steady } from './base-knobs.ts'
 
 const readers: Partial<Knobs> = {
   ...steady,

@@ -26,7 +26,7 @@ export const documents: readonly Mutant[] = [
     patches: [
       groundWithoutTheEnd,
       {
-        file: 'src/replica/documents/folder.ts',
+        file: 'src/replica/documents/fold-leader.ts',
         find: "    if (verdict === 'differs') {",
         replace: "    if (verdict === 'differs' && document.created === 0) {",
       },
@@ -67,13 +67,13 @@ export const documents: readonly Mutant[] = [
     climate: 'unanswered',
     patches: [
       {
-        file: 'src/documents/remake.ts',
+        file: 'src/documents/rebase.ts',
         find: '    else if (upTo <= count) result.anchored.push(change)\n',
         replace: '    else if (upTo <= count && writer.sent === writer.anchored) result.anchored.push(change)\n',
       },
       // Also removes a second guard, which would prevent the bug by itself.
       {
-        file: 'crdt/doc/redo.ts',
+        file: 'crdt/doc/rebase.ts',
         find: '    const first = Math.max(start, ids.countOf(this.from.replica))\n',
         replace: '    const first = start\n',
       },
@@ -86,7 +86,7 @@ export const documents: readonly Mutant[] = [
     climate: 'outages',
     patches: [
       {
-        file: 'src/documents/renewal.ts',
+        file: 'src/documents/recovery.ts',
         find: '!kept.has(change) && !change.writer.isForeign)\n',
         replace: '!kept.has(change))\n',
       },
@@ -122,7 +122,7 @@ export const documents: readonly Mutant[] = [
     climate: 'documents',
     patches: [
       {
-        file: 'src/documents/live.ts',
+        file: 'src/documents/document-handle.ts',
         find: '    const error = goneError()\n    this.end = error\n',
         replace:
           '    if (this.pipeline.changes.size > 0) {\n' +
@@ -141,7 +141,7 @@ export const documents: readonly Mutant[] = [
     climate: 'documents',
     patches: [
       {
-        file: 'src/documents/anchoring.ts',
+        file: 'src/documents/commit-pipeline.ts',
         find: '    const { created } = this\n    try {\n',
         replace:
           '    const { created } = this\n' +
@@ -157,7 +157,7 @@ export const documents: readonly Mutant[] = [
     climate: 'documents',
     patches: [
       {
-        file: 'src/documents/device/shelf.ts',
+        file: 'src/documents/device/stored-document.ts',
         find: '      if (isClean()) await this.journal.clear()\n',
         replace: '      if (isClean() || this.orphans.length === 0) await this.journal.clear()\n',
       },

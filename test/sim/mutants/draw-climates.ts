@@ -1,5 +1,5 @@
 /** The simulator's climate (preset of knobs) for draws, the random beacon. */
-import type { Knobs } from '../../../src/testing/knobs.ts'
+import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
 
 export const drawClimates = {
   /** Callers draw, and little else is done. The seed determines faults, membership changes and cheating. */

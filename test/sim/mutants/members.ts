@@ -69,7 +69,7 @@ export const members: readonly Mutant[] = [
     climate: 'rot',
     patches: [
       {
-        file: 'src/replica/data/vault.ts',
+        file: 'src/replica/data/data-directory.ts',
         find: 'incarnation: random.bytes(incarnationBytes),',
         replace:
           'incarnation: Uint8Array.from({ length: incarnationBytes }, (_, i) => name.charCodeAt(i % name.length)),',

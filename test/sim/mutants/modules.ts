@@ -76,7 +76,7 @@ export const modules: readonly Mutant[] = [
     climate: 'modules',
     patches: [
       {
-        file: 'execution/wasm/folder.ts',
+        file: 'execution/wasm/scoped-state.ts',
         find: 'const key = new Uint8Array(',
         replace:
           'if (length > 0 && bytes[at] === 0x2f) return bytes.slice(at, at + length)\n    const key = new Uint8Array(',
@@ -88,7 +88,7 @@ export const modules: readonly Mutant[] = [
     name: 'query-that-writes',
     why: 'a query may write, which only the member that is asked would do',
     climate: 'modules',
-    patches: [{ file: 'execution/wasm/folder.ts', find: 'if (this.isQuery) throw readOnly', replace: '' }],
+    patches: [{ file: 'execution/wasm/scoped-state.ts', find: 'if (this.isQuery) throw readOnly', replace: '' }],
     breaks: ['queries of modules change nothing'],
   },
 ]

@@ -1,6 +1,6 @@
 /** The simulator's climate (preset of knobs) in which faults hit runners and their machines. */
-import type { Knobs } from '../../../src/testing/knobs.ts'
-import { steady } from './weather.ts'
+import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import { steady } from './base-knobs.ts'
 
 export const runnerClimates = {
   /**

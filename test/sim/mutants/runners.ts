@@ -16,7 +16,7 @@ export const runners: readonly Mutant[] = [
     climate: 'runners',
     patches: [
       {
-        file: 'src/platform/runner/host/group.ts',
+        file: 'src/platform/runner/host/process-group.ts',
         find: ' && now.start === mark.start && now.boot === mark.boot',
         replace: '',
       },

@@ -1,8 +1,8 @@
 /** Mutants (deliberate bugs) of service calls between apps. */
 import type { Mutant } from './mutant.ts'
 
-const claimFile = 'src/platform/service/once/claim.ts'
-const onceFile = 'src/platform/service/once/create.ts'
+const claimFile = 'src/platform/service/idempotency/claim.ts'
+const onceFile = 'src/platform/service/idempotency/create.ts'
 
 /** Broken services. */
 export const services: readonly Mutant[] = [
@@ -12,7 +12,7 @@ export const services: readonly Mutant[] = [
     climate: 'services',
     patches: [
       {
-        file: 'src/platform/service/call/repeating.ts',
+        file: 'src/platform/service/call/retry-policy.ts',
         find: 'error.retryable && mayRunTwice ?',
         replace: 'error.retryable && mayRunTwice !== undefined ?',
       },
@@ -25,7 +25,7 @@ export const services: readonly Mutant[] = [
     climate: 'services',
     patches: [
       {
-        file: 'src/platform/service/wire/answering.ts',
+        file: 'src/platform/service/wire/server-connection.ts',
         find: "    this.drainState = 'asked'\n    this.sendQueue.signal(serviceFrames.drain)\n",
         replace:
           "    this.drainState = 'asked'\n    this.sendQueue.signal(serviceFrames.drain)\n" +

@@ -37,7 +37,7 @@ export const streams: readonly Mutant[] = [
     climate: 'streams',
     patches: [
       {
-        file: 'execution/streams/open-end.ts',
+        file: 'execution/streams/tail.ts',
         find: 'const pieces = Math.ceil(length / pieceBytes)',
         replace: 'const pieces = Math.floor(length / pieceBytes)',
       },
@@ -57,7 +57,7 @@ export const streams: readonly Mutant[] = [
     climate: 'streams',
     patches: [
       {
-        file: 'src/platform/service/broadcast/sending.ts',
+        file: 'src/platform/service/broadcast/fan-out.ts',
         find: "return error.executed === 'no' ? undefined : lost",
         replace: 'return undefined',
       },

@@ -22,7 +22,7 @@ export const trust: readonly Mutant[] = [
     climate: 'files',
     patches: [
       {
-        file: 'src/replica/data/vault.ts',
+        file: 'src/replica/data/data-directory.ts',
         find: '  if (members.length > 1) keys.check(name, self?.keys)',
         replace: '  if (members.length < 1) keys.check(name, self?.keys)',
       },

@@ -74,7 +74,7 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
   {
     seed: 8401606,
     found:
-      'who lost a state that was ahead of its log took the tail of that log for committed (test/replica/vault.test.ts)',
+      'who lost a state that was ahead of its log took the tail of that log for committed (test/replica/data-directory.test.ts)',
   },
   {
     seed: 8400943,
@@ -114,7 +114,7 @@ export const foundBugs: readonly { readonly seed: number; readonly found: string
   {
     seed: 1797972792666,
     found:
-      'a device could not make a mark again whose ends had changed places, and sent nothing any more (crdt/doc/redo-sequence.ts)',
+      'a device could not make a mark again whose ends had changed places, and sent nothing any more (crdt/doc/rebase-sequence.ts)',
   },
-  { seed: 191, found: 'shared changes waited for a leader whose clock was behind (src/documents/renewal.ts)' },
+  { seed: 191, found: 'shared changes waited for a leader whose clock was behind (src/documents/recovery.ts)' },
 ]

@@ -1,7 +1,7 @@
 /** Runs many simulation seeds, in this process or in child processes, and prints the progress and a summary. */
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
-import { meshSummary } from '../mesh/evidence.ts'
+import { meshSummary } from '../mesh/summary.ts'
 import { Results } from './results.ts'
 import { runSeed } from './worker.ts'
 import type { SeedOptions, SeedResult } from './worker.ts'

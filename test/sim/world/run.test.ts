@@ -13,11 +13,11 @@ import {
   minimize,
   simulate,
 } from '../../../src/testing/index.ts'
-import { DamageBudget } from '../../../src/testing/faults/atlas.ts'
-import { planFaults } from '../../../src/testing/faults/schedule.ts'
-import { Operator } from '../../../src/testing/operator.ts'
-import { standardFaults } from '../../../src/testing/faults/standard.ts'
-import { faultKinds } from '../../../src/testing/reached/rows.ts'
+import { DamageBudget } from '../../../src/testing/simulator/faults/damage-budget.ts'
+import { planFaults } from '../../../src/testing/simulator/faults/schedule.ts'
+import { Operator } from '../../../src/testing/simulator/operator.ts'
+import { standardFaults } from '../../../src/testing/simulator/faults/standard.ts'
+import { faultKinds } from '../../../src/testing/coverage-table/rows.ts'
 import { Results } from '../run/results.ts'
 import type { SeedResult } from '../run/worker.ts'
 

@@ -15,7 +15,7 @@ import { Measure } from '../../measures.ts'
 import { announce, addNamespaceOptions, addServiceArgument } from '../../namespace.ts'
 import { printRecord, printRows, writeText } from '../../output.ts'
 import { readPassword } from '../../password.ts'
-import { namespacesWith } from '../../run/elsewhere.ts'
+import { namespacesWith } from '../../run/namespace-search.ts'
 
 interface SetFlags {
   readonly secret?: true

@@ -13,7 +13,7 @@ import {
   unplacedServices,
 } from '../../../platform/runner/deploy/index.ts'
 import { homePath } from '../../../server/index.ts'
-import { restoredBackupHint } from '../../advice.ts'
+import { restoredBackupHint } from '../../hints.ts'
 import { escapeText } from '../../bytes-text.ts'
 import { note, type CliContext } from '../../context.ts'
 import { hintLine, withHint } from '../../failure.ts'
@@ -21,8 +21,8 @@ import { printList } from '../../listing.ts'
 import { Measure, mebibyte } from '../../measures.ts'
 import { announce } from '../../namespace.ts'
 import { printDone } from '../../output.ts'
-import { withDeployScope } from '../../run/site.ts'
-import { sharedOptions, addSharedOptions } from '../../shared.ts'
+import { withDeployScope } from '../../run/scope.ts'
+import { sharedOptions, addSharedOptions } from '../../shared-options.ts'
 
 export function hostCommand(context: CliContext): Command {
   const group = new Command('host').description('list the machines that run services, and empty one')

@@ -8,8 +8,8 @@ import { addNamespace, developerRole, readNamespaces, removeNamespace } from '..
 import type { CliContext } from '../../context.ts'
 import { announce, confirm, namespaceName, yesOption } from '../../namespace.ts'
 import { printDone, printRows } from '../../output.ts'
-import { withDeployScope } from '../../run/site.ts'
-import { addSharedOptions } from '../../shared.ts'
+import { withDeployScope } from '../../run/scope.ts'
+import { addSharedOptions } from '../../shared-options.ts'
 
 export function namespaceCommand(context: CliContext): Command {
   const group = new Command('namespace').description('add, list and remove namespaces of services')

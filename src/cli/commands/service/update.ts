@@ -9,8 +9,8 @@ import { announce, confirm, addNamespaceOptions, addServiceArgument, yesOption }
 import { printDone } from '../../output.ts'
 import { settingsOf, addSettingOptions } from '../../run/settings.ts'
 import type { SettingFlags } from '../../run/settings.ts'
-import { withDeployScope } from '../../run/site.ts'
-import { reportRollout } from '../../run/telling.ts'
+import { withDeployScope } from '../../run/scope.ts'
+import { reportRollout } from '../../run/rollout-progress.ts'
 
 interface WaitFlag {
   readonly wait: boolean

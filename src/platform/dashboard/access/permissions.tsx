@@ -3,11 +3,11 @@ import type { ComponentChildren, VNode } from 'preact'
 import { useId } from 'preact/hooks'
 import type { AuthRole, Permission } from '../../../api/index.ts'
 import { withoutDiscoveryPermissions } from '../../service/codec.ts'
-import { hrefOf } from '../parts/route.ts'
-import { rowsPerPage } from '../parts/table.tsx'
-import { committed } from '../session/who.ts'
+import { hrefOf } from '../components/route.ts'
+import { rowsPerPage } from '../components/table.tsx'
+import { committed } from '../session/current-user.ts'
 import { permissionText } from './grants.ts'
-import { useAccess } from './reading.ts'
+import { useAccess } from './queries.ts'
 
 export const roleHref = (role?: string): string => hrefOf('access', ['roles'], { role })
 

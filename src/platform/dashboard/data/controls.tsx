@@ -2,11 +2,11 @@
 import type { ComponentChildren, RefObject, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { isProductKey } from '../../../../execution/codec.ts'
-import { Tabs } from '../parts/layout.tsx'
-import { Badge } from '../parts/notice.tsx'
-import { hrefOf, useRoute } from '../parts/route.ts'
-import type { Page } from '../parts/route.ts'
-import { rowsPerPage } from '../parts/table.tsx'
+import { Tabs } from '../components/layout.tsx'
+import { Badge } from '../components/notice.tsx'
+import { hrefOf, useRoute } from '../components/route.ts'
+import type { Page } from '../components/route.ts'
+import { rowsPerPage } from '../components/table.tsx'
 import { keyText } from './keys.ts'
 
 export interface ChoiceProps<T extends string> {

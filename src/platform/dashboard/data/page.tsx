@@ -1,6 +1,6 @@
 /** The dashboard's Data page: keys, documents, locks, leases and watches, limited to those that the user may see. */
 import type { VNode } from 'preact'
-import { PageHead } from '../parts/layout.tsx'
+import { PageHead } from '../components/layout.tsx'
 import { useSession } from '../session/session.ts'
 import { KeyBrowser } from './browser.tsx'
 import { TabbedViews } from './controls.tsx'

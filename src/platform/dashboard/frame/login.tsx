@@ -1,9 +1,9 @@
 /** The dashboard's login form, and the frame around the screens that are shown before login. */
 import type { ComponentChildren, VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { useAttempt } from '../parts/action.tsx'
-import { Field } from '../parts/layout.tsx'
-import { Failure, Notice } from '../parts/notice.tsx'
+import { useAttempt } from '../components/action.tsx'
+import { Field } from '../components/layout.tsx'
+import { Failure, Notice } from '../components/notice.tsx'
 import type { Login } from '../session/login.ts'
 
 export function LoginLayout({

@@ -1,7 +1,7 @@
 /** The dashboard's line chart of the last few minutes, with a table of its values. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { clockText, countText, durationText } from '../parts/words.ts'
+import { clockText, countText, durationText } from '../components/format.ts'
 
 export interface Point {
   readonly at: number

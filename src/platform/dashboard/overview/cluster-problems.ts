@@ -3,9 +3,9 @@
  * monitoring page.
  */
 import type { NodeStatus } from '../../../api/index.ts'
-import { countText, counted, listed, durationText } from '../parts/words.ts'
-import { greatest, leaderOf, statusesOf } from './facts.ts'
-import type { Cluster, Member } from './facts.ts'
+import { countText, counted, listed, durationText } from '../components/format.ts'
+import { greatest, leaderOf, statusesOf } from './cluster-status.ts'
+import type { Cluster, Member } from './cluster-status.ts'
 import type { Finding } from './problem.ts'
 
 const thresholds = {

@@ -1,5 +1,5 @@
 /** A problem as the dashboard reports it: a summary, its start time, its impact and a remedy. */
-import { clockText, durationText } from '../parts/words.ts'
+import { clockText, durationText } from '../components/format.ts'
 
 export interface Finding {
   /** The same for as long as the problem lasts. */

@@ -1,7 +1,7 @@
 /** Detects problems with a namespace's services and their hosts, for the dashboard's Overview page. */
 import { causeOf } from '../../runner/deploy/index.ts'
 import type { HostState, Instance, ServiceState } from '../../runner/deploy/index.ts'
-import { counted, durationText } from '../parts/words.ts'
+import { counted, durationText } from '../components/format.ts'
 import { commandIn } from '../services/model.ts'
 import type { Service } from '../services/model.ts'
 import type { Finding } from './problem.ts'

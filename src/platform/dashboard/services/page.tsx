@@ -1,8 +1,8 @@
 /** The dashboard's Services page: `#/services`, `#/services?tab=hosts` and `#/services/NAME`. */
 import type { VNode } from 'preact'
-import { PageHead, Tabs } from '../parts/layout.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { hrefOf, useRoute } from '../parts/route.ts'
+import { PageHead, Tabs } from '../components/layout.tsx'
+import { Failure } from '../components/notice.tsx'
+import { hrefOf, useRoute } from '../components/route.ts'
 import { useSession } from '../session/session.ts'
 import { useFleet } from './fleet.tsx'
 import { Hosts } from './hosts.tsx'

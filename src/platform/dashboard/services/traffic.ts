@@ -1,6 +1,6 @@
 /** Computes call rates and p99 latencies for the dashboard from the gateway's cumulative histograms. */
 import type { DashboardTraffic } from '../../../api/index.ts'
-import { countText } from '../parts/words.ts'
+import { countText } from '../components/format.ts'
 
 export interface Reading extends DashboardTraffic {
   readonly at: number

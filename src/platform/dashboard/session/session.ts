@@ -4,7 +4,7 @@ import { useContext } from 'preact/hooks'
 import type { DashboardSettings } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import type { Rights } from './rights.ts'
-import type { UserReader } from './who.ts'
+import type { UserReader } from './current-user.ts'
 
 /** Replaced when the user's permissions change. `client` stays the same until the next login. */
 export interface Session extends Rights {

@@ -6,7 +6,7 @@ import { NitroError, isNitroError } from '../../../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../../../net/index.ts'
 import type { Credentials, Encryption, Listener, ListenerCredentials, Transport } from '../../../../net/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import type { GatewayPorts } from './known/ports.ts'
+import type { GatewayPorts } from './catalog/ports.ts'
 
 /** A certificate that browsers trust, with its private key. */
 export interface Certificate extends Credentials {

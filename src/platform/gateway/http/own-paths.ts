@@ -3,10 +3,10 @@
  */
 import { tokenOf } from '../../service/gateway.ts'
 import type { RequestHeaders, Description, BuiltInRoute } from '../../service/gateway.ts'
-import { isGranted } from './known/callers.ts'
-import type { Namespace } from './known/namespace.ts'
-import type { Namespaces } from './known/namespaces.ts'
-import type { KnownService } from './known/service.ts'
+import { isGranted } from './catalog/callers.ts'
+import type { Namespace } from './catalog/namespace.ts'
+import type { Namespaces } from './catalog/namespaces.ts'
+import type { KnownService } from './catalog/service.ts'
 import { openApiOf } from './openapi.ts'
 
 /** The most queries to the cluster or to services that one request has in flight. */

@@ -9,7 +9,7 @@ import { documentLimits } from '../../../../execution/format/document-codec.ts'
 import type { OpenPresence, StoredUpdate, StoredUpdates, UpdateLog } from '../../../api/index.ts'
 import { Cursors } from './cursors.ts'
 import { folded } from './folding.ts'
-import { docOf, loadDocument } from './opening.ts'
+import { docOf, loadDocument } from './load.ts'
 import { checkUpdate } from './updates.ts'
 
 /** A fold (compaction) is due at a quarter of what the log accepts between two folds. */

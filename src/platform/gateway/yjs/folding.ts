@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as Y from 'yjs'
 import type { StoredUpdates } from '../../../api/index.ts'
-import { loadDocument } from './opening.ts'
+import { loadDocument } from './load.ts'
 import { valuesIn } from './updates.ts'
 
 /**

@@ -9,7 +9,7 @@ import { Copy } from './copy.ts'
 import type { FoldTime, Reader } from './copy.ts'
 import type { Editor } from './editor.ts'
 import { encodeMessage } from './messages.ts'
-import { partsOf } from './opening.ts'
+import { partsOf } from './load.ts'
 
 export class Room implements Reader {
   readonly editors = new Set<Editor>()

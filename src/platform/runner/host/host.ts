@@ -7,7 +7,7 @@
  */
 import { isNitroError, messageOf } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import type { InstanceStats } from '../state/asking.ts'
+import type { InstanceStats } from '../state/queries.ts'
 import { hostsPrefix, placedKey, reportKey } from '../state/keys.ts'
 import type { Host, InstanceId, Placement, Report, ServiceId } from '../state/model.ts'
 import { tagOf } from './environment.ts'
@@ -17,7 +17,7 @@ import type { StopTimeouts, InstanceContext } from './instance.ts'
 import { fetchRelease } from './launch.ts'
 import { Placements, onlyKey } from './placements.ts'
 import type { HostPorts, InstanceRecord, Usage } from './ports.ts'
-import { HostRegistration } from './presence.ts'
+import { HostRegistration } from './registration.ts'
 import { Registry } from './registry.ts'
 import { followKeys, retryMs } from './follow-keys.ts'
 

@@ -2,8 +2,8 @@
  * The runner's readiness checks. An app is ready when it has registered; a `port` service when its port accepts
  * connections or its health path responds with 2xx; a worker when it has run for 3 s.
  */
-import { isRunning } from './group.ts'
-import type { ProcessGroup } from './group.ts'
+import { isRunning } from './process-group.ts'
+import type { ProcessGroup } from './process-group.ts'
 import type { HostPorts, InstanceRecord } from './ports.ts'
 import type { Registry } from './registry.ts'
 

@@ -16,8 +16,8 @@
  */
 import type { DesiredState } from '../state/model.ts'
 import { runLimits } from '../state/values.ts'
-import { plannerLimits } from './situation.ts'
-import type { KnownHost, PlanInput, Waits } from './situation.ts'
+import { plannerLimits } from './model.ts'
+import type { KnownHost, PlanInput, Waits } from './model.ts'
 
 /**
  * `away`: the runner's lease has expired, but the host may return soon. It keeps its instances and gets no new ones.

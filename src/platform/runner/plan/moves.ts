@@ -6,7 +6,7 @@ import { hasMemory, suits } from './hosts.ts'
 import type { Hosts, HostLoad } from './hosts.ts'
 import { countByHost, isReady, isSameSpec, inRemovalOrder } from './roster.ts'
 import type { PlacedInstance, Roster, Target } from './roster.ts'
-import type { KnownInstance } from './situation.ts'
+import type { KnownInstance } from './model.ts'
 
 export interface Moves {
   readonly remove: readonly KnownInstance[]

@@ -31,9 +31,9 @@ import { Hosts } from './hosts.ts'
 import { movesOf } from './moves.ts'
 import { isReady, isSameSpec, rosterOf } from './roster.ts'
 import type { InstanceSpec, Roster, Target } from './roster.ts'
-import { Waits } from './situation.ts'
-import type { KnownInstance, KnownService, KnownDesiredState, Now, Plan, PlanInput, Step } from './situation.ts'
-import { failureOf } from './verdict.ts'
+import { Waits } from './model.ts'
+import type { KnownInstance, KnownService, KnownDesiredState, Now, Plan, PlanInput, Step } from './model.ts'
+import { failureOf } from './failure.ts'
 
 interface Round {
   readonly hosts: Hosts

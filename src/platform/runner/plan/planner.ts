@@ -10,10 +10,10 @@ import type { Leader } from '../../../api/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { Wakeup, pause } from '../../../waiting/index.ts'
 import { plannerElection } from '../state/keys.ts'
-import { ViewWatcher } from './following.ts'
-import { ClusterView } from './picture.ts'
+import { ViewWatcher } from './view-watcher.ts'
+import { ClusterView } from './cluster-view.ts'
 import { plan } from './plan.ts'
-import type { Step } from './situation.ts'
+import type { Step } from './model.ts'
 import { claim, partsOf, removal, write } from './writing.ts'
 
 export interface PlannerOptions {

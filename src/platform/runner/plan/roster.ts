@@ -5,8 +5,8 @@
 import type { Placement, Report, DesiredState } from '../state/model.ts'
 import { suits } from './hosts.ts'
 import type { Hosts, HostLoad } from './hosts.ts'
-import { plannerLimits, stateOf } from './situation.ts'
-import type { KnownInstance, KnownDesiredState, Waits } from './situation.ts'
+import { plannerLimits, stateOf } from './model.ts'
+import type { KnownInstance, KnownDesiredState, Waits } from './model.ts'
 
 /** The settings with which an instance is started. Changing any of them requires a new instance. */
 export type InstanceSpec = Omit<Placement, 'at'>

@@ -7,8 +7,8 @@ import type { Condition, Leader, Op, Store } from '../../../api/index.ts'
 import { del, key, put, txn } from '../../../client/index.ts'
 import { placedKey, progressKey, progressPrefix, runsInKey, wantedKey } from '../state/keys.ts'
 import { bytesOf } from '../state/values.ts'
-import { ownPrefix } from './following.ts'
-import type { Step } from './situation.ts'
+import { ownPrefix } from './view-watcher.ts'
+import type { Step } from './model.ts'
 
 /** An operation list and a list nested in it may have at most 128 operations together. */
 const partsMax = 60

@@ -11,7 +11,7 @@ import { connect, ensureIdentity } from '../../../client/environment/index.ts'
 import { createApp } from '../../service/index.ts'
 import type { Preparation } from '../host/preparing.ts'
 import type { ServiceId } from '../state/model.ts'
-import { KeyedSemaphore } from './turns.ts'
+import { KeyedSemaphore } from './keyed-semaphore.ts'
 
 const reference = 'config:'
 /** How long a start waits for the cluster to confirm an existing identity. */

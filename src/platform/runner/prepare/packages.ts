@@ -12,7 +12,7 @@ import { objectOf, readObject, scriptOf } from '../sources/manifest.ts'
 import type { JsonObject } from '../sources/manifest.ts'
 import { runTool } from '../sources/tools.ts'
 import type { ToolOptions } from '../sources/tools.ts'
-import type { DirectoryCache } from './shelf.ts'
+import type { DirectoryCache } from './directory-cache.ts'
 
 export interface Installation {
   readonly directory: string

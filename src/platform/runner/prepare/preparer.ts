@@ -18,8 +18,8 @@ import { commandIn } from './command.ts'
 import { Credentials } from './credentials.ts'
 import { fetchSource } from './fetch.ts'
 import { install, linkOwnPackage, cacheKey, platform } from './packages.ts'
-import { DirectoryCache } from './shelf.ts'
-import { KeyedSemaphore } from './turns.ts'
+import { DirectoryCache } from './directory-cache.ts'
+import { KeyedSemaphore } from './keyed-semaphore.ts'
 
 export interface PreparerOptions {
   /** The runner's own client. */

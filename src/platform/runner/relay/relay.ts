@@ -1,6 +1,6 @@
 /**
  * The runner's `relay` endpoint, which tunnels a gateway's connections to programs that listen on this host's loopback.
- * The protocol is in `../state/relaying.ts`.
+ * The protocol is in `../state/relay-protocol.ts`.
  */
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
@@ -10,7 +10,7 @@ import type { Address } from '../../../../net/index.ts'
 import { ServiceError, many, type } from '../../service/index.ts'
 import type { Context, Many, Schema } from '../../service/index.ts'
 import type { RunningHost } from '../host/host.ts'
-import { relayedHeader, relayedPlace } from '../state/relaying.ts'
+import { relayedHeader, relayedPlace } from '../state/relay-protocol.ts'
 
 const bytes: Many<Schema<Uint8Array>> = many(type<Uint8Array>())
 

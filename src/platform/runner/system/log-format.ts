@@ -6,7 +6,7 @@
  * together with each line, so a runner can be killed at any byte and the next one continues without gaps or duplicates.
  */
 import { readSync } from 'node:fs'
-import type { LogLine } from '../state/asking.ts'
+import type { LogLine } from '../state/queries.ts'
 
 export interface StoredLine extends Omit<LogLine, 'instance' | 'text'> {
   /** Absent where only `copied` has changed. */

@@ -6,7 +6,7 @@
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import type { Scheduler } from '../../../../base/index.ts'
 import { pause } from '../../../waiting/index.ts'
-import type { LogLine, LogsQuery } from '../state/asking.ts'
+import type { LogLine, LogsQuery } from '../state/queries.ts'
 import { ifThere } from './layout.ts'
 import type { Layout, LocalInstanceId } from './layout.ts'
 import { linesBackwards, newline, readAt, storedLine } from './log-format.ts'

@@ -4,11 +4,11 @@
  */
 import { messageOf, stackOf } from '../../../../base/index.ts'
 import type { Logger, Metrics, TurnBudget } from '../../../../base/index.ts'
-import { withParentCall } from '../ambient.ts'
+import { withParentCall } from '../parent-call.ts'
 import type { Around, Context } from '../api.ts'
 import type { Schema } from '../definition/contract.ts'
-import { interceptHandler } from '../serve/around.ts'
-import type { MessageContext } from './notice.ts'
+import { interceptHandler } from '../serve/interceptors.ts'
+import type { MessageContext } from './message-context.ts'
 
 /** A subscription registered by an app. Names are canonical, and `queue` is empty if there is none. */
 export interface Subscription {

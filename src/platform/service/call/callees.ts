@@ -5,7 +5,7 @@
  * instance list changes, a connection opens or closes, an instance is ejected, or `reviewAtMs` has passed.
  */
 import type { Instance } from '../discovery/discovery.ts'
-import type { Channel, ChannelOwner, ChannelPool } from './connection.ts'
+import type { Channel, ChannelOwner, ChannelPool } from './channel.ts'
 
 /**
  * After this many consecutive failures an instance is ejected, for a period that doubles if it keeps failing. All calls

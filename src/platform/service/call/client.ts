@@ -4,7 +4,7 @@ import type { CallOptions } from '../api.ts'
 import type { Definition, Endpoint, Endpoints } from '../definition/contract.ts'
 import type { ClientOf } from '../definition/inference.ts'
 import { endpointName, serviceName } from '../definition/names.ts'
-import { isMany } from './parcels.ts'
+import { isMany } from './arguments.ts'
 
 /** The call defaults that a service definition sets for one endpoint. */
 export interface EndpointDefaults {

@@ -9,7 +9,7 @@ import { endpointName, serviceName } from '../definition/names.ts'
 import type { InstanceWatch, Instances, Source } from '../discovery/discovery.ts'
 import { instanceAt, staticSource } from '../discovery/fixed.ts'
 import { Callees } from './callees.ts'
-import type { ChannelPool } from './connection.ts'
+import type { ChannelPool } from './channel.ts'
 
 const sweepMs = 30_000
 const idleMs = 600_000

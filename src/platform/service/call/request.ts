@@ -3,16 +3,16 @@
  * fails it at its deadline. The fast path allocates no promise or timer per call.
  */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
-import type { ParentCall } from '../ambient.ts'
-import type { Headers } from '../wire/arrival.ts'
-import type { ResponseListener, RpcConnection, CallHandle } from '../wire/line.ts'
+import type { ParentCall } from '../parent-call.ts'
+import type { Headers } from '../wire/inbound-call.ts'
+import type { ResponseListener, RpcConnection, CallHandle } from '../wire/connection.ts'
 import type { Abortable } from './aborts.ts'
 import type { Callee } from './callees.ts'
 import type { Route } from './directory.ts'
-import { InputSender } from './inputs.ts'
-import { isInstanceFailure, retryScope } from './repeating.ts'
-import { InstanceSearch } from './search.ts'
-import type { CallerPorts, SearchOptions } from './search.ts'
+import { InputSender } from './input-sender.ts'
+import { isInstanceFailure, retryScope } from './retry-policy.ts'
+import { InstanceSearch } from './instance-search.ts'
+import type { CallerPorts, SearchOptions } from './instance-search.ts'
 
 const attemptsMax = 3
 

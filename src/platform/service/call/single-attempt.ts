@@ -1,12 +1,12 @@
 /** Sends a unary service call to one specific instance, without retries. Broadcasts use it to reach each subscriber. */
 import { NitroError, asNitroError } from '../../../../base/index.ts'
-import type { CallHead } from '../wire/arrival.ts'
-import type { ResponseListener, CallHandle } from '../wire/line.ts'
+import type { CallHead } from '../wire/inbound-call.ts'
+import type { ResponseListener, CallHandle } from '../wire/connection.ts'
 import type { Abortable } from './aborts.ts'
 import type { Callee } from './callees.ts'
-import type { ConnectionWaiter } from './connection.ts'
+import type { ConnectionWaiter } from './channel.ts'
 import { DeadlineEntry } from './deadlines.ts'
-import type { CallerPorts } from './search.ts'
+import type { CallerPorts } from './instance-search.ts'
 
 /** The request and its deadline. */
 export interface Attempt<T> {

@@ -5,7 +5,7 @@
 import { RefusedValue, plainBytes } from '../../../../base/index.ts'
 import type { ErrorDetails } from '../../../../base/index.ts'
 import { hasParts, mapParts, plainLevel } from './plain-data.ts'
-import { checkWellFormed, tooDeep, unsendable } from './refusals.ts'
+import { checkWellFormed, tooDeep, unsendable } from './errors.ts'
 
 const format = 'a detail of an error'
 

@@ -3,7 +3,7 @@
  * rejected if its content is stored elsewhere and would be lost.
  */
 import { types } from 'node:util'
-import { unsendable } from './refusals.ts'
+import { unsendable } from './errors.ts'
 
 /** The object whose own enumerable fields stand for an instance. Throws `NotCanonical` if its content is not in such fields. */
 export function fieldsOfInstance(value: object, format: string): object {

@@ -18,9 +18,9 @@
 import { emptyBytes, isNitroError, parseExactJson, plainBytes, strictText } from '../../../../base/index.ts'
 import { describeEndpoint } from '../definition/describe.ts'
 import type { Codec } from './codec.ts'
-import { jsonErrorPosition } from './json-place.ts'
+import { jsonErrorPosition } from './json-error-position.ts'
 import { hasParts, isPlainObject, jsonScalar, mapParts, plainLevel } from './plain-data.ts'
-import { depthMax, malformed, tooDeep, unsendable } from './refusals.ts'
+import { depthMax, malformed, tooDeep, unsendable } from './errors.ts'
 
 export const json: Codec = {
   name: 'json',

@@ -3,7 +3,7 @@ import { readMsgpack } from '../../../../base/index.ts'
 import type { MsgpackExtension, MsgpackRules } from '../../../../base/index.ts'
 import { newDate } from './dates.ts'
 import { extension } from './msgpack-types.ts'
-import { depthMax, malformed } from './refusals.ts'
+import { depthMax, malformed } from './errors.ts'
 
 type Refusal = (reason: string) => Error
 

@@ -15,7 +15,7 @@ import { RefusedValue } from '../../../../base/index.ts'
 import { isDate } from './dates.ts'
 import { fieldsOfInstance } from './instances.ts'
 import { extension } from './msgpack-types.ts'
-import { checkWellFormed, depthMax, tooDeep, unsendable } from './refusals.ts'
+import { checkWellFormed, depthMax, tooDeep, unsendable } from './errors.ts'
 
 const two32 = 0x1_0000_0000
 const pieceBytes = 32 * 1024

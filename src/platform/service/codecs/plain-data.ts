@@ -4,7 +4,7 @@
  */
 import { RefusedValue } from '../../../../base/index.ts'
 import { fieldsOfInstance } from './instances.ts'
-import { depthMax, tooDeep, unsendable } from './refusals.ts'
+import { depthMax, tooDeep, unsendable } from './errors.ts'
 
 /**
  * Converts the top level only: the items and fields of the result are still unconverted. Bytes become a `Uint8Array`.

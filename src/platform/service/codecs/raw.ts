@@ -1,7 +1,7 @@
 /** The `text` and `bytes` codecs, for service messages that are a single string or raw bytes. */
 import { emptyBytes, plainBytes, strictText } from '../../../../base/index.ts'
 import type { Codec } from './codec.ts'
-import { checkWellFormed, malformed, unsendable } from './refusals.ts'
+import { checkWellFormed, malformed, unsendable } from './errors.ts'
 
 /** UTF-8 text. Numbers, bigints and booleans are converted to strings. Null and undefined become the empty string. */
 export const text: Codec = {

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { NitroError, OptionRules, checkList, checkObject, messageOf } from '../../../../base/index.ts'
 import { jsonSchemaOf } from '../definition/json-schema.ts'
 import type { Config, ConfigOptions } from './api.ts'
-import { validateConfig } from './reading.ts'
+import { validateConfig } from './validate.ts'
 import type { ConfigSource, Layer, Secrets, SourcePorts } from './source.ts'
 
 const configRules = new OptionRules<ConfigOptions<unknown>>({ schema: 'any', sources: 'any' }, { strict: true })

@@ -1,7 +1,7 @@
 /** Watches a key prefix in the cluster for a configuration source, and restarts the watch after errors. */
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import type { Entry } from '../../../api/index.ts'
-import { RetryDelay } from '../discovery/pauses.ts'
+import { RetryDelay } from '../discovery/retry-delay.ts'
 import type { SourcePorts } from './source.ts'
 
 interface KeySubscription {

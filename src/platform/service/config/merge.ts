@@ -1,5 +1,5 @@
 /** Builds, merges and traverses the trees of values that make up a configuration. */
-import { depthMax } from '../codecs/refusals.ts'
+import { depthMax } from '../codecs/errors.ts'
 import { LooseText } from './source.ts'
 
 export type Branch = Readonly<Record<string, unknown>>

@@ -5,11 +5,11 @@
 import type { OpenSession, Store } from '../../../api/index.ts'
 import type { Discovery, Instance, Registration, ServiceSummary, Source, SourcePorts } from './discovery.ts'
 import { decodeEntry, parseEntryKey, servicesPrefix } from './entry.ts'
-import { RegistryWatch } from './followed.ts'
-import { explainRegistryError, grantReadCommand } from './refusals.ts'
-import { ClusterRegistration } from './registered.ts'
+import { RegistryWatch } from './registry-watch.ts'
+import { explainRegistryError, grantReadCommand } from './errors.ts'
+import { ClusterRegistration } from './registration.ts'
 import { summaryOf } from './summary.ts'
-import { ClusterProbe } from './vitality.ts'
+import { ClusterProbe } from './cluster-probe.ts'
 
 /** The parts of a node or client that the registry needs. */
 export interface ClusterState {

@@ -4,8 +4,8 @@ import type { StoreTxn } from '../../../api/index.ts'
 import type { Context } from '../api.ts'
 import { check, isPromise } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'
-import type { BeginTxn } from './late-store.ts'
-import { invalidOutput } from './outcome.ts'
+import type { BeginTxn } from './lazy-txn.ts'
+import { invalidOutput } from './errors.ts'
 
 export class HandlerContext implements Context {
   // Private at run time too, so that a handler that logs its context does not leak certificates and tokens.

@@ -3,11 +3,11 @@
  * signal, are created lazily.
  */
 import type { Clock, NitroError } from '../../../../base/index.ts'
-import type { ParentCall } from '../ambient.ts'
+import type { ParentCall } from '../parent-call.ts'
 import type { Codec } from '../codecs/codec.ts'
-import type { InboundCall, Headers } from '../wire/arrival.ts'
+import type { InboundCall, Headers } from '../wire/inbound-call.ts'
 import type { Route } from './endpoints.ts'
-import type { KeyedTxn } from './once.ts'
+import type { KeyedTxn } from './idempotency.ts'
 
 const noHeaders: Headers = new Map()
 

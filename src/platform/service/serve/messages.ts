@@ -5,7 +5,7 @@
 import { NitroError } from '../../../../base/index.ts'
 import { check, invalidInput, isPromise } from '../definition/check.ts'
 import type { HandledCall } from './handled-call.ts'
-import { invalidOutput } from './outcome.ts'
+import { invalidOutput } from './errors.ts'
 
 /** What the handler gets for a message. */
 export function inputOf({ codec, route }: HandledCall, message: Uint8Array, bytesMax: number): unknown {

@@ -11,18 +11,18 @@
  */
 import { asNitroError } from '../../../../base/index.ts'
 import type { TurnBudget } from '../../../../base/index.ts'
-import { withParentCall } from '../ambient.ts'
+import { withParentCall } from '../parent-call.ts'
 import { isPromise } from '../definition/check.ts'
-import { interceptHandler } from './around.ts'
+import { interceptHandler } from './interceptors.ts'
 import { HandlerContext } from './context.ts'
 import type { HandledCall } from './handled-call.ts'
-import { runOnce } from './keyed.ts'
-import type { BeginTxn } from './late-store.ts'
+import { runOnce } from './keyed-call.ts'
+import type { BeginTxn } from './lazy-txn.ts'
 import { inputOf, outputOf } from './messages.ts'
-import { errorFor } from './outcome.ts'
-import type { DispatcherOptions } from './serving.ts'
+import { errorFor } from './errors.ts'
+import type { DispatcherOptions } from './dispatcher.ts'
 import { responseStreamOf, inputsOf, onlyInput, sendAll } from './streams.ts'
-import type { InFlightCalls } from './under-way.ts'
+import type { InFlightCalls } from './in-flight.ts'
 
 /** What the steps of all calls share. */
 export interface StepContext {

@@ -4,7 +4,7 @@
  */
 import { NitroError, RefusedValue, encodeValue, equalBytes, equalValues } from '../../../../base/index.ts'
 import type { Value } from '../../../../base/index.ts'
-import { depthMax } from '../codecs/refusals.ts'
+import { depthMax } from '../codecs/errors.ts'
 import { isBranch } from '../config/merge.ts'
 
 export type Path = readonly string[]

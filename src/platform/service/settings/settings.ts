@@ -24,7 +24,7 @@ import {
   settingsPrefix,
 } from './record.ts'
 import type { Change, State } from './record.ts'
-import { SecretCipher } from './seals.ts'
+import { SecretCipher } from './secrets.ts'
 
 const setRules = new OptionRules<SetOptions>({ secret: 'truthy', ...requestRules.types }, { strict: true })
 

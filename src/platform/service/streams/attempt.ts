@@ -5,9 +5,9 @@
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Clock } from '../../../../base/index.ts'
 import type { Condition, Op, RequestOptions, Store, StoreTxn, Txn, TxnResult } from '../../../api/index.ts'
-import type { ParentCall } from '../ambient.ts'
+import type { ParentCall } from '../parent-call.ts'
 import type { Context } from '../api.ts'
-import { handlerTxn, handlerResult, withMarker } from '../noting-txn.ts'
+import { handlerTxn, handlerResult, withMarker } from '../handler-txn.ts'
 
 /** What the attempts in one partition have in common. */
 export interface PartitionScope {

@@ -9,17 +9,17 @@ import { NitroError, isNitroError, messageOf, timerMsMax } from '../../../../bas
 import type { Timer } from '../../../../base/index.ts'
 import type { OwnedItem, StreamStatus } from '../../../api/index.ts'
 import { atMost, onAbort, pause, whenAborted } from '../../../waiting/index.ts'
-import { parentCall } from '../ambient.ts'
+import { parentCall } from '../parent-call.ts'
 import type { Consumer, From } from './api.ts'
 import { Attempt } from './attempt.ts'
 import type { ConsumerSettings } from './input.ts'
 import { Partition, finalCommitMs } from './partition.ts'
 import type { ConsumerContext } from './partition.ts'
-import { OffsetCommitter } from './places.ts'
-import { firstFrom, waitMs } from './reading.ts'
-import type { StreamSpec } from './reading.ts'
-import { Retrier, checkPartitions, fullName, isOutage, setStream } from './site.ts'
-import type { StreamBackend, StreamPorts } from './site.ts'
+import { OffsetCommitter } from './offsets.ts'
+import { firstFrom, waitMs } from './reader.ts'
+import type { StreamSpec } from './reader.ts'
+import { Retrier, checkPartitions, fullName, isOutage, setStream } from './backend.ts'
+import type { StreamBackend, StreamPorts } from './backend.ts'
 
 /** The read-ahead budget in bytes, divided among all partitions of the stream. */
 const aheadBytes = 2 << 20

@@ -20,10 +20,10 @@ import {
   streamName,
 } from './input.ts'
 import { finalCommitMs } from './partition.ts'
-import { readEvents, summaryOf } from './reading.ts'
-import type { StreamSpec } from './reading.ts'
-import { fullName, setStream } from './site.ts'
-import type { StreamBackend, StreamPorts } from './site.ts'
+import { readEvents, summaryOf } from './reader.ts'
+import type { StreamSpec } from './reader.ts'
+import { fullName, setStream } from './backend.ts'
+import type { StreamBackend, StreamPorts } from './backend.ts'
 
 const appendRules = new OptionRules<AppendOptions>(
   { key: 'any', id: 'any', signal: 'any', timeoutMs: 'any' },

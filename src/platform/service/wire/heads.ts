@@ -6,7 +6,7 @@
  * only a few bytes and its names are not decoded again.
  */
 import { type ByteReader, type ByteWriter, NitroError, utf8 } from '../../../../base/index.ts'
-import type { CallHead, Headers } from './arrival.ts'
+import type { CallHead, Headers } from './inbound-call.ts'
 
 /** The size limit for the names and headers of a call, and for the headers of a response. */
 export const headBytesMax: number = 64 * 1024

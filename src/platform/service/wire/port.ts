@@ -19,13 +19,13 @@ import {
   type Transport,
 } from '../../../../net/index.ts'
 import type { ServiceLimits } from '../api.ts'
-import { ServerConnection } from './answering.ts'
-import type { CallerCredentials, CallListener } from './arrival.ts'
-import { ClientConnection } from './calling.ts'
-import type { RpcConnection } from './line.ts'
-import { appHello, linkLimitsOf, readLimits } from './terms.ts'
+import { ServerConnection } from './server-connection.ts'
+import type { CallerCredentials, CallListener } from './inbound-call.ts'
+import { ClientConnection } from './client-connection.ts'
+import type { RpcConnection } from './connection.ts'
+import { appHello, linkLimitsOf, readLimits } from './limits.ts'
 
-export { linkLimitsOf } from './terms.ts'
+export { linkLimitsOf } from './limits.ts'
 
 const handshakeTimeoutMs = 5_000
 const startIdBytes = 8

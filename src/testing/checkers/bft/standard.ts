@@ -5,7 +5,7 @@ import { BlocksShared } from './blocks-shared.ts'
 import { EntryLimits } from './entry-limits.ts'
 import { FinalIsDurable } from './final-is-durable.ts'
 import { HonestLinks } from './honest-links.ts'
-import { LeaderRotation } from './lead-in-turn.ts'
+import { LeaderRotation } from './leader-rotation.ts'
 
 interface BftRun {
   readonly nowMs: () => number

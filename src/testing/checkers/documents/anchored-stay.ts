@@ -7,7 +7,7 @@ import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { ChangeAnchored } from './facts.ts'
 import type { DocumentLog } from './log.ts'
-import { hasChange } from './marks.ts'
+import { hasChange } from './change-markers.ts'
 
 export class AnchoredChangesStay implements Checker {
   readonly property = 'anchored changes stay'

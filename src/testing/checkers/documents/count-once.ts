@@ -5,7 +5,7 @@
 import type { DocumentValues } from '../../../api/index.ts'
 import type { Report } from '../checker.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
-import { miscounted } from './marks.ts'
+import { miscounted } from './change-markers.ts'
 
 export class ChangesCountOnce implements DocumentListener {
   readonly property = 'changes count once'

@@ -5,7 +5,7 @@
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { DocumentListener, LoggedDocument } from './log.ts'
-import { changeCount, changesIn } from './marks.ts'
+import { changeCount, changesIn } from './change-markers.ts'
 
 export class DeletedDocumentsStay implements Checker, DocumentListener {
   readonly property = 'deleted documents stay deleted'

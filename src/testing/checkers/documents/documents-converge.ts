@@ -7,7 +7,7 @@ import type { Value, ValueMap } from '../../../../base/index.ts'
 import type { DocumentValues, LiveDocument } from '../../../api/index.ts'
 import type { Report } from '../checker.ts'
 import type { DocumentListener, DocumentLog, LoggedDocument } from './log.ts'
-import { changesIn, contentOf } from './marks.ts'
+import { changesIn, contentOf } from './change-markers.ts'
 
 export class DocumentsConverge implements DocumentListener {
   readonly property = 'documents converge'

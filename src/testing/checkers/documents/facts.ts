@@ -1,6 +1,6 @@
 /**
  * The events that the document workload reports to its checkers. Each change has a unique id, which it also writes into
- * the document (`marks.ts`).
+ * the document (`change-markers.ts`).
  */
 
 /** A process makes a change, for the first time or once more after it was refused. */

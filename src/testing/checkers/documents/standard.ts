@@ -6,7 +6,7 @@ import { DeletedDocumentsStay } from './deleted-stay.ts'
 import { DocumentsConverge } from './documents-converge.ts'
 import { FoldsKeepValues } from './folds-keep.ts'
 import { DocumentLog } from './log.ts'
-import { RefusalsReported } from './refused-told.ts'
+import { RefusalsReported } from './refusals-reported.ts'
 
 /** The document checkers that the workload calls directly. */
 export interface DocumentCheckers {

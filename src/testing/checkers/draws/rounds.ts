@@ -2,7 +2,7 @@
  * Checks the key generation rounds of draws (the random beacon): the threshold is as high as specified, and no honest
  * dealer that responds is excluded.
  */
-import { coefficientsOf } from '../../draws/sharing.ts'
+import { coefficientsOf } from '../../ports/secret-sharing.ts'
 import type { Report } from '../checker.ts'
 import { thresholdFor } from './log.ts'
 import type { CeremonyListener, DrawLog } from './log.ts'

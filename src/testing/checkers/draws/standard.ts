@@ -5,7 +5,7 @@ import { fewAreNotEnough, honestDealersStay } from './rounds.ts'
 import { NoPartBeforeCommit, SecretsAreErased } from './secrets.ts'
 
 /**
- * The checkers of draws that the members' ports report to. The checkers in `values.ts` need reports from callers
+ * The checkers of draws that the members' ports report to. The checkers in `src/testing/simulator/workloads/draws/result-checkers.ts` need reports from callers
  * instead.
  */
 export interface DrawCheckers {

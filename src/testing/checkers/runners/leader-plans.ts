@@ -7,7 +7,7 @@
 import { placedPrefix, plannerElection, progressPrefix } from '../../../platform/runner/codec.ts'
 import type { Placement, Progress } from '../../../platform/runner/codec.ts'
 import type { Checker, Report } from '../checker.ts'
-import type { OneHistory, TrueEvent } from '../one-history.ts'
+import type { OneHistory, TrueEvent } from '../store/one-history.ts'
 import type { SyncLog } from '../sync/log.ts'
 
 const apartMs = 1e10

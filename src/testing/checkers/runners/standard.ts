@@ -1,10 +1,10 @@
 /** Registers the checkers of the runner, which keeps deployed services running. */
 import type { Checkers } from '../checker.ts'
-import type { OneHistory } from '../one-history.ts'
+import type { OneHistory } from '../store/one-history.ts'
 import type { SyncLog } from '../sync/log.ts'
 import { OnlyLeaderPlans } from './leader-plans.ts'
 import { SingleRunsOnce } from './single-once.ts'
-import { UnrelatedProcessesUntouched } from './strangers.ts'
+import { UnrelatedProcessesUntouched } from './unrelated-processes.ts'
 
 export function addRunnerCheckers(checkers: Checkers, history: OneHistory, log: SyncLog): void {
   const report = checkers.reportOf.bind(checkers)

@@ -4,7 +4,7 @@
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
-import type { OneHistory } from '../one-history.ts'
+import type { OneHistory } from '../store/one-history.ts'
 
 /** Below this prefix, handlers write the number of their run under the idempotency key. That number is also their answer. */
 export const effectsPrefix = 'services/effects/'

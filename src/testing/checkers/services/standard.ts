@@ -1,7 +1,7 @@
 /** Registers the checkers of calls between services and of service discovery. */
 import type { Checkers } from '../checker.ts'
-import type { OneHistory } from '../one-history.ts'
-import { InstancesMatchRegistry } from './instances-true.ts'
+import type { OneHistory } from '../store/one-history.ts'
+import { InstancesMatchRegistry } from './instances-match-registry.ts'
 import { KeyedEffectsOnce } from './keyed-effects.ts'
 import { RestartsFailNoCall } from './restarts.ts'
 import { RunsOnce } from './runs-once.ts'

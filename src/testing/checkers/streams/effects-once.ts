@@ -8,7 +8,7 @@ import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import { effectKey } from './facts.ts'
 import type { EventDelivery } from './facts.ts'
-import type { HandledEvents } from './handled.ts'
+import type { HandledEvents } from './handled-events.ts'
 import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from './log.ts'
 
 /** Counts effects and dead letters of the events that handlers have begun. */

@@ -5,7 +5,7 @@
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { EventDelivery } from './facts.ts'
-import type { HandledEvents } from './handled.ts'
+import type { HandledEvents } from './handled-events.ts'
 import type { LoggedEvent, LoggedStream, StreamListener, StreamLog } from './log.ts'
 
 /** Compares the log with the calls of producers, and handlers with the log. */

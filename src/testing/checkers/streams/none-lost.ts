@@ -7,7 +7,7 @@ import type { StreamPlace } from '../../../../execution/index.ts'
 import type { Checker, FinishedRun, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'
 import type { AppendBegan, EventRead } from './facts.ts'
-import type { HandledEvents } from './handled.ts'
+import type { HandledEvents } from './handled-events.ts'
 import type { LoggedStream, Retention, StreamListener, StreamLog } from './log.ts'
 
 /** A producer, reader or group has seen an event under this sequence. */

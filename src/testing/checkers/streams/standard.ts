@@ -1,14 +1,14 @@
 /** Registers the checkers of streams, broadcasts and settings. */
 import type { Checker, Checkers } from '../checker.ts'
-import type { OneHistory } from '../one-history.ts'
+import type { OneHistory } from '../store/one-history.ts'
 import { AppendedOnce } from './appended-once.ts'
 import { EffectsOnce } from './effects-once.ts'
-import { HandledEvents } from './handled.ts'
+import { HandledEvents } from './handled-events.ts'
 import { KeysKeepOrder } from './keys-keep-order.ts'
 import { StreamLog } from './log.ts'
 import type { StreamListener } from './log.ts'
 import { NoneLost } from './none-lost.ts'
-import { BroadcastsOnce } from './notices-once.ts'
+import { BroadcastsOnce } from './broadcasts-once.ts'
 import { PlacesRise } from './places-rise.ts'
 import { SettingsEndEqual } from './settings-equal.ts'
 

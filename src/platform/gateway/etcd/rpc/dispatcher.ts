@@ -7,8 +7,8 @@ import { LeaderWatch } from './leader-watch.ts'
 import { binaryForm, jsonForm } from './message-form.ts'
 import type { MessageForm } from './message-form.ts'
 import type { Method } from './methods.ts'
-import { ServerCall } from './wired-call.ts'
-import type { CallPorts } from './wired-call.ts'
+import { ServerCall } from './server-call.ts'
+import type { CallPorts } from './server-call.ts'
 
 export interface DispatcherOptions extends CallPorts {
   readonly methods: readonly Method[]

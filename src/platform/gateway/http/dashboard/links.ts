@@ -7,12 +7,12 @@ import type { Socket } from 'node:net'
 import { NitroError, asNitroError } from '../../../../../base/index.ts'
 import type { Timer } from '../../../../../base/index.ts'
 import type { Encryption } from '../../../../../net/index.ts'
-import { dialUpstream, pipeLink, refuseLink, webSocketKey } from '../../../../../net/sockets/ws-pass.ts'
-import type { ProxyLinkOptions } from '../../../../../net/sockets/ws-pass.ts'
+import { dialUpstream, pipeLink, refuseLink, webSocketKey } from '../../../../../net/sockets/ws-proxy.ts'
+import type { ProxyLinkOptions } from '../../../../../net/sockets/ws-proxy.ts'
 import { HttpError, pathAndQuery } from '../../../service/gateway.ts'
-import type { GatewayPorts } from '../known/ports.ts'
+import type { GatewayPorts } from '../catalog/ports.ts'
 import { MemberCache } from './members.ts'
-import { remoteAddressOf } from './visitor.ts'
+import { remoteAddressOf } from './remote-address.ts'
 
 export interface LinkProxyOptions extends GatewayPorts {
   /** The TLS settings of the gateway's identity. */

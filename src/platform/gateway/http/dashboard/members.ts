@@ -4,7 +4,7 @@
  */
 import type { MemberInfo } from '../../../../api/index.ts'
 import { atMost } from '../../../../waiting/index.ts'
-import type { GatewayPorts } from '../known/ports.ts'
+import type { GatewayPorts } from '../catalog/ports.ts'
 
 /** The minimum time between two reads of the table. */
 const freshMs = 500

@@ -1,6 +1,6 @@
 /**
  * Tunnels the HTTP gateway's connections to programs on other hosts through their runners. The protocol is in
- * `src/platform/runner/state/relaying.ts`.
+ * `src/platform/runner/state/relay-protocol.ts`.
  */
 import { Duplex, PassThrough } from 'node:stream'
 import { NitroError } from '../../../../../base/index.ts'
@@ -16,9 +16,9 @@ import type { InstanceId } from '../../../runner/codec.ts'
 import { createApp } from '../../../service/gateway.ts'
 import type { App, Instance } from '../../../service/gateway.ts'
 import { atMost } from '../../../../waiting/index.ts'
-import { CachedDiscovery } from '../known/listing.ts'
-import { Mirror } from '../known/mirror.ts'
-import type { GatewayPorts } from '../known/ports.ts'
+import { CachedDiscovery } from '../catalog/discovery.ts'
+import { Mirror } from '../catalog/mirror.ts'
+import type { GatewayPorts } from '../catalog/ports.ts'
 
 export class Relays {
   private readonly ports: GatewayPorts

@@ -1,0 +1,152 @@
+/**
+ * Rebases changes from one copy of a document onto another. When a change can no longer be merged because the history
+ * that it depends on was compacted, a new writer repeats its effect on the current document. The result is as close to
+ * a merge as the remaining data allows:
+ *
+ *   texts and lists        insertions go next to their old neighbours, found by id; deletions apply to units that still
+ *                          exist; marks cover the remainder of their range
+ *   movable lists, trees   the same, and moves are repeated
+ *   registers, map keys    get the value, unless another replica has changed them concurrently
+ *   counters, sets, flags  change as in a merge: concurrent changes are kept
+ *   epochs                 are raised, unless they are as high already. Changes in an outdated epoch are dropped
+ *   bounded counters       grants are repeated, and spending is limited to the new writer's rights
+ *
+ * For example, a writer turned "abcd" into "abXc". Meanwhile other replicas prepended "12" and deleted "b", so the
+ * compacted target is "12acd":
+ *
+ * 1. The left neighbour of "X" is "b", whose id the target no longer knows. Its right neighbour "c" is at 3. Inserting
+ *    there gives "12aXcd".
+ * 2. The new "X" has a new id, which `IdMap` records for later changes that refer to it.
+ * 3. "d" is found by its id at 5 and deleted, which gives "12aXc".
+ *
+ * Events that the target already has are skipped, so nothing is duplicated. Where the target no longer knows the
+ * authors of changes, as after {@link Doc.settle}, a rebased change of a counter, tree, movable list, or disable-wins
+ * or remove-wins value counts as the later one.
+ */
+import { NitroError } from '../../base/index.ts'
+import { fenceKind } from '../codec/rows.ts'
+import type { Ranges } from '../graph/walk.ts'
+import type { DocCore } from './core.ts'
+import type { Doc, Version } from './doc.ts'
+import { rebaseCell } from './rebase-cells.ts'
+import { rebaseMovable } from './rebase-movable.ts'
+import { IdMap } from './rebase-ids.ts'
+import { rebaseSequence } from './rebase-sequence.ts'
+import { rebaseTree } from './rebase-tree.ts'
+import { MovableContent } from './sequence-types.ts'
+import { isSequence } from './sequence.ts'
+import type { Place } from './state.ts'
+import { Tree } from '../types/tree.ts'
+
+/**
+ * Rebases the changes that `from.replica` has made in `from` since a version onto `into`, as local changes of `into`.
+ * Throws `InvalidArgument` if both documents have the same writer.
+ */
+export function redo(from: Doc, before: Version, into: Doc): void {
+  new Redoer(from, into).redo(before.get(from.replica) ?? 0, from.version().get(from.replica) ?? 0)
+}
+
+/**
+ * Rebases selected changes of a writer, one at a time. To drop one change out of several, rebase the others.
+ *
+ *   const redoer = new Redoer(from, into)
+ *   redoer.redo(10, 14)                            // events 10 to 13 of from.replica
+ *   send(into.commit())
+ *   redoer.redo(20, 25)                            // may build on the first
+ */
+export class Redoer {
+  private readonly from: Doc
+  private readonly into: DocCore
+  private readonly ids: IdMap
+
+  /**
+   * Takes the source and the target. From `takenFrom` on, events with the writer's id in the target belong to another
+   * process that uses the same id. `others` is the rebase of another writer onto the same target, on whose changes this
+   * writer may depend. Throws `InvalidArgument` if both documents have the same writer.
+   */
+  constructor(from: Doc, into: Doc, takenFrom = Infinity, others?: Redoer) {
+    if (from.replica === into.replica)
+      throw new NitroError(
+        'InvalidArgument',
+        `replica ${from.replica} can't repeat its own changes: open the document under a new id`,
+      )
+    this.from = from
+    this.into = into['core']
+    this.ids = new IdMap(from['core'], this.into, takenFrom, others?.ids)
+  }
+
+  /** Rebases the writer's events `[start, end)`, except those that the target has. */
+  redo(start: number, end: number): void {
+    const { into, ids } = this
+    const first = Math.max(start, ids.countOf(this.from.replica))
+    const from = this.after(end)
+    ids.from = from
+    const { graph, forest } = from.state
+    const stop = Math.min(end, graph.nextSeq(from.replica))
+    const ranges = lvsOf(from, first, stop)
+    if (ranges.length === 0) return
+    ids.begin(stop)
+    const cells = this.changedCells(ranges)
+    // Places are made on the way, so the list is copied.
+    for (const place of [...forest.all]) {
+      const { content } = place
+      const changed = isSequence(content)
+        ? hasAny(ranges, (from, to) => content.hasOperations(from, to))
+        : cells.has(place)
+      if (!changed) continue
+      const target = into.state.forest.at(place.path())
+      if (target.epoch > place.epoch) continue
+      if (content instanceof MovableContent) rebaseMovable(ids, place, target, ranges)
+      else if (isSequence(content)) rebaseSequence(ids, place, target, ranges)
+      else if (content instanceof Tree) rebaseTree(ids, place, target, ranges)
+      else rebaseCell(ids, place, target, ranges)
+    }
+  }
+
+  /**
+   * Returns the source as it was after the writer's event `end - 1`, so that later changes do not leak into this step.
+   */
+  private after(end: number): DocCore {
+    const core = this.from['core']
+    core.seal()
+    const { graph } = core.state
+    if (end <= 0 || end >= graph.nextSeq(core.replica)) return core
+    return this.from.at(graph.versionVector([graph.lvOf(core.replica, end - 1)]))['core']
+  }
+
+  /** Repeats fences, and returns the cells that were changed in their current epoch. */
+  private changedCells(ranges: Ranges): ReadonlySet<Place> {
+    const { into } = this
+    const { from } = this.ids
+    const cells = new Set<Place>()
+    for (let i = 0; i < ranges.length; i += 2) {
+      for (const { place: address, kind } of from.state.journal.read(ranges[i] as number, ranges[i + 1] as number)) {
+        const { place, epoch } = from.state.address(address)
+        if (kind === fenceKind) {
+          const root = into.state.forest.at(place.path())
+          if (root.epoch < epoch) into.fence(root, epoch)
+        } else if (epoch === place.epoch) cells.add(place)
+      }
+    }
+    return cells
+  }
+}
+
+function hasAny(ranges: Ranges, has: (from: number, to: number) => boolean): boolean {
+  for (let i = 0; i < ranges.length; i += 2) if (has(ranges[i] as number, ranges[i + 1] as number)) return true
+  return false
+}
+
+/** The local versions of own events `[start, end)`. */
+function lvsOf({ state, replica }: DocCore, start: number, end: number): Ranges {
+  const { graph } = state
+  const ranges: Ranges = []
+  for (let seq = start; seq < end;) {
+    const lv = graph.lvOf(replica, seq)
+    const stop = Math.min(end, seq + graph.endOfRun(graph.runAt(lv)) - lv)
+    if (ranges.at(-1) === lv) ranges[ranges.length - 1] = lv + stop - seq
+    else ranges.push(lv, lv + stop - seq)
+    seq = stop
+  }
+  return ranges
+}

@@ -1,0 +1,186 @@
+/** Implements `nitrostate run`: packs the code and deploys it as a release, once or, with `--watch`, on every save. */
+import { type FSWatcher, watch } from 'node:fs'
+import { join } from 'node:path'
+import { NitroError, isNitroError } from '../../../base/index.ts'
+import { checkServiceId, deploy, readService } from '../../platform/runner/deploy/index.ts'
+import { isFolder, listFolder, openCode, usesServices } from '../../platform/runner/sources/index.ts'
+import type { Code } from '../../platform/runner/sources/index.ts'
+import { note, type CliContext } from '../context.ts'
+import { errorText } from '../failure.ts'
+import { showProgress } from '../progress.ts'
+import { readSettings, settingsOf } from './settings.ts'
+import type { SettingFlags, Settings } from './settings.ts'
+import type { DeployScope } from './scope.ts'
+import { reportRollout } from './rollout-progress.ts'
+
+export interface RunRequest {
+  /** A folder, a repository or a package. */
+  readonly source: string
+  readonly flags: SettingFlags
+  /** The start command. Empty to use the code's own default; undefined if the command line does not specify one. */
+  readonly command: readonly string[] | undefined
+  readonly waits: boolean
+}
+
+/** The debounce delay. Editors save a file in several steps. */
+const debounceMs = 200
+
+/** Deploys a release and reports its rollout. */
+export async function runOnce(context: CliContext, scope: DeployScope, request: RunRequest): Promise<void> {
+  await release(context, scope, request, await prepareRelease(request, scope))
+}
+
+/** The packed code and its settings. Fetched sources have already been removed from the disk. */
+interface PreparedRelease extends Pick<Code, 'packed' | 'summary'> {
+  readonly settings: Settings & { readonly name: string }
+  /** The inferred kind, used only if the service is new. */
+  readonly guess: 'app' | 'port' | undefined
+}
+
+async function prepareRelease(
+  { source: typed, flags, command }: RunRequest,
+  { signal }: DeployScope,
+): Promise<PreparedRelease> {
+  const code = await openCode(typed, signal)
+  try {
+    const given = settingsOf(flags, await readSettings(code.directory))
+    const name =
+      given.name ??
+      code.name
+        .toLowerCase()
+        .replaceAll(/[^a-z\d]+/g, '-')
+        .replaceAll(/^-|-$/g, '')
+    if (!/^[a-z]/.test(name))
+      throw new NitroError('InvalidArgument', `"${code.name}" is no name of a service: give one with --name`)
+    const settings = { ...given, name, source: code.source, running: true, command: command ?? given.command }
+    const guess = given.kind === undefined ? ((await usesServices(code)) ? 'app' : 'port') : undefined
+    return { packed: code.packed, summary: code.summary, settings, guess }
+  } finally {
+    await code.close()
+  }
+}
+
+async function release(
+  context: CliContext,
+  scope: DeployScope,
+  { waits }: RunRequest,
+  { packed, summary, settings, guess }: PreparedRelease,
+): Promise<void> {
+  const { namespace, by } = scope
+  const service = { namespace, name: settings.name }
+  checkServiceId(service)
+  const isNew = guess !== undefined && (await readService(scope.client.store, service)).revision === 0
+  if (isNew && guess === 'port')
+    await note(context, `${service.name} is assumed to be a program that listens on PORT; use --kind to change that.`)
+  let sentKb = 0
+  const sent = (bytes: number): void => {
+    sentKb = Math.ceil(bytes / 1000)
+  }
+  const progress = showProgress(context, 'uploads kB', () => sentKb, Math.ceil((packed?.bytes.length ?? 0) / 1000))
+  const change = isNew ? { ...settings, kind: guess } : settings
+  const written = deploy(scope, service, change, { by, packed, sent })
+  await Promise.allSettled([written])
+  await progress.stop()
+  const deployed = await written
+  await reportRollout(context, scope, deployed, { summary, waits })
+}
+
+/**
+ * Deploys a release on every save, until the signal aborts. A save that changes something cancels the wait for the
+ * previous release.
+ */
+export async function runAtEachSave(
+  context: CliContext,
+  scope: DeployScope & { readonly signal: AbortSignal },
+  request: RunRequest,
+): Promise<void> {
+  if (!(await isFolder(request.source)))
+    throw new NitroError('InvalidArgument', `--watch needs a folder, and ${request.source} is none`)
+  const saves = new SaveWatcher(context, request.source, scope.signal)
+  const report = async (error: unknown): Promise<void> => {
+    if (isNitroError(error)) await context.stderr.write(errorText(error, context.invocation, { words: ['run'] }))
+    else if (!(error instanceof DOMException)) throw error
+  }
+  let last = ''
+  let cancel = new AbortController()
+  let inFlight = Promise.resolve()
+  try {
+    do {
+      try {
+        await saves.rescan()
+        const found = await prepareRelease(request, scope)
+        if (JSON.stringify(found.settings) === last) continue
+        if (last === '')
+          await note(
+            context,
+            `Each save in ${request.source} makes a release. Ctrl-C ends this, and the service goes on.`,
+          )
+        last = JSON.stringify(found.settings)
+        cancel.abort()
+        await inFlight
+        cancel = new AbortController()
+        inFlight = release(context, { ...scope, signal: cancel.signal }, request, found).catch(report)
+      } catch (error) {
+        // A failure on the first pass ends the command, because a mistake in the command line would recur on every
+        // save.
+        if (last === '') throw error
+        await report(error)
+      }
+    } while (await saves.next())
+  } finally {
+    saves.close()
+    cancel.abort()
+    await inFlight
+  }
+}
+
+/** Watches the directories that are packed. A recursive watch would also go through all of `node_modules`. */
+class SaveWatcher {
+  private readonly context: CliContext
+  private readonly folder: string
+  private readonly signal: AbortSignal
+  private watchers: readonly FSWatcher[] = []
+  private hasChanged = false
+  private wake = (): void => {}
+
+  constructor(context: CliContext, folder: string, signal: AbortSignal) {
+    this.context = context
+    this.folder = folder
+    this.signal = signal
+    signal.addEventListener('abort', () => this.wake())
+  }
+
+  /** Updates the watchers to cover the directories that exist now. */
+  async rescan(): Promise<void> {
+    const { root, entries } = await listFolder(this.folder)
+    const before = this.watchers
+    const changed = (): void => {
+      this.hasChanged = true
+      this.wake()
+    }
+    const paths = ['', ...entries.filter(({ type }) => type === 'directory').map(({ path }) => path)]
+    this.watchers = paths.flatMap((path) => {
+      try {
+        return watch(join(root, path), changed).on('error', changed)
+      } catch (error) {
+        const { code, message } = error as NodeJS.ErrnoException
+        if (code === 'ENOENT') return []
+        throw new NitroError('InvalidArgument', `cannot watch ${this.folder}: ${message}`, { cause: error })
+      }
+    })
+    for (const watcher of before) watcher.close()
+  }
+
+  /** Resolves with true shortly after the next change, or with false when the signal aborts. */
+  async next(): Promise<boolean> {
+    if (!this.hasChanged && !this.signal.aborted) await new Promise<void>((resolve) => (this.wake = resolve))
+    if (!this.signal.aborted)
+      await new Promise<void>((resolve) => void this.context.scheduler.after(debounceMs, resolve))
+    this.hasChanged = false
+    return !this.signal.aborted
+  }
+
+  close(): void {
+    for (const watcher of this.watchers) watcher.close()
+  }
+}

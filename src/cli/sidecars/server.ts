@@ -1,0 +1,50 @@
+/**
+ * Starts the runner and gateway sidecars for `nitrostate server --services`. Running services outlive the sidecars, and
+ * the next runner adopts them.
+ */
+import { join, resolve } from 'node:path'
+import type { Logger } from '../../../base/index.ts'
+import { parseAddress } from '../../../net/index.ts'
+import type { ServerOptions } from '../../server/index.ts'
+import type { CliContext } from '../context.ts'
+import { startSidecars, within } from './start.ts'
+
+/**
+ * Starts both sidecars and returns a function that stops them. Stopping takes at most half of the server's grace
+ * period.
+ */
+export function startServerSidecars(
+  context: CliContext,
+  options: ServerOptions,
+  address: string,
+  logger: Logger,
+): () => Promise<void> {
+  const { dataDir, advertise = address, certFile, keyFile, allowOrigin } = options
+  const graceMs = options.shutdownGraceMs / 2
+  const optionalFlag = (flag: string, value: string | undefined): readonly string[] => (value ? [flag, value] : [])
+  // Readiness is detected from their `info` lines, so they log those regardless of the server's level.
+  const level = ['--log-level', options.logLevel === 'debug' ? 'debug' : 'info']
+  const { host } = parseAddress(advertise)
+  const { runner, gateway } = startSidecars(context, {
+    member: { dataDir, address: advertise, isPlain: options.tls === 'off' },
+    endpoints: [advertise, ...Object.values(options.peers ?? {}), ...(options.join ?? [])],
+    directory: join(resolve(dataDir), 'services'),
+    host: options.name,
+    listen: options.servicesListen,
+    dashboardListen: options.dashboardListen,
+    isReadOnly: options.dashboardReadOnly,
+    runner: level,
+    gateway: [
+      ...['--if-in-use', 'wait', '--grace', `${Math.ceil(graceMs / 2)}ms`, ...level],
+      ...[...optionalFlag('--cert-file', certFile), ...optionalFlag('--key-file', certFile && keyFile)],
+      ...[...optionalFlag('--allow-origin', allowOrigin.join(',')), ...(options.insecure ? ['--insecure'] : [])],
+      ...optionalFlag('--server-name', /^[\w.-]*[a-z][\w.-]*$/i.test(host) ? host : undefined),
+    ],
+    loggerOf: (process) => logger.child({ process }),
+  })
+  return async () => {
+    if (await within(context, graceMs, Promise.all([runner.stop(), gateway.stop()]))) return
+    logger.warn({ graceMs }, 'runner or gateway did not stop in time, and is killed')
+    for (const child of [runner, gateway]) child.kill()
+  }
+}

@@ -1,0 +1,287 @@
+/**
+ * Gets the changes of an open document anchored (committed to the cluster's log): it writes them to the device's
+ * journal, sends them, and processes the response. `recovery.ts` recovers from a refusal, and `rooms/sharing.ts` passes
+ * changes to peers while the log is slow.
+ */
+import { NitroError, equalBytes, fromLatin1, isNitroError } from '../../base/index.ts'
+import type { Doc, DocOptions } from '../../crdt/index.ts'
+import { documentLimits } from '../../execution/format/document-codec.ts'
+import type { Receipt, RefusedChange } from '../api/index.ts'
+import type { InitialContent } from './initial-content.ts'
+import type { Journal } from './device/journal.ts'
+import type { DocumentLog } from './log.ts'
+import { PendingChanges, newWriter } from './pending-changes.ts'
+import type { MergeRequest, Writer } from './pending-changes.ts'
+import type { ChangeReceipt } from './receipt.ts'
+import { Sender } from './sender.ts'
+import type { DocumentPorts, SendAttempt } from './sender.ts'
+import { WorkingCopy } from './working-copy.ts'
+import type { LocalChange } from './working-copy.ts'
+
+/** Callbacks into the document handle that owns the pipeline. */
+export interface CommitPipelineOwner {
+  /**
+   * Whether background sync opened the document. Refused changes then stay on the device until an application opens it
+   * and can be notified.
+   */
+  readonly isBackground: boolean
+  /** Recovers after the log has refused a request. If this rejects, the request is retried after a pause. */
+  recover(request: MergeRequest, error: Error): Promise<void>
+  refused(refused: RefusedChange): void
+  /** The document has been deleted from the log. */
+  gone(): void
+  /** A commit has made the device's record out of date. */
+  advanced(): void
+  /** The working copy was rebuilt from the log's state at this revision, with the pending changes on top. */
+  rebuilt(revision: number): void
+  change(run: (doc: Doc) => void): Receipt
+  /** The revision up to which the working copy has all committed changes. */
+  revision(): number
+}
+
+/** The part of `rooms/sharing.ts` that sending and recovery depend on. */
+export interface PeerSharing {
+  readonly hasMesh: boolean
+  readonly compactionGuard: { newWriter(revision: number): void }
+  /** Called when a local change has become pending. */
+  changed(): void
+  /** Called with committed updates, before the working copy applies them. */
+  heard(updates: readonly Uint8Array[], revision: number): void
+  close(): void
+}
+
+export interface CommitPipelineParts {
+  readonly name: string
+  readonly log: DocumentLog
+  readonly ports: DocumentPorts
+  /** The lease to attach if the document has to be created; 0 for none. */
+  readonly lease: number
+  readonly journal: Journal | undefined
+  readonly owner: CommitPipelineOwner
+}
+
+/** How many sent updates are remembered. The watch may echo one only after later ones have been sent. */
+const echoesMax = 4
+
+export class CommitPipeline {
+  readonly copy: WorkingCopy
+  readonly changes: PendingChanges = new PendingChanges()
+  readonly sender: Sender
+  /** The create revision, which identifies the document; 0 while it does not exist in the log. */
+  created: number
+  readonly parts: CommitPipelineParts
+  writer: Writer
+  /** Undefined until the document has been started. */
+  sharing: PeerSharing | undefined
+  /** By writer, the sequence number of an event that the log refused. It is no longer accepted from peers. */
+  readonly barred = new Map<number, number>()
+  /** How far the local clock is ahead of the cluster's, as learned from the last refusal for that reason. */
+  aheadMs = 0
+  /** The revision that had been reached when the oldest request with an unknown outcome was first sent. */
+  private doubtedAt: number | undefined
+  /** Recently sent updates that the watch has not echoed yet. Their echoes need not be applied. */
+  private readonly echoes: Uint8Array[] = []
+  private waiting: (() => void)[] = []
+  private endError: Error | undefined
+
+  /** `open` opens the document for a writer. */
+  constructor(parts: CommitPipelineParts, created: number, open: (options: DocOptions) => Doc) {
+    this.parts = parts
+    this.created = created
+    const options = this.optionsOf()
+    this.copy = new WorkingCopy(open(options))
+    this.writer = newWriter(options.replica, parts.journal)
+    parts.journal?.begin(options.replica)
+    this.sender = new Sender(parts.ports, {
+      hasAny: () => this.changes.size > 0,
+      next: () => this.next(),
+      ended: (error) => this.end(error),
+    })
+  }
+
+  /** Returns the options for a new writer: a random id and the corrected clock. */
+  optionsOf(): DocOptions {
+    const { clock, random } = this.parts.ports
+    return { replica: random.u32(), wallMs: () => clock.wallMs() - this.aheadMs }
+  }
+
+  /** Applies committed updates to the working copy. Throws as `Doc.apply`. */
+  applyCommitted(updates: readonly Uint8Array[], revision: number, origin: 'local' | 'remote' = 'remote'): void {
+    this.sharing?.heard(updates, revision)
+    if (updates.length === 1 && this.isEcho(updates[0] as Uint8Array)) return
+    this.parts.journal?.bufferCommitted(updates)
+    this.copy.apply(updates, origin)
+  }
+
+  private isEcho(update: Uint8Array): boolean {
+    const at = this.echoes.findIndex((echo) => equalBytes(echo, update))
+    this.echoes.splice(0, at + 1)
+    return at >= 0
+  }
+
+  /** Journals and queues a change of the current writer. */
+  add({ update, upTo, from }: LocalChange, receipt: ChangeReceipt): void {
+    const { writer } = this
+    writer.journal?.add(update)
+    this.put(writer, from, upTo, update, [receipt])
+  }
+
+  /** Queues a change. One that is too large for a single update is split into parts with about equally many events. */
+  private put(
+    writer: Writer,
+    from: number,
+    upTo: number,
+    update: Uint8Array,
+    receipts: readonly ChangeReceipt[],
+  ): void {
+    const parts = Math.min(upTo - from, Math.ceil(update.length / (documentLimits.updateBytes / 2)))
+    for (let i = 0; i < parts; i++) {
+      this.changes.add({
+        writer,
+        from: from + Math.floor(((upTo - from) * i) / parts),
+        upTo: from + Math.floor(((upTo - from) * (i + 1)) / parts),
+        bytes: Math.ceil(update.length / parts),
+        update: parts === 1 ? update : undefined,
+        receipts: i + 1 === parts ? receipts : [],
+        isInitial: false,
+      })
+    }
+    this.sender.wake()
+    this.sharing?.changed()
+  }
+
+  /** Applies and queues the initial content, which is committed only if the document does not exist. */
+  fill({ writer: replica, update, events }: InitialContent): void {
+    this.copy.apply([update], 'local')
+    this.addOf(newWriter(replica), events, update, true)
+  }
+
+  /** Queues the changes of an earlier writer on this device. The working copy must already contain them. */
+  addOf(writer: Writer, upTo: number, update: Uint8Array, isInitial = false): void {
+    if (writer.sent > writer.anchored) this.doubtedAt ??= this.parts.owner.revision()
+    const from = writer.anchored
+    if (!isInitial) return this.put(writer, from, upTo, update, [])
+    this.changes.add({ writer, from, upTo, bytes: update.length, update, receipts: [], isInitial })
+    this.sender.wake()
+  }
+
+  /** Resolves when no change is pending; rejects if the pipeline has ended. */
+  async drained(): Promise<void> {
+    this.sender.wake()
+    while (this.endError === undefined && this.changes.size > 0) {
+      await new Promise<void>((resolve) => this.waiting.push(resolve))
+    }
+    if (this.endError !== undefined) throw this.endError
+  }
+
+  private wakeWaiters(): void {
+    const { waiting } = this
+    if (waiting.length === 0) return
+    this.waiting = []
+    for (const wake of waiting) wake()
+  }
+
+  /**
+   * Stops sending for good and fails the pending receipts. A device may still send those changes from its journal
+   * later.
+   */
+  end(error: Error): void {
+    if (this.endError !== undefined) return
+    this.endError = error
+    this.sharing?.close()
+    this.sender.close()
+    for (const { receipts } of this.changes.all) for (const receipt of receipts) receipt.fail(error, 'local')
+    this.wakeWaiters()
+  }
+
+  private next(): SendAttempt | undefined {
+    const request = this.changes.next(this.copy.doc)
+    return request && { run: () => this.send(request), refused: (error) => this.refused(request, error) }
+  }
+
+  private async send(request: MergeRequest): Promise<void> {
+    const { name, log, lease, owner } = this.parts
+    const { ends } = request
+    for (const { writer, upTo } of ends) writer.sent = Math.max(writer.sent, upTo)
+    this.doubtedAt ??= owner.revision()
+    for (const { writer } of ends) if (writer.journal !== undefined) await writer.journal.sending(writer.sent)
+    const isInitial = request.changes[0]?.isInitial === true
+    const only = isInitial ? 1 : 0
+    const { created } = this
+    try {
+      if (isInitial && created !== 0) throw new NitroError('Conflict', 'there is a document already')
+      const { fresh, update } = request
+      if (this.echoes.push(update) > echoesMax) this.echoes.shift()
+      const merged = await log.merge({ key: fromLatin1(name), created, fresh, only, lease, update })
+      if (this.endError !== undefined) return
+      this.committedInto(merged.created, () => {
+        this.changes.anchored(request, merged.revision)
+        this.settleDoubt()
+      })
+    } catch (error) {
+      // The request was certainly not executed, so it counts as never sent.
+      if (isNitroError(error) && error.executed === 'no') {
+        for (const { writer, sentBefore } of ends) {
+          writer.sent = Math.max(sentBefore, writer.shared)
+          void writer.journal?.sending(writer.sent)
+        }
+        this.settleDoubt()
+      }
+      throw error
+    }
+    owner.advanced()
+    this.wakeWaiters()
+  }
+
+  /**
+   * Handles a commit into the document with the create revision `created`. If no document existed when the change was
+   * sent, the working copy may since have followed a different document of the same key. The handle then ends, and
+   * `count` runs only if the change went into the newer of the two.
+   */
+  committedInto(created: number, count: () => void): void {
+    const isOther = this.created !== 0 && this.created !== created
+    if (created >= this.created) {
+      this.created = created
+      count()
+    }
+    if (isOther) this.parts.owner.gone()
+  }
+
+  private settleDoubt(): void {
+    if (!this.changes.isDoubtful) this.doubtedAt = undefined
+  }
+
+  /**
+   * The revision up to which the working copy, without its pending changes, certainly has everything in the log. It
+   * does not advance past a request with an unknown outcome, which may have been committed.
+   */
+  get certainRevision(): number {
+    return this.doubtedAt ?? this.parts.owner.revision()
+  }
+
+  private async refused(request: MergeRequest, error: Error): Promise<void> {
+    if (isNitroError(error, 'DocumentGone')) this.parts.owner.gone()
+    else await this.parts.owner.recover(request, error)
+  }
+
+  /** The error that ended the pipeline, if any. */
+  get ended(): Error | undefined {
+    return this.endError
+  }
+
+  /** Call this when pending changes may have been removed other than by a response. */
+  settled(): void {
+    this.settleDoubt()
+    this.wakeWaiters()
+  }
+
+  /** Drops all pending changes and continues as a new writer in the document with this create revision. */
+  restart(created: number, replica: number): Writer {
+    this.changes.clear()
+    this.doubtedAt = undefined
+    this.echoes.length = 0
+    this.created = created
+    this.writer = newWriter(replica, this.parts.journal)
+    return this.writer
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * Connects a client's documents to its local storage and runs the background work: sending changes that ended processes
+ * left behind, and keeping the prefixes of `keepDocs` current.
+ */
+import { latin1, utf8 } from '../../../base/index.ts'
+import type { Logger, Timer } from '../../../base/index.ts'
+import type { KeptDocuments, RequestOptions } from '../../api/index.ts'
+import { startStateOnDevice } from './start-state.ts'
+import type { InitialContent } from '../initial-content.ts'
+import { BackgroundSync } from './background-sync.ts'
+import { PrefixSync } from './prefix-sync.ts'
+import type { DocumentHandle } from '../document-handle.ts'
+import type { StartState, DocumentLog } from '../log.ts'
+import type { DocumentPorts } from '../sender.ts'
+import { Device } from './stored-document.ts'
+import type { StoredDocument } from './stored-document.ts'
+import type { DocumentStorage } from './storage.ts'
+
+/** How often a device looks for orphaned journals. */
+const sweepMs = 30_000
+
+/** The parts of `Documents` that the background work needs. */
+export interface MaintenanceHost {
+  readonly log: DocumentLog
+  readonly ports: DocumentPorts
+  readonly handles: ReadonlySet<DocumentHandle>
+  /** The names of documents that applications are opening. Those handles take over orphaned journals themselves. */
+  readonly wanted: readonly string[]
+  /** Opens a document in the background, with no application to notify. */
+  readonly openInBackground: (name: string) => Promise<DocumentHandle>
+}
+
+export class DeviceMaintenance {
+  private readonly host: MaintenanceHost
+  private readonly device: Device
+  private readonly backgroundSync: BackgroundSync
+  private readonly kept = new Set<PrefixSync>()
+  private sweeping: Timer | undefined
+
+  constructor(host: MaintenanceHost, storage: DocumentStorage, logger: Logger) {
+    this.host = host
+    this.device = new Device(storage, logger)
+    const isOpen = (name: string): boolean =>
+      host.wanted.includes(name) || [...host.handles].some((one) => !one.isBackground && nameOf(one) === name)
+    this.backgroundSync = new BackgroundSync(host.openInBackground, isOpen)
+  }
+
+  /** Loads a stored document for a new handle. */
+  open(name: string): Promise<StoredDocument> {
+    return this.device.open(name)
+  }
+
+  /**
+   * Returns the state that a new handle starts from. `filling` is the initial content for a document that does not
+   * exist.
+   */
+  begin(
+    name: string,
+    stored: StoredDocument,
+    filling: InitialContent | undefined,
+    options: RequestOptions,
+  ): Promise<StartState> {
+    return startStateOnDevice(this.host, name, stored, filling, options)
+  }
+
+  /** Stops background sync of a document that an application is about to open. */
+  release(name: string): Promise<void> {
+    return this.backgroundSync.release(name)
+  }
+
+  keep(prefix: string): KeptDocuments {
+    const { device, backgroundSync } = this
+    const { log, ports } = this.host
+    const kept = new PrefixSync({ prefix, log, ports, device, backgroundSync })
+    this.kept.add(kept)
+    return kept
+  }
+
+  /** Sends the changes in orphaned journals, now and periodically. */
+  async sweep(): Promise<void> {
+    const { device, backgroundSync } = this
+    const { ports, handles } = this.host
+    this.sweeping?.cancel()
+    this.sweeping = ports.scheduler.after(sweepMs, () => void this.sweep())
+    if (ports.network?.isUp() === false) return
+    try {
+      const names = await device.storage.left()
+      const left = [...handles].filter((handle) => names.includes(nameOf(handle)))
+      await Promise.all(left.map((handle) => handle.adoptNewOrphans()))
+      await backgroundSync.sync(names, 0)
+    } catch {
+      // The storage is closed or failing. The next attempt to open a document reports that.
+    }
+  }
+
+  /** Stops the background work. */
+  async stop(): Promise<void> {
+    this.sweeping?.cancel()
+    await Promise.all([this.backgroundSync.close(), ...[...this.kept].map((kept) => kept.close())])
+  }
+
+  /** Closes the storage. Only when no document is open. */
+  close(): Promise<void> {
+    return this.device.storage.close()
+  }
+}
+
+function nameOf({ key }: DocumentHandle): string {
+  return latin1(utf8(key))
+}

@@ -1,0 +1,327 @@
+/**
+ * Persists an open document on the device. It saves the committed state as the document's record, and recovers the
+ * uncommitted changes in orphaned journals, whose handles have closed or crashed.
+ */
+import { emptyBytes, isNitroError } from '../../../base/index.ts'
+import type { Timer } from '../../../base/index.ts'
+import { Doc, redo } from '../../../crdt/index.ts'
+import { hasPastOf, spansIn } from '../../../crdt/internal.ts'
+import type { CommitPipeline } from '../commit-pipeline.ts'
+import type { JournalContent } from './journal.ts'
+import { newWriter } from '../pending-changes.ts'
+import type { PendingChange } from '../pending-changes.ts'
+import { ChangeReceipt } from '../receipt.ts'
+import type { DocumentPorts } from '../sender.ts'
+import { countOf, takeShared } from '../shared-changes.ts'
+import type { OrphanedJournal, StoredDocument } from './stored-document.ts'
+
+/** The delay between a committed change and saving the record. */
+const saveMs = 1_000
+
+export class DocumentPersistence {
+  private readonly pipeline: CommitPipeline
+  private readonly stored: StoredDocument
+  private readonly ports: DocumentPorts
+  /** The writers whose orphaned journals have been applied to the working copy. */
+  private readonly taken = new Set<number>()
+  private isRewritten = false
+  private isOver = false
+  private timer: Timer | undefined
+  private waiting: Timer | undefined
+  /** The oldest pending change at the time when snapshots were last added to the journals. */
+  private stuck: PendingChange | undefined
+  private readonly isBackground: boolean
+  private readonly lost: (copy: Doc) => void
+
+  /** `lost` reports changes that were made in a deleted document of the same key, with a copy that contains them. */
+  constructor(
+    pipeline: CommitPipeline,
+    stored: StoredDocument,
+    ports: DocumentPorts,
+    isBackground: boolean,
+    lost: (copy: Doc) => void,
+  ) {
+    this.isBackground = isBackground
+    this.lost = lost
+    stored.journal.created = () => pipeline.created
+    this.pipeline = pipeline
+    this.stored = stored
+    this.ports = ports
+  }
+
+  /** To be called before the first change. */
+  start(): void {
+    this.adoptOrphans()
+    // The device does not yet have the state on which changes will build.
+    if (this.stored.record === undefined && this.pipeline.created !== 0 && this.pipeline.certainRevision > 0)
+      this.rewritten()
+  }
+
+  /** Takes over and applies the journals of handles that have ended since the last check. */
+  async adoptNewOrphans(): Promise<void> {
+    await this.stored.takeOver()
+    this.adoptOrphans()
+  }
+
+  /** Applies the orphaned journals whose dependencies are present. One journal may depend on another. */
+  adoptOrphans(): void {
+    if (this.isOver) return
+    const { copy } = this.pipeline
+    let scratch: Doc | undefined
+    // Try on a fork, since a journal is applied completely or not at all.
+    const fits = ({ content }: OrphanedJournal): boolean => {
+      scratch ??= copy.doc.fork(0)
+      if (tryApply(scratch, content.updates)) return true
+      scratch = undefined
+      return false
+    }
+    for (let rest = this.untakenLists(); rest.length > 0; rest = this.untakenLists()) {
+      const other = rest.find((one) => this.isOfAnother(one))
+      const next = other ?? rest.find((one) => mayFit(copy.doc, one.content.updates) && fits(one)) ?? rest.find(fits)
+      if (next === undefined) {
+        // The rest build on a history that has been rewritten, or on journals that were rebased. Rebase the older ones
+        // first.
+        if (!rest.some(({ content }) => this.rebaseJournal(content))) return
+        scratch = undefined
+      } else if (next === other) this.takeLost(next)
+      else this.takeWhole(next)
+      this.changed()
+    }
+  }
+
+  private untakenLists(): OrphanedJournal[] {
+    const isWanted = (one: OrphanedJournal): boolean =>
+      !this.taken.has(one.content.writer) && !(this.isBackground && this.isOfAnother(one))
+    return this.stored.orphans.filter(isWanted)
+  }
+
+  /**
+   * Whether the journal belongs to another document of the same key. If we know of no document, one that was created
+   * after our revision counts as ours.
+   */
+  private isOfAnother({ content }: OrphanedJournal): boolean {
+    const { created, certainRevision: certain } = this.pipeline
+    if (content.created === 0 || content.created === created) return false
+    return created !== 0 || content.created <= certain
+  }
+
+  private takeWhole({ journal, content }: OrphanedJournal): void {
+    const { pipeline, taken } = this
+    const { copy } = pipeline
+    const { writer, sent, updates, isInitial } = content
+    pipeline.created ||= content.created
+    if (content.isShared === true || pipeline.changes.writers().some(({ replica }) => replica === writer))
+      return this.takeShared({ journal, content })
+    // Any events of this writer that the copy already has came from the log.
+    const anchored = countOf(copy.doc, writer)
+    copy.apply(updates, 'local')
+    taken.add(writer)
+    const upTo = countOf(copy.doc, writer)
+    if (upTo === anchored) return
+    const update = copy.doc.since(new Map(copy.doc.version()).set(writer, anchored))
+    pipeline.addOf({ ...newWriter(writer, journal), anchored, sent }, upTo, update, isInitial)
+  }
+
+  /**
+   * Adopts a shared journal. Its changes may already be here as another tab's; from now on they count as this handle's
+   * own.
+   */
+  private takeShared({ journal, content }: OrphanedJournal): void {
+    const { pipeline } = this
+    this.taken.add(content.writer)
+    takeShared(pipeline, content.updates, 'local', () => {
+      for (const writer of pipeline.changes.writers()) {
+        if (writer.replica === content.writer) writer.journal = journal
+        if (writer.replica === content.writer || content.instead.includes(writer.replica)) writer.isForeign = false
+      }
+    })
+    pipeline.sender.wake()
+    pipeline.sharing?.changed()
+  }
+
+  /** Rebases a journal onto the working copy. Returns false if the state that it builds on is not available. */
+  private rebaseJournal(content: JournalContent): boolean {
+    const { writer, isInitial } = content
+    // Initial content is dropped, since the document exists.
+    if (!isInitial) {
+      const { copy } = this.pipeline
+      // A journal that is ahead of the copy must wait, because the log may have its changes. The log cannot have
+      // changes that build on compacted history.
+      const past = content.past !== undefined && isCutOff(copy.doc, content.updates) ? content.past : undefined
+      const doc = this.copyWith({ ...content, past }, (other) => this.taken.has(other))
+      if (doc === undefined) return false
+      this.pipeline.created ||= content.created
+      this.stored.journal.replaces(writer)
+      const from = Math.max(doc.from, countOf(copy.doc, writer))
+      const made = copy.change((into) => redo(doc.copy, new Map([[writer, from]]), into))
+      if (made !== undefined) this.pipeline.add(made, new ChangeReceipt(this.ports.scheduler))
+      copy.notify()
+    }
+    this.taken.add(writer)
+    return true
+  }
+
+  /**
+   * Reconstructs a document that contains a journal's changes, which are its writer's events starting at `from`. Their
+   * dependencies may be in the journals that `others` selects. Returns undefined if any are missing.
+   */
+  private copyWith(
+    { writer, updates, past: own = emptyBytes }: JournalContent,
+    others: (writer: number) => boolean = () => true,
+  ): { readonly copy: Doc; readonly from: number } | undefined {
+    const { older = [], document = emptyBytes } = this.stored.record ?? {}
+    const open = (past: Uint8Array) => (): Doc =>
+      past.length === 0 ? new Doc({ replica: writer }) : Doc.decode(past, { replica: writer })
+    const lists = this.stored.orphans.filter(({ content }) => content.writer !== writer && others(content.writer))
+    const present = (): Doc => this.pipeline.copy.doc.fork(writer)
+    for (const begin of [...older.map(open), open(document), present, open(own), open(emptyBytes)]) {
+      const copy = begin()
+      const from = countOf(copy, writer)
+      for (const { content } of lists) tryApply(copy, content.updates)
+      if (tryApply(copy, updates)) return { copy, from }
+    }
+    return undefined
+  }
+
+  /**
+   * Drops and reports changes whose document was deleted. A background handle leaves them, so that an application can
+   * be notified later.
+   */
+  private takeLost(one: OrphanedJournal): void {
+    if (this.isBackground) return
+    const lost = this.copyWith(one.content)
+    this.stored.drop(one)
+    if (lost !== undefined && one.content.updates.length > 0) this.lost(lost.copy)
+  }
+
+  /**
+   * Returns a copy of the document for each orphaned journal that has not been applied. Used to report lost changes
+   * after a deletion.
+   */
+  untaken(): Doc[] {
+    const lists = this.stored.orphans.filter(
+      ({ content }) => !this.taken.has(content.writer) && content.updates.length > 0,
+    )
+    return lists.flatMap(({ content }) => this.copyWith(content)?.copy ?? [])
+  }
+
+  /** Saves at once, because the working copy now has a different history than the record. */
+  rewritten(): void {
+    this.isRewritten = true
+    void this.save()
+    this.changed()
+  }
+
+  /**
+   * Call this when changes are pending. If they stay pending, their journals get a snapshot of the state that they
+   * build on. Another handle on this device may rewrite the record's history repeatedly, and the record then keeps
+   * earlier histories for only seconds.
+   */
+  changed(): void {
+    if (this.waiting !== undefined || this.isOver) return
+    const [oldest] = this.pipeline.changes.all
+    if (oldest === undefined || oldest === this.stuck) return
+    this.waiting = this.ports.scheduler.after(saveMs, () => {
+      this.waiting = undefined
+      if (this.pipeline.changes.all[0] === oldest) this.snapshotJournals()
+      else this.changed()
+    })
+  }
+
+  private snapshotJournals(): void {
+    const { changes, copy } = this.pipeline
+    const [oldest] = changes.all
+    if (oldest === undefined || oldest === this.stuck || this.isOver) return
+    this.stuck = oldest
+    // Orphaned journals get no further changes, so one snapshot is enough for them.
+    const have = new Set(
+      this.stored.orphans.flatMap(({ journal, content }) => (content.past === undefined ? [] : journal)),
+    )
+    const lacking = changes
+      .writers()
+      .flatMap(({ journal }) => (journal === undefined || have.has(journal) ? [] : journal))
+    if (lacking.length === 0) return
+    const past = copy.doc.at(changes.anchoredVersion(copy.doc)).encode()
+    for (const journal of lacking) journal.appendSnapshot(past)
+  }
+
+  /** Schedules a save after new committed changes, and retries the orphaned journals, which may depend on them. */
+  saveLater(): void {
+    if (this.isOver) return
+    this.changed()
+    this.timer ??= this.ports.scheduler.after(saveMs, () => {
+      this.adoptOrphans()
+      void this.save()
+    })
+  }
+
+  async save(): Promise<void> {
+    this.timer?.cancel()
+    this.timer = undefined
+    if (this.isOver) return
+    const { changes, copy, created } = this.pipeline
+    const doc = changes.size === 0 ? copy.doc : copy.doc.at(changes.anchoredVersion(copy.doc))
+    const record = { created, revision: this.pipeline.certainRevision, document: doc.encode() }
+    const open = new Set(changes.writers().map(({ replica }) => replica))
+    // A journal may hold the only copy of a peer's changes.
+    const done = new Set(changes.isShared ? [] : [...this.taken].filter((writer) => !open.has(writer)))
+    const { journal } = this.stored
+    // Changes added after this point are not in the record.
+    const { added } = journal
+    const isClean = changes.size === 0
+    const rewrittenAt = this.isRewritten ? Math.floor(this.ports.clock.wallMs()) : undefined
+    this.isRewritten = false
+    journal.record()
+    await this.stored.save(record, rewrittenAt, done, () => isClean && journal.added === added)
+    journal.recorded()
+  }
+
+  /** Removes a deleted document from the device. */
+  forget(): Promise<void> {
+    this.isOver = true
+    this.timer?.cancel()
+    this.waiting?.cancel()
+    return this.stored.forget()
+  }
+
+  async close(): Promise<void> {
+    this.snapshotJournals()
+    await this.save()
+    this.isOver = true
+    this.waiting?.cancel()
+    await this.stored.close()
+  }
+}
+
+/**
+ * A cheap check of the first update. A device without a cluster has one journal for each run, and only one of them can
+ * be applied next.
+ */
+function mayFit(doc: Doc, [first]: readonly Uint8Array[]): boolean {
+  try {
+    return first === undefined || hasPastOf(doc, spansIn(first))
+  } catch {
+    return false
+  }
+}
+
+/** Whether the updates build on history that the document has compacted. */
+function isCutOff(doc: Doc, updates: readonly Uint8Array[]): boolean {
+  try {
+    doc.fork(0).applyAll(updates)
+    return false
+  } catch (error) {
+    return isNitroError(error, 'HistoryCompacted')
+  }
+}
+
+/** Applies updates. Returns false if they build on a different history or on missing events. */
+function tryApply(doc: Doc, updates: readonly Uint8Array[]): boolean {
+  const { pending } = doc
+  try {
+    doc.applyAll(updates)
+    return doc.pending <= pending
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,221 @@
+/**
+ * Reads and writes the documents that a device stores for offline use. A document's record holds its committed state at
+ * one revision. Uncommitted changes are in separate journals.
+ *
+ *   record   u8 format, uint created, uint revision, blob document, blob older, [uint time of that rewriting, blob each]
+ *
+ * `older` is the document as it was before its history was last rewritten, or empty if it never was. A journal may
+ * still build on it. Versions that were replaced shortly before it follow, newest first.
+ */
+import { ByteReader, ByteWriter, NitroError, emptyBytes, messageOf } from '../../../base/index.ts'
+import type { Logger } from '../../../base/index.ts'
+import type { InitialContent } from '../initial-content.ts'
+import { Journal, encodeItem, readJournal } from './journal.ts'
+import type { JournalContent } from './journal.ts'
+import type { DocumentStorage } from './storage.ts'
+
+const recordFormat = 1
+/**
+ * A journal gets its own snapshot within two seconds. Until then the record must keep the older history, even across
+ * several rewrites.
+ */
+const olderMs = 5_000
+const olderMax = 8
+
+/** The decoded record of a document. */
+export interface DocumentRecord {
+  /** The create revision; 0 if the document did not exist in the log. */
+  readonly created: number
+  readonly revision: number
+  /** As `Doc.encode` writes it. */
+  readonly document: Uint8Array
+  /** Newest first. */
+  readonly older: readonly Uint8Array[]
+  /** When the history was last rewritten; 0 for never. */
+  readonly rewrittenAt: number
+}
+
+type CurrentState = Omit<DocumentRecord, 'older' | 'rewrittenAt'>
+
+/** A journal whose document handle has closed or crashed. */
+export interface OrphanedJournal {
+  readonly journal: Journal
+  readonly content: JournalContent
+}
+
+export class Device {
+  readonly storage: DocumentStorage
+  private readonly logger: Logger
+
+  constructor(storage: DocumentStorage, logger: Logger) {
+    this.storage = storage
+    this.logger = logger
+  }
+
+  async read(name: string): Promise<DocumentRecord | undefined> {
+    const record = await this.storage.read(name)
+    if (record === undefined) return undefined
+    const reader = new ByteReader(record)
+    const format = reader.u8()
+    if (format !== recordFormat) {
+      throw new NitroError(
+        'UnsupportedFormat',
+        `a document of format ${format} on this device; a newer release wrote it`,
+      )
+    }
+    const kept = { created: reader.uint(), revision: reader.uint(), document: reader.blob() }
+    const older = [reader.blob()]
+    const rewrittenAt = reader.remaining > 0 ? reader.uint() : 0
+    while (reader.remaining > 0) older.push(reader.blob())
+    return { ...kept, older, rewrittenAt }
+  }
+
+  /**
+   * Replaces the record, unless another process has written a newer one. `rewrittenAt` is the current time if the
+   * history was rewritten.
+   */
+  async write(
+    name: string,
+    { created, revision, document }: CurrentState,
+    rewrittenAt: number | undefined,
+  ): Promise<void> {
+    const there = await this.read(name)
+    if (there !== undefined && there.revision > revision) return
+    const writer = new ByteWriter(document.length + 32)
+    writer.u8(recordFormat)
+    writer.uint(created)
+    writer.uint(revision)
+    writer.blob(document)
+    let older = there?.older ?? []
+    if (there !== undefined && rewrittenAt !== undefined)
+      older = [there.document, ...(rewrittenAt - there.rewrittenAt < olderMs ? older : [])]
+    writer.blob(older[0] ?? emptyBytes)
+    writer.uint(rewrittenAt ?? there?.rewrittenAt ?? 0)
+    for (const one of older.slice(1, olderMax)) writer.blob(one)
+    await this.storage.write(name, writer.take())
+  }
+
+  /** Loads a document for a new handle: starts a journal, reads the record and takes over orphaned journals. */
+  async open(name: string): Promise<StoredDocument> {
+    const { storage } = this
+    const failed = (error: unknown): void => {
+      this.logger.error(
+        { reason: messageOf(error) },
+        'this device could not store a change of a document; it is sent anyway',
+      )
+    }
+    const journal = new Journal(await storage.begin(name), failed)
+    const stored = new StoredDocument(this, name, await this.read(name), journal, failed)
+    await stored.takeOver()
+    return stored
+  }
+}
+
+/** The record and the journals of one document, as used by one handle. */
+export class StoredDocument {
+  readonly record: DocumentRecord | undefined
+  readonly journal: Journal
+  /** Orphaned journals that this handle has taken over. Each stays until all of its changes are committed. */
+  orphans: OrphanedJournal[] = []
+  private readonly device: Device
+  private readonly name: string
+  private readonly failed: (error: unknown) => void
+  /** The latest write of the record. It must not wait for a journal, since journals wait for it. */
+  private writing: Promise<void> = Promise.resolve()
+  private work: Promise<void> = Promise.resolve()
+
+  constructor(
+    device: Device,
+    name: string,
+    kept: DocumentRecord | undefined,
+    journal: Journal,
+    failed: (error: unknown) => void,
+  ) {
+    this.device = device
+    this.name = name
+    this.record = kept
+    this.journal = journal
+    this.failed = failed
+  }
+
+  /** Takes over the journals of handles that have ended. */
+  async takeOver(): Promise<void> {
+    const left: OrphanedJournal[] = []
+    for (const list of await this.device.storage.takeOver(this.name)) {
+      const content = readJournal(await list.items())
+      if (content === undefined) await list.close()
+      else {
+        const journal = new Journal(list, this.failed)
+        journal.begin(content.writer)
+        left.push({ journal, content })
+      }
+    }
+    // Writers whose changes have been rebased into another journal.
+    const replaced = new Set(left.flatMap(({ content }) => content.instead))
+    for (const one of left) {
+      if (replaced.has(one.content.writer)) await one.journal.clear()
+      else if (one.content.isInitial) this.orphans.unshift(one)
+      else this.orphans.push(one)
+    }
+  }
+
+  /** Stores the initial content in a separate journal, since its writer id belongs to no handle. */
+  async fill({ writer, update }: InitialContent): Promise<void> {
+    const list = await this.device.storage.begin(this.name)
+    const content = { isInitial: true, created: 0, writer, sent: 0, instead: [], updates: [update] }
+    await list.append(encodeItem(content))
+    const journal = new Journal(list, this.failed)
+    journal.begin(writer)
+    this.orphans.unshift({ journal, content })
+  }
+
+  /**
+   * Writes the record. Then clears the journals of `writers`, whose changes are all in the record, and this handle's
+   * journal if `isClean`.
+   */
+  save(
+    kept: CurrentState,
+    rewrittenAt: number | undefined,
+    writers: ReadonlySet<number>,
+    isClean: () => boolean,
+  ): Promise<void> {
+    const written = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
+    this.writing = written.catch(() => undefined)
+    // Changes that build on the new history could not be loaded without this record.
+    if (rewrittenAt !== undefined) this.journal.after(this.writing)
+    return this.run(async () => {
+      await written
+      // Rebased changes must be in their new journal before the old one is cleared.
+      await this.journal.flush()
+      const done = this.orphans.filter(({ content }) => writers.has(content.writer))
+      this.orphans = this.orphans.filter((one) => !done.includes(one))
+      await Promise.all(done.map(({ journal }) => journal.clear()))
+      if (isClean()) await this.journal.clear()
+    })
+  }
+
+  /** Removes a journal whose changes can never be sent. */
+  drop(one: OrphanedJournal): void {
+    this.orphans = this.orphans.filter((other) => other !== one)
+    void one.journal.clear()
+  }
+
+  /** Removes the record and the journals of a deleted document. */
+  forget(): Promise<void> {
+    return this.run(async () => {
+      await this.writing
+      await this.device.storage.remove(this.name)
+      await Promise.all([this.journal, ...this.orphans.map(({ journal }) => journal)].map((journal) => journal.clear()))
+    })
+  }
+
+  private run(work: () => Promise<void>): Promise<void> {
+    this.work = this.work.then(work).catch(this.failed)
+    return this.work
+  }
+
+  async close(): Promise<void> {
+    await this.work
+    await Promise.all([this.journal, ...this.orphans.map(({ journal }) => journal)].map((journal) => journal.close()))
+  }
+}

@@ -1,0 +1,404 @@
+/**
+ * The handle that `store.doc()` returns for a collaborative document. It connects the working copy that the application
+ * reads and edits to the pipeline that commits local changes (`commit-pipeline.ts`), the watch for remote changes
+ * (`watcher.ts`), local storage and presence.
+ */
+import { NitroError, isNitroError, timerMsMax } from '../../base/index.ts'
+import type { Doc } from '../../crdt/index.ts'
+import type { DocumentState } from '../../execution/format/document-codec.ts'
+import { requestRules } from '../api/codec.ts'
+import type {
+  DocumentChange,
+  DocumentChanges,
+  DocumentEvents,
+  DocumentReading,
+  DocumentUndo,
+  LiveDocument,
+  Presence,
+  ReadOptions,
+  Receipt,
+  RequestOptions,
+} from '../api/index.ts'
+import { pause } from '../waiting/index.ts'
+import { CommitPipeline } from './commit-pipeline.ts'
+import { checkCount } from './checks.ts'
+import { Events } from './events.ts'
+import { ExclusiveChanges } from './exclusive.ts'
+import { DocumentWatcher } from './watcher.ts'
+import type { InitialContent } from './initial-content.ts'
+import { DocumentPersistence } from './device/persistence.ts'
+import { openState } from './log.ts'
+import type { StartState, DocumentLog } from './log.ts'
+import { pendingBytesMax } from './pending-changes.ts'
+import { RetryLoop, within } from './retry.ts'
+import { DocumentPresence } from './presence.ts'
+import { CommittedView } from './committed-view.ts'
+import { ChangeReceipt } from './receipt.ts'
+import { readAndRebuild, recover } from './recovery.ts'
+import type { Rooms } from './rooms/rooms.ts'
+import type { ChangeSharing } from './rooms/sharing.ts'
+import type { DocumentPorts } from './sender.ts'
+import type { StoredDocument } from './device/stored-document.ts'
+import { ProxiedValues } from './value-proxies.ts'
+
+export interface DocumentHandleParts {
+  readonly name: string
+  readonly key: string
+  readonly log: DocumentLog
+  readonly ports: DocumentPorts
+  /** The lease to attach if the document has to be created; 0 for none. */
+  readonly lease: number
+  /** The document in local storage, if the client has any. */
+  readonly stored: StoredDocument | undefined
+  /** Whether background sync opened the document, and not an application. */
+  readonly isBackground: boolean
+  readonly closed: () => void
+  readonly rooms: () => Rooms
+}
+
+export class DocumentHandle extends ProxiedValues implements LiveDocument {
+  readonly key: string
+  readonly isBackground: boolean
+  private readonly parts: DocumentHandleParts
+  private readonly events = new Events()
+  private readonly pipeline: CommitPipeline
+  private readonly watcher: DocumentWatcher
+  /** The revision up to which the working copy has all committed changes. */
+  private reached: number
+  private readonly readRetries: RetryLoop
+  private catchingUp: Promise<void> | undefined
+  private end: NitroError | undefined
+  private closing: Promise<void> | undefined
+  /** Undefined before the start and after closing. */
+  private rooms: Rooms | undefined
+  private sharing: ChangeSharing | undefined
+  private ownPresence: DocumentPresence | undefined
+  private exclusiveChanges: ExclusiveChanges | undefined
+  private readonly persistence: DocumentPersistence | undefined
+
+  constructor(parts: DocumentHandleParts, { created, revision, open }: StartState) {
+    super()
+    const { name, key, log, ports, lease, stored } = parts
+    this.parts = parts
+    this.key = key
+    this.isBackground = parts.isBackground
+    this.reached = revision
+    this.readRetries = new RetryLoop(ports, () => this.isOver)
+    this.pipeline = new CommitPipeline(
+      {
+        name,
+        log,
+        ports,
+        lease,
+        journal: stored?.journal,
+        owner: {
+          isBackground: parts.isBackground,
+          revision: () => this.reached,
+          recover: (request, error) => recover(this.pipeline, request, error),
+          refused: (refused) => this.events.emit('refused', refused),
+          gone: () => this.gone(),
+          advanced: () => this.persistence?.saveLater(),
+          rebuilt: (at) => {
+            // Changes after that revision were only in the discarded copy, so fetch them again.
+            if (at < this.reached) this.watcher.follow(at)
+            this.reached = at
+            this.persistence?.rewritten()
+            this.readRetries.hurry()
+          },
+          change: (run) => this.change(run as (doc: DocumentChanges) => void),
+        },
+      },
+      created,
+      open,
+    )
+    const lost = (copy: Doc): void => this.reportLost(copy, goneError())
+    this.persistence = stored && new DocumentPersistence(this.pipeline, stored, ports, parts.isBackground, lost)
+    this.watcher = new DocumentWatcher(log.engine, name, {
+      merged: (updates, at) => this.merged(updates, at),
+      created: (at) => this.pipeline.committedInto(at, () => undefined),
+      deleted: () => this.gone(),
+      released: () => this.pipeline.sender.skipBackoff(),
+      reached: (at) => this.hasReached(at),
+      behind: () => this.catchUp(),
+      ended: (error) => {
+        if (isNitroError(error, 'Closed')) this.pipeline.end(error)
+        else this.catchUp()
+      },
+    })
+  }
+
+  /** Starts watching and sending. Nothing is sent before this call. */
+  start(initial: InitialContent | undefined): void {
+    this.persistence?.start()
+    if (initial !== undefined) this.pipeline.fill(initial)
+    if (this.reached === 0) this.catchUp()
+    else this.watcher.follow(this.reached)
+    if (this.pipeline.ended !== undefined) return
+    this.rooms = this.parts.rooms()
+    this.sharing = this.rooms.share(this.pipeline)
+    this.pipeline.sharing = this.sharing
+  }
+
+  /** The presence joins the document's room when it is first used. */
+  get presence(): Presence {
+    this.ownPresence ??= new DocumentPresence(this.parts.ports.random)
+    this.rooms?.seat(this.parts.name, this.ownPresence)
+    return this.ownPresence
+  }
+
+  protected get present(): Doc {
+    return this.pipeline.copy.doc
+  }
+
+  get createRevision(): number {
+    return this.pipeline.created
+  }
+
+  get revision(): number {
+    return this.reached
+  }
+
+  get open(): number {
+    return this.pipeline.changes.size
+  }
+
+  // --- local changes ---
+
+  change(run: (doc: DocumentChanges) => void): Receipt {
+    const { copy, changes } = this.pipeline
+    this.checkOpen()
+    if (changes.bytes >= pendingBytesMax) {
+      throw new NitroError(
+        'Overloaded',
+        'there are 64 MiB of changes that the log does not have yet; wait until it can be reached',
+      )
+    }
+    const receipt = new ChangeReceipt(this.parts.ports.scheduler, () => this.pipeline.sender.skipBatchDelay())
+    const made = copy.change(run)
+    if (made === undefined) receipt.settle(this.reached)
+    else this.pipeline.add(made, receipt)
+    this.persistence?.changed()
+    copy.notify()
+    return receipt
+  }
+
+  private checkOpen(): void {
+    if (this.end !== undefined) throw this.end
+    if (this.closing !== undefined) throw new NitroError('Closed', 'the document was closed')
+    const { ended } = this.pipeline
+    if (ended !== undefined) throw ended
+  }
+
+  undoStack(stepsMax?: number): DocumentUndo {
+    return this.pipeline.copy.undoStack(stepsMax, (run) => void this.change(run))
+  }
+
+  async exclusive(
+    run: (doc: DocumentChanges) => void,
+    options: RequestOptions = {},
+  ): Promise<{ readonly revision: number }> {
+    requestRules.check(options, 'exclusive')
+    this.exclusiveChanges ??= new ExclusiveChanges(this.pipeline, {
+      revision: () => this.reached,
+      reached: (at) => this.hasReached(at),
+      checkOpen: () => this.checkOpen(),
+      readOn: (given) => this.readOn(given),
+      inTime: (work, given) => this.inTime(work, given),
+    })
+    return this.exclusiveChanges.change(run, options)
+  }
+
+  // --- remote changes ---
+
+  private merged(updates: readonly Uint8Array[], revision: number): void {
+    if (this.sharing?.holdsBack(updates) === true) return this.catchUp()
+    try {
+      this.pipeline.applyCommitted(updates, revision)
+    } catch {
+      // The copy lacks their dependencies, because it came from an older state of the device.
+      return this.catchUp()
+    }
+    this.hasReached(revision)
+    this.persistence?.saveLater()
+  }
+
+  /** Records that the working copy is complete up to this revision. */
+  hasReached(revision: number): void {
+    this.reached = Math.max(this.reached, revision)
+  }
+
+  /** Reads the missing changes, then resumes the watch. */
+  private catchUp(): void {
+    this.watcher.close()
+    this.catchingUp ??= this.readRetries
+      .run(() => this.readOn({}))
+      .then(
+        () => {
+          this.catchingUp = undefined
+          if (!this.isOver) this.watcher.follow(this.reached)
+        },
+        (error: unknown) => this.pipeline.end(error as Error),
+      )
+  }
+
+  private get isOver(): boolean {
+    return this.end !== undefined || this.closing !== undefined
+  }
+
+  private async readOn(options: ReadOptions): Promise<void> {
+    const created = this.createRevision
+    const state = await this.parts.log.read(this.parts.name, this.reached, options)
+    if ((await this.sharing?.clear(state.revision)) === false) return
+    // Our first commit has overtaken this response, which may predate the document.
+    if (created !== this.createRevision) return this.readOn(options)
+    await this.absorb(state)
+    this.hasReached(state.revision)
+    this.persistence?.saveLater()
+  }
+
+  private async absorb(state: DocumentState): Promise<void> {
+    const { pipeline } = this
+    const { copy } = pipeline
+    if (pipeline.created !== 0 && state.created !== pipeline.created) return this.gone()
+    pipeline.created = state.created
+    if (state.base === undefined) {
+      if (state.updates.length > 0)
+        pipeline.applyCommitted(
+          state.updates.map(({ update }) => update),
+          state.revision,
+        )
+    } else {
+      try {
+        const log = openState(state, { replica: 0 })
+        this.sharing?.read(log.version(), state.revision)
+        pipeline.applyCommitted([log.since(copy.doc.version())], state.revision)
+      } catch (error) {
+        if (!isNitroError(error, 'HistoryCompacted')) throw error
+        // The log has compacted the events between our version and its own.
+        await pipeline.sender.whilePaused(() => readAndRebuild(pipeline))
+      }
+    }
+    this.persistence?.adoptOrphans()
+  }
+
+  /** The document was deleted. */
+  private gone(): void {
+    if (this.end !== undefined) return
+    const error = goneError()
+    this.end = error
+    const { changes, copy } = this.pipeline
+    const lost = changes.all.flatMap(({ receipts }) => receipts)
+    const copies = [...(changes.hasOwn ? [copy.doc] : []), ...(this.persistence?.untaken() ?? [])]
+    if (copies.length > 0 && this.parts.isBackground) {
+      // Leave the changes on the device, so that the next application to open the document gets them.
+      this.pipeline.end(error)
+      return this.watcher.close()
+    }
+    changes.clear()
+    for (const receipt of lost) receipt.fail(error)
+    this.pipeline.end(error)
+    this.watcher.close()
+    const forgotten = this.persistence?.forget()
+    for (const one of copies) this.reportLost(one, error)
+    // Clean the device first. A page may reload on this event, and anything still stored would then be reported as
+    // refused.
+    const emitDeleted = (): void => this.events.emit('deleted')
+    if (forgotten === undefined) emitDeleted()
+    else void forgotten.then(emitDeleted)
+  }
+
+  /** Reports changes that were lost because their document was deleted. */
+  private reportLost(copy: Doc, error: NitroError): void {
+    const retry = (): never => {
+      throw error
+    }
+    this.events.emit('refused', { error, copy, retry })
+  }
+
+  // --- reading ---
+
+  private readonly emitChange = (change: DocumentChange): void => this.events.emit('change', change)
+
+  on<Name extends keyof DocumentEvents>(name: Name, listener: DocumentEvents[Name]): () => void {
+    // Patches are computed only once there is a listener.
+    if (name === 'change') this.pipeline.copy.onChange = this.emitChange
+    return this.events.on(name, listener)
+  }
+
+  async reach(revision: number, options: RequestOptions = {}): Promise<void> {
+    checkCount(revision, 'a revision')
+    requestRules.check(options, 'reach')
+    const read = async (): Promise<void> => {
+      while (this.reached < revision) {
+        this.checkOpen()
+        await this.readOn({ signal: options.signal })
+        if (this.reached < revision) await pause(this.parts.ports.scheduler, 50)
+      }
+    }
+    if (this.reached < revision) await this.inTime(read(), options)
+  }
+
+  async read(options: ReadOptions = {}): Promise<DocumentReading> {
+    const { log, name } = this.parts
+    const state = await log.read(name, 0, options)
+    return new CommittedView(this.key, state.created, state.revision, openState(state, { replica: 0 }))
+  }
+
+  private inTime<T>(work: Promise<T>, { timeoutMs, signal }: RequestOptions): Promise<T> {
+    const { ports } = this.parts
+    return within(ports, timeoutMs ?? ports.defaultTimeoutMs ?? 10_000, signal, work)
+  }
+
+  // --- background sync and closing ---
+
+  /** Resolves when the copy has reached `revision`, all pending changes are committed, and the record is saved. */
+  async refresh(revision: number): Promise<void> {
+    await this.reach(revision, { timeoutMs: timerMsMax })
+    await this.pipeline.drained()
+    await this.persistence?.save()
+  }
+
+  /** Retries at once, because the log is reachable again. */
+  retryNow(): void {
+    this.readRetries.hurry()
+    this.pipeline.sender.skipBackoff()
+    this.pipeline.sender.wake()
+  }
+
+  /** Adopts the changes that another handle on this device left behind when it ended. */
+  async adoptNewOrphans(): Promise<void> {
+    if (this.end === undefined && this.closing === undefined) await this.persistence?.adoptNewOrphans()
+  }
+
+  /** Stops sending. Pending changes stay on the device. */
+  stop(): void {
+    this.pipeline.end(new NitroError('Closed', 'the document was closed'))
+  }
+
+  close(): Promise<void> {
+    this.closing ??= this.shutDown()
+    return this.closing
+  }
+
+  private async shutDown(): Promise<void> {
+    const { pipeline } = this
+    const { ports, closed } = this.parts
+    if (pipeline.changes.hasOwn && (ports.network?.isUp() ?? true))
+      await this.inTime(pipeline.drained(), {}).catch(() => undefined)
+    this.watcher.close()
+    this.stop()
+    this.rooms = undefined
+    this.ownPresence?.close()
+    this.readRetries.hurry()
+    await this.persistence?.close()
+    closed()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}
+
+function goneError(): NitroError {
+  return new NitroError('DocumentGone', 'the document was deleted; open it again to begin another one of this name')
+}

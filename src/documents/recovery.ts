@@ -1,0 +1,224 @@
+/**
+ * Recovers after the log has refused a document's changes. Usually it rebuilds the working copy from the committed
+ * state, rebases the pending changes onto it, and reports the ones that are lost.
+ */
+import { NitroError, fromLatin1, isNitroError } from '../../base/index.ts'
+import { patchesBetween, redo } from '../../crdt/index.ts'
+import type { Doc } from '../../crdt/index.ts'
+import type { DocumentState } from '../../execution/format/document-codec.ts'
+import type { ReadOptions, Receipt } from '../api/index.ts'
+import type { CommitPipeline } from './commit-pipeline.ts'
+import { forget } from './forget.ts'
+import { openState } from './log.ts'
+import type { PendingChange, MergeRequest, Writer } from './pending-changes.ts'
+import { resendLostEvents, rebase, sameEvents } from './rebase.ts'
+import { countOf, isShared, keepShared, reopen } from './shared-changes.ts'
+
+/**
+ * Changes shared in a mesh whose timestamps are at most this far ahead wait for the cluster's clock. Rebasing could
+ * lose parts of a long collaboration.
+ */
+const waitedAheadMs = 24 * 3_600_000
+
+/** Changes that need special treatment when the working copy is rebuilt. */
+interface Exceptions {
+  /** A change to drop. */
+  readonly without?: PendingChange
+  /** The reason for dropping it, which is reported to the application. */
+  readonly error?: Error
+  /** A change that can never be committed under its event ids. */
+  readonly outdated?: PendingChange
+  /** Writers whose ids another process also uses. */
+  readonly taken?: ReadonlySet<Writer>
+}
+
+/**
+ * Handles a refused request. Changes that are still pending afterwards are sent again: at once, or after a pause if
+ * this rejects.
+ */
+export async function recover(pipeline: CommitPipeline, request: MergeRequest, error: Error): Promise<void> {
+  const { parts, changes, copy } = pipeline
+  const { code } = error as NitroError
+  const [first] = request.changes as readonly [PendingChange]
+  const isAhead = correctsClock(pipeline, error)
+  const state = await readFor(pipeline).catch((second: unknown) => {
+    // Without permission to read, the handle cannot recover.
+    if (!isNitroError(second, 'PermissionDenied')) throw second
+    pipeline.end(second)
+    return undefined
+  })
+  // A peer may have committed the change meanwhile.
+  if (state === undefined || changes.all[0] !== first) return
+  if (code === 'PastMissing' && (await resendLostEvents(parts, state, copy.doc, changes.anchoredVersion(copy.doc))))
+    return
+  const isOutdated = code === 'HistoryCompacted' || code === 'PastMissing'
+  const hasShared = request.changes.some(isShared)
+  if (code === 'Conflict' && request.ends.some(({ writer, sharedBefore }) => writer.shared > sharedBefore)) return
+  if (isAhead && hasShared) {
+    const waits = pipeline.sharing?.hasMesh === true && leadOf(error as NitroError) <= waitedAheadMs
+    if (!waits) await outdate(pipeline, state)
+    throw error
+  }
+  if (code === 'Conflict' && (error as NitroError).details['reason'] === 'replica')
+    renameWriters(pipeline, state, request)
+  else if (first.isInitial && !isOutdated) rebuildCopy(pipeline, state, { without: first })
+  else if ((isOutdated || isAhead) && !hasShared) rebuildCopy(pipeline, state)
+  else if (request.changes.length > 1) changes.separate(request)
+  else if (isOutdated) rebuildCopy(pipeline, state, { outdated: first })
+  else rebuildCopy(pipeline, state, { without: first, error })
+}
+
+/**
+ * Makes the log refuse the shared changes for ever. Changes with future timestamps would become acceptable later, and
+ * any peer could commit them in addition to their rebased form. So this commits a no-op edit that they have not seen,
+ * and then discards the history.
+ */
+async function outdate(pipeline: CommitPipeline, state: DocumentState): Promise<void> {
+  const { log, name, lease, ports } = pipeline.parts
+  const key = fromLatin1(name)
+  const update = openState(state, pipeline.optionsOf()).transact((doc) => {
+    doc.text('').insert(0, ' ')
+    doc.text('').delete(0, 1)
+  }) as Uint8Array
+  await log.merge({ key, created: state.created, fresh: 0, only: 0, lease, update })
+  await forget(log, ports, name)
+}
+
+function leadOf({ details }: NitroError): number {
+  return Number(details['latestMs']) - Number(details['wallMs'])
+}
+
+/** Returns whether the refusal was for a timestamp in the future. If so, later changes use the cluster's time. */
+export function correctsClock(pipeline: CommitPipeline, error: Error): boolean {
+  if (!isNitroError(error, 'InvalidArgument') || error.details['reason'] !== 'ahead') return false
+  pipeline.aheadMs = pipeline.parts.ports.clock.wallMs() - Number(error.details['wallMs'])
+  return true
+}
+
+/**
+ * Reads the whole committed document. Returns undefined if the handle has ended, as it does when the document was
+ * deleted or recreated.
+ */
+async function readFor(pipeline: CommitPipeline, options?: ReadOptions): Promise<DocumentState | undefined> {
+  const { log, name, owner } = pipeline.parts
+  const state = await log.read(name, 0, options)
+  const { created, ended } = pipeline
+  if (ended !== undefined) return undefined
+  if (state.created === created || created === 0) return state
+  owner.gone()
+  return undefined
+}
+
+/** Reads the committed document and rebuilds the working copy from it. */
+export async function readAndRebuild(pipeline: CommitPipeline, options?: ReadOptions): Promise<void> {
+  const state = await readFor(pipeline, options)
+  if (state !== undefined) rebuildCopy(pipeline, state)
+}
+
+/**
+ * Handles a collision of writer ids. The log's events may be ours after all, sent by a clone of this device or by a
+ * request whose response was lost.
+ */
+function renameWriters(pipeline: CommitPipeline, state: DocumentState, { ends }: MergeRequest): void {
+  const log = openState(state, { replica: 0 })
+  const isTaken = ({ replica, anchored, shared }: Writer): boolean =>
+    countOf(log, replica) > shared && !sameEvents(log, pipeline.copy.doc, replica, anchored)
+  const own = ends.map(({ writer }) => writer).filter(({ isForeign }) => !isForeign)
+  rebuildCopy(pipeline, state, { taken: new Set(own.filter(isTaken)) })
+}
+
+/**
+ * Replaces the working copy with the committed state. Shared changes that still apply keep their event ids. Of the
+ * rest, this device's changes are rebased under a new writer, and foreign ones are left to their own devices.
+ */
+export function rebuildCopy(
+  pipeline: CommitPipeline,
+  state: Pick<DocumentState, 'created' | 'revision' | 'base' | 'updates'>,
+  { without, error, outdated, taken = new Set() }: Exceptions = {},
+): void {
+  const { copy, changes, parts, writer: former } = pipeline
+  const old = copy.doc
+  const doc = openState(state, pipeline.optionsOf())
+  // Initial content is dropped if the document exists.
+  const open = changes.all.filter((change) => change !== without && !(change.isInitial && state.created !== 0))
+  const fitting = open.filter((change) => isShared(change) && change !== outdated && !taken.has(change.writer))
+  const kept = keepShared(old, fitting, doc)
+  const own = open.filter((change) => !kept.has(change) && !change.writer.isForeign)
+  // These shared changes depend on the refused one. A peer may still commit them all, so they must not be rebased.
+  const isBound = (change: PendingChange): boolean =>
+    error !== undefined && isShared(change) && change.upTo > countOf(doc, change.writer.replica)
+  const bound = [...(without?.writer.isForeign === false ? [without] : []), ...own.filter(isBound)]
+  const { anchored, remade, doubtful } = rebase(
+    old,
+    own.filter((change) => !isBound(change)),
+    doc,
+    taken,
+  )
+  const lost = [
+    ...(error === undefined
+      ? []
+      : bound.map((change) => ({ change, why: isShared(change) ? withOthers(error) : error }))),
+    ...doubtful.map((change) => ({ change, why: inDoubt() })),
+  ]
+  if (parts.owner.isBackground && lost[0] !== undefined) return pipeline.end(lost[0].why)
+  // A change that predates the compaction frontier need not be barred: the copy refuses it anyway, and notifies its
+  // sender.
+  const wouldFit = outdated !== undefined && keepShared(old, [outdated], doc.fork(0)).size > 0
+  const barred = (wouldFit ? outdated : without)?.writer.replica
+  if (barred !== undefined) pipeline.barred.set(barred, countOf(doc, barred))
+  const replaced = changes.writers().filter((one) => !one.isForeign && (one !== former || kept.size > 0))
+  const writer = pipeline.restart(state.created, doc.replica)
+  for (const change of kept.values()) changes.add(change)
+  let from = 0
+  for (const { change, update, upTo } of remade) {
+    if (update === undefined) for (const receipt of change.receipts) receipt.settle(state.revision)
+    else changes.add({ ...change, writer, from, upTo, bytes: update.length, update })
+    from = upTo
+  }
+  for (const { receipts } of anchored) for (const receipt of receipts) receipt.settle(state.revision)
+  copy.replace(doc, from, patchesBetween)
+  pipeline.sharing?.compactionGuard.newWriter(state.revision)
+  parts.owner.rebuilt(state.revision)
+  restartJournal(pipeline, replaced)
+  copy.notify()
+  for (const { change, why } of lost) reportRefused(pipeline, old, change, why)
+  pipeline.sender.wake()
+  pipeline.sharing?.changed()
+  pipeline.settled()
+}
+
+/** Writes all pending changes to this handle's journal, then clears the journals of the `replaced` writers. */
+function restartJournal({ parts: { journal }, changes, writer }: CommitPipeline, replaced: readonly Writer[]): void {
+  const updates = changes.all.flatMap(({ update }) => (update === undefined ? [] : [update]))
+  const instead = replaced.map(({ replica }) => replica)
+  void journal?.restart(writer.replica, updates, instead, changes.isShared).then(() => {
+    for (const other of replaced) if (other.journal !== journal) void other.journal?.clear()
+  })
+}
+
+function reportRefused(pipeline: CommitPipeline, old: Doc, change: PendingChange, error: Error): void {
+  const { owner } = pipeline.parts
+  const { from, upTo, receipts } = change
+  const { replica } = change.writer
+  for (const receipt of receipts) receipt.fail(error)
+  const retry = (): Receipt => {
+    const receipt = isShared(change) ? reopen(pipeline, old, change) : undefined
+    if (receipt !== undefined) return receipt
+    const { graph } = old.core.state
+    const then = old.at(graph.versionVector([graph.lvOf(replica, upTo - 1)])).fork(replica)
+    return owner.change((doc) => redo(then, new Map([[replica, from]]), doc))
+  }
+  owner.refused({ error, copy: old, retry })
+}
+
+function withOthers(error: Error): Error {
+  if (!isNitroError(error)) return error
+  const message = `${error.message}; peers already have this change, and may still commit it`
+  return new NitroError(error.code, message, { details: error.details, executed: 'maybe' })
+}
+
+function inDoubt(): NitroError {
+  const message =
+    'the change got no response, and compaction has erased whether it was committed: check the document, and retry if it is missing'
+  return new NitroError('HistoryCompacted', message, { executed: 'maybe' })
+}

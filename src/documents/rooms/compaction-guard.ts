@@ -1,0 +1,72 @@
+/**
+ * Prevents a working copy from applying both a peer's shared change and the rebased form of that change.
+ *
+ * Compaction can void a shared change, which its device then rebases under a new writer id. Watches do not report
+ * compaction, so a copy would accept both. Therefore the log's compaction frontier is read before shared changes and a
+ * new writer meet in one copy.
+ */
+import type { Doc } from '../../../crdt/index.ts'
+import type { FrontierCheck } from '../../../crdt/internal.ts'
+import { frontierCheckOf, wireSpansOf } from '../../../crdt/internal.ts'
+import type { CommitPipeline } from '../commit-pipeline.ts'
+import { openState } from '../log.ts'
+import { isShared } from '../shared-changes.ts'
+
+interface CommittedState {
+  readonly created: number
+  readonly revision: number
+  readonly doc: Doc
+}
+
+export class CompactionGuard {
+  /** Any rebased change in the copy was caused by a compaction at or before this revision. */
+  dueAt: number
+  private readAt = -1
+  /** Tests whether events were made without having seen the compaction frontier that was read last. */
+  voids: FrontierCheck = () => false
+  /** The working copy in which that frontier has voided a pending change. */
+  private spoiled: Doc | undefined
+  private reading: Promise<CommittedState> | undefined
+  private readonly pipeline: CommitPipeline
+
+  constructor(pipeline: CommitPipeline) {
+    this.pipeline = pipeline
+    this.dueAt = pipeline.parts.owner.revision()
+  }
+
+  /** Records a new writer that started at or before this revision. */
+  newWriter(revision: number): void {
+    this.dueAt = Math.max(this.dueAt, revision)
+  }
+
+  /** Whether it is safe to apply changes that a peer or the log had at this revision. */
+  isClear(revision: number): boolean {
+    const { copy, changes } = this.pipeline
+    return this.readAt >= revision && !(this.spoiled === copy.doc && changes.isShared)
+  }
+
+  /**
+   * Reads the document from the nearest member, which needs no quorum. Voided changes are sent at once, because their
+   * refusal rebuilds the working copy.
+   */
+  read(): Promise<CommittedState> {
+    this.reading ??= this.readNow().finally(() => (this.reading = undefined))
+    return this.reading
+  }
+
+  private async readNow(): Promise<CommittedState> {
+    const { parts, copy, changes, sender } = this.pipeline
+    const state = await parts.log.read(parts.name, 0, { consistency: 'committed' })
+    const doc = openState(state, { replica: 0 })
+    if (state.revision >= this.readAt) {
+      this.readAt = state.revision
+      this.voids = frontierCheckOf(doc)
+      const spans = changes.all
+        .filter(isShared)
+        .flatMap(({ writer, from, upTo }) => wireSpansOf(copy.doc, writer.replica, from, upTo))
+      this.spoiled = this.voids(spans) ? copy.doc : undefined
+      if (this.spoiled !== undefined) sender.skipBatchDelay()
+    }
+    return { created: state.created, revision: state.revision, doc }
+  }
+}

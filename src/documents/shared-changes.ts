@@ -1,0 +1,103 @@
+/**
+ * Tracks shared changes: document changes that reached peers before they were committed. Any of those peers may commit
+ * them, and the log deduplicates by event id. So a shared change must keep its ids. It is rebased only if it can never
+ * be committed as it is, and only by its own device.
+ */
+import { isNitroError } from '../../base/index.ts'
+import type { Doc } from '../../crdt/index.ts'
+import { hasPastOf, spansIn, spansOfWriter, updateOfSpans } from '../../crdt/internal.ts'
+import type { CommitPipeline } from './commit-pipeline.ts'
+import { newWriter } from './pending-changes.ts'
+import type { PendingChange, Writer } from './pending-changes.ts'
+import { ChangeReceipt } from './receipt.ts'
+
+export function isShared({ writer, from }: PendingChange): boolean {
+  return from < writer.shared
+}
+
+export function countOf(doc: Doc, writer: number): number {
+  return doc.core.state.graph.nextSeq(writer)
+}
+
+/** Records that peers may have the writer's events below this number. */
+export function markShared(writer: Writer, upTo: number): void {
+  writer.shared = upTo
+  writer.sent = Math.max(writer.sent, upTo)
+}
+
+/**
+ * Applies updates that may be uncommitted. Their new events become pending, and count as foreign unless the writer is
+ * known to be local. `taken` runs before the application is notified, and so before it can build on them. Throws as
+ * `Doc.apply`.
+ */
+export function takeShared(
+  { copy, changes }: CommitPipeline,
+  updates: readonly Uint8Array[],
+  origin: 'local' | 'remote',
+  taken: () => void,
+): void {
+  const { graph } = copy.doc.core.state
+  const before = graph.length
+  copy.apply(updates, origin, () => {
+    const bytesEach = updates.reduce((sum, { length }) => sum + length, 0) / (graph.length - before)
+    const writers = new Map(changes.writers().map((writer) => [writer.replica, writer]))
+    for (const { rid, seq: from, length } of graph.spans(before, graph.length)) {
+      const writer = writers.get(rid) ?? { ...newWriter(rid), anchored: from, isForeign: true }
+      writers.set(rid, writer)
+      markShared(writer, from + length)
+      const bytes = Math.ceil(bytesEach * length)
+      changes.add({ writer, from, upTo: from + length, bytes, update: undefined, receipts: [], isInitial: false })
+    }
+    taken()
+  })
+}
+
+/**
+ * Retries a refused change of `old` under its original event ids. Returns undefined if the working copy already has it
+ * or cannot apply it.
+ */
+export function reopen(pipeline: CommitPipeline, old: Doc, change: PendingChange): ChangeReceipt | undefined {
+  const { copy, changes, parts, sender, ended } = pipeline
+  const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
+  if (kept === undefined) return undefined
+  const receipt = new ChangeReceipt(parts.ports.scheduler, () => sender.skipBatchDelay())
+  const writer = changes.writers().find(({ replica }) => replica === kept.writer.replica) ?? kept.writer
+  copy.apply([kept.update], 'local', () => {
+    markShared(writer, kept.upTo)
+    changes.add({ ...kept, writer, receipts: [receipt] })
+    parts.journal?.replaces(writer.replica)
+    parts.journal?.addShared(kept.update)
+  })
+  sender.wake()
+  return receipt
+}
+
+/** A change that keeps its event ids in a rebuilt copy. */
+export type KeptChange = PendingChange & { readonly update: Uint8Array }
+
+/**
+ * Applies to `log` the changes of `old` that it lacks and can accept unmodified. Returns a map from each of them to its
+ * new queue entry.
+ */
+export function keepShared(old: Doc, changes: readonly PendingChange[], log: Doc): Map<PendingChange, KeptChange> {
+  const kept = new Map<PendingChange, KeptChange>()
+  const writers = new Map<Writer, Writer>()
+  for (const change of changes) {
+    const { replica, isForeign } = change.writer
+    const from = countOf(log, replica)
+    if (from < change.from || from >= change.upTo) continue
+    const update = updateOfSpans(old, spansOfWriter(old, replica, from, change.upTo))
+    try {
+      if (!hasPastOf(log, spansIn(update))) continue
+      log.load([update])
+    } catch (error) {
+      if (isNitroError(error)) continue
+      throw error
+    }
+    const writer = writers.get(change.writer) ?? { ...newWriter(replica), anchored: from, isForeign }
+    writers.set(change.writer, writer)
+    markShared(writer, change.upTo)
+    kept.set(change, { ...change, writer, from, update })
+  }
+  return kept
+}

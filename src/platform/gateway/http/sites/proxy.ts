@@ -1,0 +1,115 @@
+/**
+ * Proxies one HTTP request or WebSocket to one instance of a website. Bodies are streamed in both directions and never
+ * buffered whole.
+ */
+import { request as httpRequest } from 'node:http'
+import type { Agent, IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import type { Scheduler, Timer } from '../../../../../base/index.ts'
+import { endToEnd, hasBody } from './headers.ts'
+import type { SiteRequest } from './request.ts'
+
+/**
+ * - `over`: the response has begun, or the caller has disconnected.
+ * - `unsent`: the program received nothing.
+ * - `broken`: the program may have received the request, but did not respond.
+ * - `garbled`: the response is not valid HTTP, or its headers are too large.
+ * - `late`: the program did not respond in time.
+ * - `stalled`: the caller stopped sending its body.
+ */
+export type Outcome = 'over' | 'unsent' | 'broken' | 'garbled' | 'late' | 'stalled'
+
+export interface ProxyOptions {
+  readonly siteRequest: SiteRequest
+  readonly path: string
+  readonly headers: readonly string[]
+  readonly scheduler: Scheduler
+  /** The idle timeout until the response begins. */
+  readonly patienceMs: number
+  readonly isDraining: () => boolean
+}
+
+/** The TCP keep-alive delay. Without it, the WebSocket of a caller that disappears would stay open forever. */
+const probeMs = 60_000
+
+export function send(
+  agent: Agent,
+  { siteRequest, path, headers, scheduler, patienceMs, isDraining }: ProxyOptions,
+): Promise<Outcome> {
+  const { request, response, head } = siteRequest
+  return new Promise((resolve) => {
+    const outgoing = httpRequest({ agent, method: request.method, path, headers, setHost: false })
+    let isSent = false
+    let timer: Timer
+    const settle = (outcome: Outcome): void => {
+      timer.cancel()
+      resolve(outcome)
+    }
+    const giveUp = (outcome: Outcome): void => {
+      response.off('close', ended)
+      request.unpipe(outgoing)
+      outgoing.destroy()
+      settle(outcome)
+    }
+    const ended = (): void => {
+      if (response.writableFinished && outgoing.writableEnded) return
+      giveUp('over')
+      request.resume()
+    }
+    const wait = (): void => {
+      const { bytesRead } = request.socket
+      timer = scheduler.after(patienceMs, () => {
+        if (!request.complete && request.socket.bytesRead > bytesRead) wait()
+        else giveUp(request.complete || outgoing.writableNeedDrain ? 'late' : 'stalled')
+      })
+    }
+    const fail = (error?: NodeJS.ErrnoException): void => {
+      if (response.headersSent) return
+      if (error === undefined || error.code?.startsWith('HPE_') === true) giveUp('garbled')
+      else giveUp(isSent ? 'broken' : 'unsent')
+    }
+    wait()
+    response.once('close', ended)
+    outgoing.on('error', fail)
+    outgoing.once('socket', () => {
+      isSent = true
+      if (head === undefined && hasBody(request)) request.pipe(outgoing)
+      else outgoing.end()
+    })
+    outgoing.once('response', (answer) => (passBack(siteRequest, answer, isDraining()) ? settle('over') : fail()))
+    outgoing.once('upgrade', (answer, socket, first) => {
+      if (head !== undefined) join(siteRequest, answer, socket, first)
+      else socket.destroy()
+      settle(head === undefined ? 'broken' : 'over')
+    })
+  })
+}
+
+/** Streams the response to the caller. Returns false if it is not valid HTTP. */
+function passBack({ response }: SiteRequest, answer: IncomingMessage, isLast: boolean): boolean {
+  const { statusCode = 0 } = answer
+  if (statusCode < 200) return false
+  try {
+    response.writeHead(statusCode, [...endToEnd(answer), ...(isLast ? ['Connection', 'close'] : [])])
+  } catch {
+    return false
+  }
+  if (answer.headers['content-length'] === undefined) response.flushHeaders()
+  // The caller must not mistake a truncated response for a complete one.
+  answer.on('error', () => response.destroy())
+  answer.pipe(response)
+  return true
+}
+
+function join({ request, response, head }: SiteRequest, answer: IncomingMessage, program: Duplex, first: Buffer): void {
+  const { socket } = request
+  const lines = [...endToEnd(answer), 'Connection', 'Upgrade', 'Upgrade', 'websocket']
+  const text = lines.map((one, at) => (at % 2 === 0 ? `${one}: ` : `${one}\r\n`)).join('')
+  response.statusCode = 101
+  socket.setKeepAlive(true, probeMs)
+  socket.write(Buffer.concat([Buffer.from(`HTTP/1.1 101 Switching Protocols\r\n${text}\r\n`, 'latin1'), first]))
+  if (head !== undefined && head.length > 0) program.write(head)
+  socket.once('close', () => program.destroy())
+  program.once('close', () => socket.destroySoon())
+  socket.pipe(program).pipe(socket)
+}

@@ -1,0 +1,33 @@
+/**
+ * Stops the services that are still running after their runner has exited. This needs no cluster, because the records
+ * in the runner's directory identify the processes.
+ */
+import type { Scheduler } from '../../../../base/index.ts'
+import { pause } from '../../../waiting/index.ts'
+import { isRunning } from '../host/process-group.ts'
+import type { InstanceRecord, Machine } from '../host/ports.ts'
+
+const pollMs = 100
+
+/** Sends SIGTERM, and after `graceMs` SIGKILL. Resolves with the instances that ran, when they have ended. */
+export async function endServices(
+  { id, processes, records }: Machine,
+  scheduler: Scheduler,
+  graceMs = 15_000,
+): Promise<readonly InstanceRecord[]> {
+  const ran = records.all().filter(({ mark }) => isRunning(processes, mark))
+  const leaders = (): readonly number[] => ran.flatMap(({ mark }) => (isRunning(processes, mark) ? mark.pid : []))
+  // Also finds processes that have left their group or have no record.
+  const tagged = (): readonly number[] =>
+    processes.tagged().flatMap(({ pid, tag }) => (tag.startsWith(`${id}/`) ? pid : []))
+  const ended = async (): Promise<void> => {
+    for (let ms = 0; ms < graceMs && leaders().length + tagged().length > 0; ms += pollMs)
+      await pause(scheduler, pollMs)
+  }
+  for (const { mark, placed } of ran) processes.askToEnd(mark.pid, placed.single)
+  await ended()
+  for (const pid of leaders()) processes.killGroup(pid)
+  for (const pid of tagged()) processes.kill(pid)
+  await ended()
+  return ran
+}

@@ -1,0 +1,36 @@
+/** Derives the headers, timeout and streaming mode of an outgoing service call from the caller's arguments. */
+import { NitroError, timerMsMax } from '../../../../base/index.ts'
+import type { ParentCall } from '../parent-call.ts'
+import type { Headers } from '../wire/inbound-call.ts'
+
+const noHeaders: Headers = new Map()
+
+/** Builds the request headers. The parent call's `traceparent` is propagated unless the caller sets one. */
+export function headersOf(
+  given: Readonly<Record<string, string>> | ReadonlyMap<string, string> | undefined,
+  parent: ParentCall | undefined,
+): Headers {
+  const traceparent = parent?.traceparent
+  if (given === undefined && traceparent === undefined) return noHeaders
+  const headers = new Map<string, string>()
+  if (traceparent !== undefined) headers.set('traceparent', traceparent)
+  for (const [name, value] of given instanceof Map ? given : Object.entries(given ?? {})) {
+    if (typeof value !== 'string') throw new NitroError('InvalidArgument', `the header ${name} must be a text`)
+    headers.set(String(name).toLowerCase(), value)
+  }
+  return headers
+}
+
+/** Throws `InvalidArgument`. */
+export function checkTimeout(timeoutMs: number): number {
+  if (typeof timeoutMs === 'number' && timeoutMs > 0 && (timeoutMs <= timerMsMax || timeoutMs === Infinity)) {
+    return timeoutMs
+  }
+  const message = `timeoutMs is ${String(timeoutMs)}; it must be above 0 and at most ${timerMsMax}, or Infinity`
+  throw new NitroError('InvalidArgument', message)
+}
+
+/** Whether a call's input is a stream. */
+export function isMany(input: unknown): input is AsyncIterable<unknown> {
+  return typeof input === 'object' && input !== null && Symbol.asyncIterator in input
+}

@@ -1,0 +1,137 @@
+/**
+ * Implements the dispatcher of an app's incoming service calls: routes them to handlers, limits their concurrency, and
+ * drains them at shutdown.
+ */
+import { NitroError, TurnBudget } from '../../../../base/index.ts'
+import type { Handlers } from '../api.ts'
+import { codecTable } from '../codecs/table.ts'
+import type { CodecTable } from '../codecs/table.ts'
+import type { Definition } from '../definition/contract.ts'
+import type { Description } from '../definition/describe.ts'
+import type { InboundCall, Headers } from '../wire/inbound-call.ts'
+import { EndpointTable } from './endpoints.ts'
+import { HandledCall } from './handled-call.ts'
+import { lazyTxnFactory } from './lazy-txn.ts'
+import type { BeginTxn } from './lazy-txn.ts'
+import type { Dispatcher, DispatcherOptions } from './dispatcher.ts'
+import { admit } from './steps.ts'
+import type { StepContext } from './steps.ts'
+import { InFlightCalls } from './in-flight.ts'
+
+const noHeaders: Headers = new Map()
+
+/** Creates a dispatcher without any handlers. */
+export function createDispatcher(options: DispatcherOptions): Dispatcher {
+  return new CallDispatcher(options)
+}
+
+class CallDispatcher implements Dispatcher, StepContext {
+  readonly options: DispatcherOptions
+  readonly inFlight: InFlightCalls
+  readonly turns: TurnBudget
+  readonly beginTxn: BeginTxn
+  running = 0
+  onDone: (() => void) | undefined = undefined
+  private readonly endpoints: EndpointTable
+  private readonly codecs: CodecTable
+  private isDraining = false
+  private readonly whenDrained: (() => void)[] = []
+
+  constructor(options: DispatcherOptions) {
+    this.options = options
+    const { clock, scheduler, engine } = options
+    this.inFlight = new InFlightCalls(clock, scheduler)
+    this.turns = new TurnBudget({ clock, scheduler })
+    this.beginTxn = lazyTxnFactory(engine, clock, scheduler)
+    this.endpoints = new EndpointTable(options.version)
+    this.codecs = codecTable(options.codecs)
+  }
+
+  get services(): readonly string[] {
+    return this.endpoints.names
+  }
+
+  add(service: string | Definition, handlers: Handlers, isQueued?: boolean): void {
+    this.endpoints.add(service, handlers, isQueued)
+  }
+
+  describe(service: string): Description | undefined {
+    return this.endpoints.describe(service)
+  }
+
+  take(inbound: InboundCall): void {
+    let call: HandledCall
+    try {
+      call = this.accept(inbound)
+    } catch (error) {
+      return inbound.fail(error as NitroError, noHeaders)
+    }
+    this.running++
+    admit(this, call)
+  }
+
+  end(call: HandledCall): void {
+    if (call.hasEnded) return
+    call.hasEnded = true
+    this.inFlight.delete(call)
+    this.running--
+    if (call.hasBegun && !call.route.isDescribing) {
+      this.count(call)
+      this.onDone?.()
+    }
+    if (this.isDraining && this.running === 0) this.drained()
+  }
+
+  drain(limitMs: number): Promise<void> {
+    this.isDraining = true
+    const { scheduler } = this.options
+    return new Promise((resolve) => {
+      const abort = (): void => {
+        this.inFlight.abort(({ hasBegun }) => stopping(hasBegun))
+        // Handlers that end when they are aborted do so in this turn.
+        scheduler.endOfTurn(() => this.drained())
+      }
+      const timer = this.running === 0 ? undefined : scheduler.after(limitMs, abort)
+      this.whenDrained.push(() => {
+        timer?.cancel()
+        resolve()
+      })
+      if (timer === undefined) this.drained()
+    })
+  }
+
+  private count({ arrivedMs, hasFailed }: HandledCall): void {
+    const { metrics, clock } = this.options
+    if (metrics === undefined) return
+    metrics.add('nitrostate_service_calls_answered_total')
+    if (hasFailed) metrics.add('nitrostate_service_handlers_failed_total')
+    metrics.observe('nitrostate_service_handler_duration_seconds', (clock.monotonicMs() - arrivedMs) / 1000)
+  }
+
+  private drained(): void {
+    this.inFlight.close()
+    for (const run of this.whenDrained.splice(0)) run()
+  }
+
+  private accept(inbound: InboundCall): HandledCall {
+    const { clock, limits, timeoutMs } = this.options
+    const { head } = inbound
+    if (this.isDraining) throw stopping(false)
+    const route = this.endpoints.find(head.service, head.endpoint)
+    const codec = this.codecs.named(head.codec)
+    if (this.running >= limits.callsMax) {
+      throw new NitroError('Overloaded', `this app runs ${this.running} calls already`)
+    }
+    if (head.timeoutMs !== undefined && head.timeoutMs <= 0) {
+      throw new NitroError('Timeout', 'the deadline passed on the way', { executed: 'no' })
+    }
+    // Streaming calls have no default timeout.
+    const isStream = route.input.isMany || route.output.isMany
+    const limitMs = head.timeoutMs ?? route.contract.timeoutMs ?? (isStream ? Infinity : timeoutMs)
+    return new HandledCall(inbound, route, codec, clock, limitMs)
+  }
+}
+
+function stopping(hasBegun: boolean): NitroError {
+  return new NitroError('Unavailable', 'this instance stops', { executed: hasBegun ? 'maybe' : 'no' })
+}

@@ -1,0 +1,127 @@
+/**
+ * Commits a stream consumer's places (consumer offsets), for all its partitions in one command and with one command in
+ * flight. The grant of one partition guards the whole command, because all grants of a consumer share a lease.
+ */
+import { isNitroError } from '../../../../base/index.ts'
+import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'
+import type { Condition } from '../../../api/index.ts'
+import { nextTurn } from '../../../waiting/index.ts'
+import type { Retrier, StreamBackend } from './backend.ts'
+
+/** The maximum delay before a changed offset is sent. */
+const everyMs = 50
+
+/** A consumer's offset in one partition. */
+export interface Place {
+  readonly partition: number
+  readonly guard: Condition
+  next: number
+  attempts: number
+  /** Called when the cluster reports that the grant is not held. */
+  readonly lost: () => void
+}
+
+export interface OffsetCommitterPorts {
+  readonly clock: Clock
+  readonly scheduler: Scheduler
+  readonly retrier: Retrier
+  readonly state: StreamBackend['state']
+  readonly stream: string
+  readonly number: number
+  readonly group: string
+  /** Aborts when nothing is to be written any more. */
+  readonly signal: AbortSignal
+  /**
+   * Called after a permanent failure. Pending writes never resolve, so this callback must stop the code that waits for
+   * them.
+   */
+  readonly broken: (error: unknown) => void
+}
+
+/** The offsets for one command, and the callbacks waiting for it. */
+class OffsetBatch {
+  readonly places = new Set<Place>()
+  readonly whenSent: (() => void)[] = []
+  readonly whenWritten: (() => void)[] = []
+  dueMs = Infinity
+  timer: Timer | undefined
+  isWanted = false
+}
+
+export class OffsetCommitter {
+  private readonly ports: OffsetCommitterPorts
+  private batch = new OffsetBatch()
+  private isWriting = false
+
+  constructor(ports: OffsetCommitterPorts) {
+    this.ports = ports
+    ports.signal.addEventListener('abort', () => this.batch.timer?.cancel())
+  }
+
+  /** Whether a commit is overdue. If so, no event may start until {@link sent} resolves. */
+  get isDue(): boolean {
+    return this.ports.clock.monotonicMs() >= this.batch.dueMs
+  }
+
+  /** Adds an offset to the next batch. */
+  changed(place: Place): void {
+    const { batch } = this
+    batch.places.add(place)
+    if (batch.timer !== undefined || this.ports.signal.aborted) return
+    batch.dueMs = this.ports.clock.monotonicMs() + everyMs
+    batch.timer = this.ports.scheduler.after(everyMs, () => this.want())
+  }
+
+  /** Resolves when all changed offsets have been sent. */
+  sent(): Promise<void> {
+    return new Promise((resolve) => {
+      this.batch.whenSent.push(resolve)
+      this.want()
+    })
+  }
+
+  /** Resolves when the offset is committed, or its grant was rejected. */
+  write(place: Place): Promise<void> {
+    return new Promise((resolve) => {
+      this.batch.places.add(place)
+      this.batch.whenWritten.push(resolve)
+      this.want()
+    })
+  }
+
+  private want(): void {
+    this.batch.isWanted = true
+    if (this.isWriting) return
+    this.isWriting = true
+    this.work().catch(this.ports.broken)
+  }
+
+  private async work(): Promise<void> {
+    const { scheduler } = this.ports
+    while (this.batch.isWanted) {
+      await nextTurn(scheduler)
+      const { places, timer, whenSent, whenWritten } = this.batch
+      this.batch = new OffsetBatch()
+      timer?.cancel()
+      const written = this.commit([...places])
+      scheduler.endOfTurn(() => whenSent.forEach((resolve) => resolve()))
+      await written
+      for (const resolve of whenWritten) resolve()
+    }
+    this.isWriting = false
+  }
+
+  private async commit(places: readonly Place[]): Promise<void> {
+    const { state, stream, number, group, retrier, signal } = this.ports
+    const moves = places.map(({ partition, next, attempts }) => ({ partition, next, attempts }))
+    for (const [at, { guard, lost }] of places.entries()) {
+      try {
+        await retrier.run(signal, () => state.streams.move(stream, group, moves.slice(at), { guard, number, signal }))
+        return
+      } catch (error) {
+        if (!isNitroError(error, 'NotHeld')) throw error
+        lost()
+      }
+    }
+  }
+}

@@ -1,0 +1,434 @@
+/**
+ * Creates and opens a replica's data directory (identity, log and state), checks that the parts are consistent, and
+ * decides how to recover if they are not.
+ *
+ * | found on disk                                 | outcome                                                          |
+ * | --------------------------------------------- | ---------------------------------------------------------------- |
+ * | nothing at all                                | a new identity, which then founds or joins a cluster             |
+ * | identity damaged, or missing beside data      | `IdentityLost`: the node may have voted, so it must not return   |
+ * | keys lost, damaged or those of another member | `IdentityLost`: peers identify this member by its keys           |
+ * | log or witness (hard-state file) damaged      | `LogDamaged`: likewise; the member is replaced under a new id    |
+ * | state damaged, missing, or behind the log     | the state is fetched from a peer; the node still votes           |
+ * | state ahead of the log, or of another history | a snapshot install was interrupted: the log restarts after it    |
+ */
+import { NitroError, equalBytes, isNitroError, present } from '../../../base/index.ts'
+import type { Kv } from '../../../base/index.ts'
+import { Machine, metadataKey } from '../../../execution/index.ts'
+import type { BlockReader } from '../../../execution/index.ts'
+import {
+  lockDirectory,
+  openTemporaryState,
+  openLog,
+  openState,
+  readIdentity,
+  writeIdentity,
+} from '../../storage/index.ts'
+import type { DurableLog, Identity, StateDirectory, StateOptions } from '../../storage/index.ts'
+import {
+  decodeConfiguration,
+  emptyConfiguration,
+  encodeConfiguration,
+  foundingBytes,
+  foundingConfiguration,
+  memberByName,
+} from '../members/configuration.ts'
+import type { Configuration, Founder } from '../members/configuration.ts'
+import type { DurablePosition } from './flusher.ts'
+import type { GroupParts } from './group-parts.ts'
+import { MemberKeys } from './member-keys.ts'
+import { MembershipFile, writeMembership } from '../members/membership-file.ts'
+import type { MembershipCopy } from '../members/membership-file.ts'
+import type { ReplicaOptions } from '../ports/options.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+import { checkProtocol, leaseGraceMs } from './protocol.ts'
+import { loadSeed, removeSeed, seedDigest } from './seed.ts'
+import { blockReader } from './state-reader.ts'
+import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
+
+const incarnationBytes = 16
+/** The metadata is loaded first, so that records which it marks as obsolete take no memory. */
+const metadataRange = { gte: metadataKey, lt: Uint8Array.of(...metadataKey, 0) }
+/** The revision of a restored state is raised this far above the revision of its backup. */
+const restoredRevisionGap = 1_000_000_000
+const dataNames = ['log', 'state', 'membership', votesFolder]
+
+/** One open data directory. */
+export class DataDirectory {
+  identity: Identity
+  readonly options: ReplicaOptions
+  readonly ports: ReplicaPorts
+  readonly membership: MembershipFile
+  readonly keys: MemberKeys
+  private state: StateDirectory | undefined
+  private log: DurableLog | undefined
+  private readonly lock: Kv
+
+  /**
+   * Locks the directory, then reads or makes the identity. Throws `IdentityLost`, `InvalidArgument`, `DirectoryUnusable`,
+   * `DirectoryLocked`, `DiskFull`.
+   */
+  static async open(options: ReplicaOptions, ports: ReplicaPorts): Promise<DataDirectory> {
+    const { files, kv } = ports
+    const { dataDir } = options
+    await files.makeDirectory(dataDir)
+    // Without the lock, a second process that forms or joins would remove the files that the first process has made.
+    const lock = await lockDirectory(files, kv, dataDir)
+    try {
+      const identity = await DataDirectory.identify(options, ports)
+      if (identity.stage === 'member') await checkProtocol(options, ports.files)
+      const keys = await MemberKeys.open(ports, dataDir)
+      checkKeys(keys, identity, identity.bootstrap ?? [])
+      return new DataDirectory(options, ports, identity, keys, lock)
+    } catch (error) {
+      await lock.close()
+      throw error
+    }
+  }
+
+  private static async identify(options: ReplicaOptions, ports: ReplicaPorts): Promise<Identity> {
+    const { files, random } = ports
+    const { dataDir, name } = options
+    const found = await readIdentity(files, dataDir)
+    if (found !== undefined) {
+      if (found.name !== name) {
+        throw new NitroError('InvalidArgument', wrongName(dataDir, found.name, name), {
+          details: { name, found: found.name },
+        })
+      }
+      // The file's directory entry may only be in the cache, if the process that wrote it died before syncing.
+      await files.syncDirectory(dataDir)
+      return found
+    }
+    const left = (await files.list(dataDir)).filter((entry) => dataNames.includes(entry))
+    if (left.length > 0) {
+      throw new NitroError(
+        'IdentityLost',
+        `${dataDir} holds ${left.join(' and ')} but no identity file: it is damaged and must not be used`,
+        { details: { name } },
+      )
+    }
+    const identity: Identity = {
+      name,
+      incarnation: random.bytes(incarnationBytes),
+      clusterId: undefined,
+      raftId: undefined,
+      bootstrap: undefined,
+      stage: 'new',
+    }
+    await writeIdentity(files, dataDir, identity)
+    return identity
+  }
+
+  private constructor(options: ReplicaOptions, ports: ReplicaPorts, identity: Identity, keys: MemberKeys, lock: Kv) {
+    this.options = options
+    this.ports = ports
+    this.identity = identity
+    this.keys = keys
+    this.membership = new MembershipFile(ports.files, options.dataDir, ports.logger)
+    this.lock = lock
+  }
+
+  /** A machine with this node's programs. */
+  newMachine(readBlock: BlockReader): Machine {
+    const { consensus, programs, flags, checkPrograms, limits, sizes } = this.options
+    const { capacity, streamSizes } = sizes
+    return new Machine({
+      programs,
+      flags,
+      limits,
+      checkPrograms,
+      capacity,
+      streamSizes,
+      guard: this.ports.guard,
+      print: this.ports.print,
+      readBlock,
+      lendsAnswers: true,
+      ...(consensus === 'bft' ? { leaseGraceMs, opensOnce: true } : {}),
+    })
+  }
+
+  /** Digest of the backup that this directory was made from; empty when there was no backup. All founders must have the same digest. */
+  seedDigest(): Promise<string> {
+    return seedDigest(this.ports, this.options.dataDir)
+  }
+
+  private async save(identity: Identity): Promise<void> {
+    await writeIdentity(this.ports.files, this.options.dataDir, identity)
+    this.identity = identity
+  }
+
+  /** Makes the founding list durable. */
+  async saveIntent(founders: readonly Founder[]): Promise<void> {
+    await this.save({ ...this.identity, stage: 'intent', bootstrap: founders })
+    this.ports.hooks?.('bootstrap:intent-saved')
+  }
+
+  /** Records durably that this directory was created to join a cluster. */
+  saveJoining(): Promise<void> {
+    return this.save({ ...this.identity, stage: 'joining' })
+  }
+
+  /** Creates the log and state of a founding member. Discards the files of an interrupted earlier attempt. */
+  async form(founders: readonly Founder[]): Promise<GroupParts> {
+    this.ports.hooks?.('bootstrap:before-form')
+    const clusterId = this.ports.crypto.sha256(foundingBytes(founders))
+    const configuration = foundingConfiguration(clusterId, founders)
+    const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
+    const parts = await this.create(raftId, async (machine, state, log) => {
+      if (machine.appliedIndex > 0) machine.raiseRevision(restoredRevisionGap)
+      const index = machine.appliedIndex + 1
+      const term = machine.appliedTerm + 1
+      machine.applyConfiguration(index, term, encodeConfiguration(configuration))
+      const flush = machine.seal()
+      if (flush !== undefined) {
+        await state.write(flush.changes)
+        machine.flushed(flush)
+      }
+      await log.write({ entries: [], hardState: { term, vote: 0, commit: index }, snapshot: { index, term } })
+      return { index, term, revision: machine.revision, configuration }
+    })
+    const { index, term } = parts.position
+    await writeMembership(this.ports.files, this.options.dataDir, { index, term, configuration })
+    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
+    await this.save({ ...this.identity, stage: 'member', clusterId, raftId })
+    await removeSeed(this.ports.files, this.options.dataDir)
+    return { ...parts, isFounded: true }
+  }
+
+  /** Makes the empty log and state of an admitted member, which gets all its state by snapshot. */
+  async admit(configuration: Configuration, raftId: number): Promise<GroupParts> {
+    const parts = await this.create(raftId, () =>
+      Promise.resolve({ index: 0, term: 0, revision: 0, configuration: { ...configuration, confState: noVoters } }),
+    )
+    await writeMembership(this.ports.files, this.options.dataDir, { index: 0, term: 0, configuration })
+    if (this.options.consensus === 'bft') await createVoteLog(this.ports, voteLogLocation(this.options, this.identity))
+    await this.save({ ...this.identity, stage: 'member', clusterId: configuration.clusterId, raftId })
+    return parts
+  }
+
+  private async create(
+    raftId: number,
+    fill: (machine: Machine, state: StateDirectory, log: DurableLog) => Promise<DurablePosition>,
+  ): Promise<GroupParts> {
+    const { files } = this.ports
+    const { dataDir } = this.options
+    for (const name of dataNames) await files.remove(`${dataDir}/${name}`)
+    await files.syncDirectory(dataDir)
+    const state = await this.openState(false)
+    const machine = this.newMachine(blockReader(() => state.kv))
+    await loadSeed(this.ports, this.options.dataDir, machine, state)
+    machine.finishLoad()
+    const log = await this.openLog(true)
+    const position = await fill(machine, state, log)
+    await state.verified()
+    return { raftId, log, state, machine, position }
+  }
+
+  private async openState(expected: boolean, ignoreMarker = false): Promise<StateDirectory> {
+    this.state = await openState({ ...this.stateOptions(), expected, ignoreMarker })
+    return this.state
+  }
+
+  /** Opens the log. Of the entries that the state has applied, it keeps no more than a running node does. */
+  private async openLog(create: boolean, applied = 0): Promise<DurableLog> {
+    const { files, crypto, scheduler, clock, metrics, hooks } = this.ports
+    const { incarnation } = this.identity
+    const directory = this.options.dataDir
+    const { logSegmentBytes: segmentBytes, logRetainBytes } = this.options.sizes
+    // Keep the last applied entry, because its term is compared with the state's later.
+    const retain = { index: applied - 1, bytes: logRetainBytes }
+    this.log = await openLog({
+      files,
+      crypto,
+      scheduler,
+      clock,
+      metrics,
+      hooks,
+      directory,
+      incarnation,
+      create,
+      segmentBytes,
+      retain,
+    })
+    return this.log
+  }
+
+  /** Opens log and state of a member. Throws `LogDamaged`. */
+  async openMember(): Promise<GroupParts> {
+    const { logger } = this.ports
+    const copy = await this.membership.read()
+    if (copy !== undefined) {
+      checkKeys(this.keys, this.identity, copy.configuration.members)
+      this.comparePeers(copy.configuration)
+    }
+    // The state is opened first: its database lock keeps a second process out before anything is written.
+    const alone = copy?.configuration.members.length === 1
+    const opened = await this.tryState(alone)
+    const log = await this.openLog(false, opened instanceof NitroError ? 0 : opened.machine.appliedIndex)
+    const raftId = present(this.identity.raftId, 'the raft id of a member')
+    if (opened instanceof NitroError) {
+      logger.error({ reason: opened.message }, 'the state is damaged')
+      return this.withoutState(raftId, log, copy)
+    }
+    const { state, machine } = opened
+    if (machine.appliedIndex + 1 < log.firstIndex()) {
+      logger.error({ applied: machine.appliedIndex, first: log.firstIndex() }, 'the state ends before the log begins')
+      await state.close()
+      return this.withoutState(raftId, log, copy)
+    }
+    // The log may end before the state, or have an entry there that was never committed and that other members have replaced.
+    if (log.term(machine.appliedIndex) !== machine.appliedTerm) {
+      await log.write({ entries: [], snapshot: { index: machine.appliedIndex, term: machine.appliedTerm } })
+    }
+    const configuration =
+      machine.configuration.length > 0
+        ? decodeConfiguration(machine.configuration)
+        : configurationWithoutVoters(this.identity, copy)
+    const position = {
+      index: machine.appliedIndex,
+      term: machine.appliedTerm,
+      revision: machine.revision,
+      configuration,
+    }
+    // If the state is lost later, this copy lists the members to fetch it from.
+    if (copy === undefined && machine.configuration.length > 0) this.membership.remember(position)
+    return { raftId, log, state, machine, position }
+  }
+
+  /**
+   * Opens and loads the state. If `alone`, no peer could supply another state, so the marker of an interrupted start is
+   * ignored.
+   */
+  private async tryState(alone: boolean): Promise<{ state: StateDirectory; machine: Machine } | NitroError> {
+    try {
+      const state = await this.openState(true, alone)
+      const machine = this.newMachine(blockReader(() => state.kv))
+      try {
+        for (const range of [metadataRange, undefined]) {
+          for await (const page of state.pages(range)) for (const [key, value] of page) machine.load(key, value)
+        }
+        machine.finishLoad()
+        await state.verified()
+        return { state, machine }
+      } catch (error) {
+        await state.close()
+        throw error
+      }
+    } catch (error) {
+      if (isNitroError(error, 'StateDamaged')) return error
+      throw error
+    }
+  }
+
+  /**
+   * Recovers from a damaged state. A log that was never compacted is replayed from the founding; otherwise the state
+   * must come from a peer.
+   */
+  private async withoutState(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<GroupParts> {
+    const { bootstrap, clusterId } = this.identity
+    if (log.firstIndex() !== 2 || bootstrap === undefined || clusterId === undefined) {
+      this.ports.logger.warn({ first: log.firstIndex() }, 'fetching the state from a peer')
+      const state = await this.stateAside()
+      return { raftId, log, state, machine: undefined, position: this.positionWithoutState(log, copy) }
+    }
+    this.ports.logger.warn({ last: log.lastIndex() }, 'rebuilding the state from the log')
+    const state = await this.freshState()
+    const configuration = foundingConfiguration(clusterId, bootstrap)
+    const machine = this.newMachine(blockReader(() => state.kv))
+    machine.finishLoad()
+    machine.applyConfiguration(1, 1, encodeConfiguration(configuration))
+    const position = { index: 1, term: 1, revision: 0, configuration }
+    // This copy lists only the founders until replay reaches later changes. That is better than no copy if the state is
+    // damaged again.
+    if (copy === undefined) this.membership.remember(position)
+    return { raftId, log, state, machine, position }
+  }
+
+  /** The damaged state may be the only one left in the whole cluster, so its files stay until a peer has sent another state. */
+  private async stateAside(): Promise<StateDirectory> {
+    this.state = await openTemporaryState({ ...this.stateOptions(), expected: true })
+    return this.state
+  }
+
+  private stateOptions(): Omit<StateOptions, 'expected'> {
+    const { files, kv, crypto, hooks, logger } = this.ports
+    const { longValueBytes, valueFileBytes } = this.options.sizes
+    return { files, kv, crypto, logger, hooks, directory: this.options.dataDir, longValueBytes, valueFileBytes }
+  }
+
+  private async freshState(): Promise<StateDirectory> {
+    await this.ports.files.remove(`${this.options.dataDir}/state`)
+    const state = await this.openState(false)
+    await state.verified()
+    return state
+  }
+
+  /**
+   * The position of a node without state: the index of the member table's copy, if the log has the same term there; otherwise the last
+   * index that the node knows to be committed. Above that, the cluster may have other entries than this log.
+   */
+  private positionWithoutState(log: DurableLog, copy: MembershipCopy | undefined): DurablePosition {
+    if (copy === undefined) {
+      throw new NitroError(
+        'LogDamaged',
+        'both the state and the copy of the member table are damaged, so nobody can be asked; replace this member',
+      )
+    }
+    const start = log.firstIndex() - 1
+    const agreed = log.term(copy.index) === copy.term ? copy.index : Math.min(log.hardState.commit, log.lastIndex())
+    const index = copy.index <= start ? start : Math.max(agreed, start)
+    const term = log.term(index)
+    if (typeof term === 'string') throw new NitroError('LogDamaged', `the term at index ${index} is ${term}`)
+    return { index, term, revision: 0, configuration: copy.configuration }
+  }
+
+  /**
+   * Warns about configured `peers` that are not in the member table. An existing member ignores `peers`, so the
+   * operator would wait for them forever.
+   */
+  private comparePeers(configuration: Configuration): void {
+    const strangers = Object.keys(this.options.peers).filter((name) => memberByName(configuration, name) === undefined)
+    if (strangers.length === 0) return
+    const members = configuration.members.map((member) => member.name)
+    this.ports.logger.warn(
+      { members, strangers },
+      'this directory is a member of a cluster already: peers it does not know are ignored and enter with --join',
+    )
+  }
+
+  /**
+   * Waits for background writes and releases the lock. Closes log and state only if `alone`, which means that no group
+   * has taken them over.
+   */
+  async close(alone: boolean): Promise<void> {
+    await this.membership.written()
+    try {
+      if (alone) {
+        await this.state?.close()
+        await this.log?.close()
+      }
+    } finally {
+      await this.lock.close()
+    }
+  }
+}
+
+/**
+ * Throws `IdentityLost` if this member's keys have changed. A sole member may continue with new keys, since no peer
+ * knew the old ones.
+ */
+function checkKeys(keys: MemberKeys, { name, incarnation }: Identity, members: readonly Founder[]): void {
+  const self = members.find((one) => equalBytes(one.incarnation, incarnation))
+  if (members.length > 1) keys.check(name, self?.keys)
+}
+
+const noVoters = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+
+function configurationWithoutVoters(identity: Identity, copy: MembershipCopy | undefined): Configuration {
+  if (copy === undefined) return emptyConfiguration(present(identity.clusterId, 'the cluster id of a member'))
+  return { ...copy.configuration, confState: noVoters }
+}
+
+function wrongName(dataDir: string, found: string, name: string): string {
+  return `name: ${dataDir} holds the data of ${found}; start it as ${found}, or give ${name} a directory of its own`
+}

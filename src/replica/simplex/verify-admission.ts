@@ -1,0 +1,39 @@
+/**
+ * Verifies the response to a join request in a BFT cluster. The joining node checks that the member table was
+ * authorized by its operator, since the responding member may be Byzantine.
+ */
+import { NitroError, equalBytes, present } from '../../../base/index.ts'
+import { nodeKeys } from '../../storage/index.ts'
+import type { DataDirectory } from '../data/data-directory.ts'
+import { memberById } from '../members/configuration.ts'
+import type { Admission } from '../members/formation.ts'
+import { Epochs } from './epochs.ts'
+
+/**
+ * Verifies an admission's proof from the founding list to the newest member table, which must contain this process.
+ * Stores the proof in the data directory, and returns the admission with that table. Throws `Unavailable`,
+ * `MalformedFrame`.
+ */
+export async function verifyAdmission({ id, proof }: Admission, dataDirectory: DataDirectory): Promise<Admission> {
+  const { identity, keys, options, ports } = dataDirectory
+  if (proof === undefined) throw untrustedError('show no proof')
+  const signatures = ports.keys ?? nodeKeys
+  const epochs = Epochs.read(proof, {
+    crypto: ports.crypto,
+    verify: (of, text, signature) => signatures.verify(of, text, signature),
+  })
+  const table = present(epochs.tableOf(epochs.newest), 'the newest table')
+  const operator = present(options.operator, 'the public key of the operator')
+  const own = memberById(table, id)
+  if (epochs.operator === undefined || !equalBytes(epochs.operator.subarray(0, operator.length), operator))
+    throw untrustedError('have another operator')
+  const isOwn = own !== undefined && equalBytes(own.incarnation, identity.incarnation)
+  if (!isOwn || !equalBytes(own.keys ?? new Uint8Array(0), keys.pair.publicKeys))
+    throw untrustedError(`do not know ${identity.name} by its keys`)
+  await epochs.save(ports.files, options.dataDir)
+  return { id, proof, configuration: table }
+}
+
+function untrustedError(how: string): NitroError {
+  return new NitroError('Unavailable', `the members that were asked to let this node in ${how}`)
+}

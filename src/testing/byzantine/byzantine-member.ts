@@ -1,0 +1,194 @@
+/**
+ * Makes a member of a virtual BFT cluster Byzantine. The member runs the unmodified product, but its consensus messages
+ * pass through this interceptor, which alters, withholds or fabricates them and signs them with the member's own key.
+ */
+import { ByteReader, ByteWriter, concatBytes, fromHex, fromLatin1, latin1 } from '../../../base/index.ts'
+import type { KeyPair, Keys } from '../../../base/index.ts'
+import { encodeBlock, readMessage, voteText, writeMessage } from '../../../consensus/simplex/index.ts'
+import type { Block, Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
+import type { Link } from '../../../net/index.ts'
+import type { NodeStatus } from '../../api/index.ts'
+import { nodeCrypto } from '../../storage/index.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { SeededRandom } from '../runtime/random.ts'
+import type { FrameInterceptor } from '../runtime/socket.ts'
+import type { Adversary } from './adversary.ts'
+import { simulatedKeys } from '../ports/keys.ts'
+
+/** One Byzantine behaviour. Where a hook is omitted, the member behaves honestly. */
+export interface ByzantineBehaviour {
+  /** Returns the messages that a peer receives in place of `message`. */
+  readonly rewriteMessage?: (message: Message, to: string) => readonly Message[]
+  /** Whether a peer gets a batch of commands. */
+  readonly sendsBatchTo?: (to: string) => boolean
+  /**
+   * Whether a peer gets the remaining kinds of frames, such as requests for missing data and replies that data is
+   * unavailable.
+   */
+  readonly sendsOtherTo?: (to: string) => boolean
+  /** Returns the frames to send in place of a frame of any kind, or undefined to leave the frame to the other hooks. */
+  readonly rewriteFrame?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
+  /** A peer has sent a message. */
+  readonly onMessage?: (message: Message) => void
+  /** A peer has sent a batch. */
+  readonly onBatch?: (batch: Uint8Array) => void
+}
+
+/** The first payload byte of a BFT frame, which gives its kind. */
+export const payloadKinds = { messages: 0, batch: 1, wanted: 2, state: 8 } as const
+
+/** For how many views a crafted batch can be ordered. */
+export const viewsAhead = 20
+
+export interface ByzantineMemberOptions {
+  readonly adversary: Adversary
+  readonly random: SeededRandom
+  /** The member's status, once it runs. */
+  readonly status: () => NodeStatus | undefined
+  /** Called whenever the member deviates from the protocol. */
+  readonly lied: () => void
+}
+
+export class ByzantineMember implements FrameInterceptor {
+  readonly adversary: Adversary
+  readonly random: SeededRandom
+  /** The member's port for keys. It captures the key pair, so that altered messages can be signed. */
+  readonly keys: Keys
+  private readonly options: ByzantineMemberOptions
+  private readonly behaviour: ByzantineBehaviour
+  private readonly links = new Map<string, Link>()
+  private pair: KeyPair | undefined
+  private known: Pick<NodeStatus, 'clusterId' | 'id'> | undefined
+  private version = 0
+
+  constructor(options: ByzantineMemberOptions, behaviour: (byzantine: ByzantineMember) => ByzantineBehaviour) {
+    this.options = options
+    this.adversary = options.adversary
+    this.random = options.random
+    this.keys = {
+      ...simulatedKeys,
+      pair: (seed) => (this.pair = simulatedKeys.pair(seed)),
+    }
+    this.behaviour = behaviour(this)
+  }
+
+  /** The members that are linked. */
+  get peers(): readonly string[] {
+    return [...this.links.keys()]
+  }
+
+  /** This member's cluster id and member id, once it has joined. */
+  private get member(): Pick<NodeStatus, 'clusterId' | 'id'> | undefined {
+    if (this.known !== undefined) return this.known
+    const { clusterId = '', id = 0 } = this.options.status() ?? {}
+    if (id > 0 && clusterId !== '') this.known = { clusterId, id }
+    return this.known
+  }
+
+  isOwn({ signer }: Vote): boolean {
+    return signer === this.member?.id
+  }
+
+  /** A vote as this member would have signed it. */
+  signed(vote: Vote): Vote {
+    const { clusterId = '', id = 0 } = this.member ?? {}
+    const text = voteText(fromHex(clusterId) ?? new Uint8Array(0), vote)
+    return { ...vote, signer: id, signature: this.pair?.sign(text) ?? vote.signature }
+  }
+
+  /** This member's proposal with another block. */
+  proposed(proposal: Proposal, block: Block, proof = proposal.proof): Proposal {
+    const hash = hashOf(block)
+    return { block, proof, vote: this.signed({ ...proposal.vote, hash }) }
+  }
+
+  send(to: string, ...messages: readonly Message[]): void {
+    this.options.lied()
+    this.links.get(to)?.send(this.frameOf(messages))
+  }
+
+  sendBatch(to: string, batch: Uint8Array): void {
+    this.options.lied()
+    this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, frameKinds.bft, payloadKinds.batch), batch]))
+  }
+
+  /** Asks a peer for batches. */
+  request(to: string, ids: readonly string[]): void {
+    const writer = new ByteWriter(1024)
+    for (const byte of [this.version, frameKinds.bft, payloadKinds.wanted]) writer.u8(byte)
+    writer.uint(ids.length)
+    for (const id of ids) writer.raw(fromLatin1(id))
+    this.links.get(to)?.send(writer.take())
+  }
+
+  private frameOf(messages: readonly Message[]): Uint8Array {
+    const writer = new ByteWriter(1024)
+    for (const byte of [this.version, frameKinds.bft, payloadKinds.messages]) writer.u8(byte)
+    for (const message of messages) writeMessage(writer, message)
+    return writer.take()
+  }
+
+  onSend(link: Link, [header, payload]: readonly Uint8Array[]): readonly Uint8Array[] | undefined {
+    if (header === undefined || payload === undefined) return undefined
+    const instead = this.behaviour.rewriteFrame?.(link, header, payload)
+    if (instead !== undefined) this.options.lied()
+    if (instead !== undefined || header[1] !== frameKinds.bft) return instead
+    this.version = header[0] ?? 0
+    const to = hostOf(link)
+    this.links.set(to, link)
+    const { behaviour } = this
+    if (payload[0] !== payloadKinds.messages) {
+      const isTold = (payload[0] === payloadKinds.batch ? behaviour.sendsBatchTo : behaviour.sendsOtherTo)?.(to) ?? true
+      if (!isTold) this.options.lied()
+      return isTold ? undefined : []
+    }
+    if (behaviour.rewriteMessage === undefined && behaviour.sendsBatchTo === undefined) return undefined
+    const honest = messagesIn(payload)
+    const told = honest.map((message) => {
+      if (message.type === 'batch') return behaviour.sendsBatchTo?.(to) === false ? [] : [message]
+      return behaviour.rewriteMessage?.(message, to) ?? [message]
+    })
+    if (told.every((instead, at) => instead.length === 1 && instead[0] === honest[at])) return undefined
+    this.options.lied()
+    const messages = told.flat()
+    return messages.length === 0 ? [] : [this.frameOf(messages)]
+  }
+
+  onReceive(frame: Uint8Array): void {
+    if (frame[1] !== frameKinds.bft) return
+    const payload = frame.subarray(2)
+    if (payload[0] === payloadKinds.batch) this.behaviour.onBatch?.(payload.slice(1))
+    if (payload[0] !== payloadKinds.messages) return
+    for (const message of messagesIn(payload)) {
+      if (message.type === 'batch') this.behaviour.onBatch?.(message.bytes.slice())
+      else this.behaviour.onMessage?.(message)
+    }
+  }
+}
+
+export function idOf(batch: Uint8Array): string {
+  return latin1(nodeCrypto.sha256(batch))
+}
+
+export function hashOf(block: Block): string {
+  return idOf(encodeBlock(block))
+}
+
+export function batchOf(entry: Uint8Array, view: number, { random }: ByzantineMember): Uint8Array {
+  const writer = new ByteWriter(16 + entry.length)
+  writer.u64(view + viewsAhead)
+  writer.u64(random.u32())
+  writer.raw(entry)
+  return writer.take()
+}
+
+export function hostOf({ remote }: Link): string {
+  return remote.slice(0, remote.indexOf(':'))
+}
+
+export function messagesIn(payload: Uint8Array): readonly Message[] {
+  const reader = new ByteReader(payload.subarray(1))
+  const messages: Message[] = []
+  while (reader.remaining > 0) messages.push(readMessage(reader))
+  return messages
+}

@@ -1,0 +1,61 @@
+/**
+ * Checks "refused changes are told": in the end each document change is in the log, or its author has received a copy
+ * that contains it. A change may disappear only with a crashed process or a lost disk.
+ */
+import type { Checker, Report } from '../checker.ts'
+import type { Fact } from '../facts.ts'
+import type { DocumentLog } from './log.ts'
+import { hasChange } from './change-markers.ts'
+
+interface PendingChange {
+  readonly document: string
+  readonly by: string
+  /** Whether it is on a disk. */
+  isWritten: boolean
+}
+
+export class RefusalsReported implements Checker {
+  readonly property = 'refused changes are told'
+  /** By id, the changes that are neither committed nor refused, as far as their authors know. */
+  private readonly open = new Map<string, PendingChange>()
+  private readonly log: DocumentLog
+  private readonly report: Report
+
+  constructor(log: DocumentLog, report: Report) {
+    this.log = log
+    this.report = report
+  }
+
+  told(fact: Fact): void {
+    switch (fact.kind) {
+      case 'document changed':
+        this.open.set(fact.change, { document: fact.document, by: fact.by, isWritten: false })
+        break
+      case 'change anchored':
+        this.open.delete(fact.change)
+        break
+      case 'changes refused':
+        for (const change of fact.changes) this.open.delete(change)
+        break
+      case 'device wrote':
+        for (const one of this.open.values()) if (one.by === fact.by) one.isWritten = true
+        break
+      case 'writer over':
+        for (const [change, { by, isWritten }] of this.open) {
+          if (by === fact.by && (fact.isLost || !isWritten)) this.open.delete(change)
+        }
+        break
+      default:
+    }
+  }
+
+  /** Call this when every author has reopened every document and no change is pending. */
+  settled(): void {
+    if (!this.log.whole) return
+    const documents = [...this.log.all.values()]
+    for (const [change, { document, by }] of this.open) {
+      if (documents.some(({ name, doc }) => name === document && hasChange(doc, change))) continue
+      this.report(`${change} of ${by} in ${document} is not in the log, and nobody was told`)
+    }
+  }
+}

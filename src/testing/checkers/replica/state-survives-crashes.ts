@@ -1,0 +1,58 @@
+/**
+ * Checks "state survives crashes": a member whose disk was never damaged still has its state after every crash, and
+ * does not have to fetch it from a peer. So a flushed state is complete, and the log begins no later than the state
+ * ends.
+ */
+import type { Checker, Report } from '../checker.ts'
+
+interface Life {
+  /** Whether the member takes part in the cluster. */
+  opened: boolean
+  /** Whether the member has a state. */
+  loaded: boolean
+  /** Whether the member was open and had a state when its process last ended. */
+  wasWhole: boolean
+  damaged: boolean
+}
+
+/** Checks whether a member has its state when it opens. */
+export class StateSurvivesCrashes implements Checker {
+  readonly property = 'state survives crashes'
+  private readonly lives = new Map<string, Life>()
+  private readonly report: Report
+
+  constructor(report: Report) {
+    this.report = report
+  }
+
+  loaded(node: string): void {
+    this.lifeOf(node).loaded = true
+  }
+
+  opened(node: string): void {
+    const life = this.lifeOf(node)
+    life.opened = true
+    if (life.wasWhole && !life.loaded && !life.damaged) this.report(`${node} has lost its state in a crash`)
+  }
+
+  damaged(node: string): void {
+    this.lifeOf(node).damaged = true
+  }
+
+  down(node: string): void {
+    const life = this.lifeOf(node)
+    // A member that crashed while it opened its database does not trust the database at the next start.
+    life.wasWhole = life.opened && life.loaded
+    life.opened = false
+    life.loaded = false
+  }
+
+  private lifeOf(node: string): Life {
+    let life = this.lives.get(node)
+    if (life === undefined) {
+      life = { opened: false, loaded: false, wasWhole: false, damaged: false }
+      this.lives.set(node, life)
+    }
+    return life
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Checks "lease bound": if clocks drift by at most rho, a lease lives at least (TTL - 1 ms) / (1 + rho) of true time
+ * after its last acknowledged renewal was sent, even if leaders change, and an expired lease is never renewed. The
+ * simulation itself checks, after the faults, that leases expire at all.
+ */
+import type { Checker, Report } from '../checker.ts'
+import type { Fact, LeaseFact } from '../facts.ts'
+import type { OneHistory } from './one-history.ts'
+
+/** The rounding error of log time, whose stamps are whole milliseconds. */
+const roundingMs = 1
+
+/** Prefix of the keys that are attached to leases and deleted only by the end of their lease. */
+export const leasePrefix = 'lease/'
+
+/** Compares the ends of leases with the answers that their owners got. */
+export class LeaseBound implements Checker {
+  readonly property = 'lease bound'
+  /** The number of leases that expired without being revoked. It is known only at the end of the run. */
+  endedByTime = 0
+  private readonly facts: LeaseFact[] = []
+  private readonly history: OneHistory
+  private readonly rho: number
+  private readonly report: Report
+
+  constructor(history: OneHistory, rho: number, report: Report) {
+    this.history = history
+    this.rho = rho
+    this.report = report
+  }
+
+  told(fact: Fact): void {
+    if (fact.kind === 'lease') this.facts.push(fact)
+  }
+
+  /** The keys that still wait for the end of their lease. */
+  attached(): string[] {
+    const { history } = this
+    return history
+      .range(leasePrefix, `${leasePrefix}\uffff`, history.revision)
+      .map(({ key, lease }) => `${key} of ${lease}`)
+  }
+
+  finished(): void {
+    if (!this.history.whole) return
+    const ends = this.ends()
+    const ending = new Set(this.facts.filter((one) => one.what === 'ending').map((one) => one.id))
+    for (const id of ends.keys()) if (!ending.has(id)) this.endedByTime++
+    for (const { client, what, id, ttlMs, sentAtMs } of this.facts) {
+      const endMs = ends.get(id)
+      if (what === 'ending' || endMs === undefined) continue
+      const told = `${client} had lease ${id} of ${ttlMs} ms ${what} by a request sent at ${sentAtMs.toFixed(1)} ms`
+      if (sentAtMs > endMs) this.report(`${told}, when it had ended, at ${endMs.toFixed(1)} ms`)
+      const least = sentAtMs + (ttlMs - roundingMs) / (1 + this.rho)
+      if (!ending.has(id) && endMs < least) {
+        this.report(`${told}; it ended at ${endMs.toFixed(1)} ms, before ${least.toFixed(1)} ms`)
+      }
+    }
+  }
+
+  /** For each lease, when its keys were first deleted on any node. */
+  private ends(): Map<number, number> {
+    const ends = new Map<number, number>()
+    for (const [revision, { events, atMs }] of this.history.all()) {
+      for (const { type, key } of events) {
+        if (type !== 'delete' || !key.startsWith(leasePrefix)) continue
+        const lease = this.history.get(key, revision - 1)?.lease ?? 0
+        if (lease !== 0 && !ends.has(lease)) ends.set(lease, atMs)
+      }
+    }
+    return ends
+  }
+}

@@ -1,0 +1,27 @@
+/** Changes the members of a virtual BFT cluster, with the operator's signature that BFT requires. */
+import type { Admin } from '../../api/index.ts'
+import { signChange } from '../../replica/index.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import { operatorKey } from '../ports/keys.ts'
+import { addressOf } from '../cluster/member.ts'
+
+/** Signs a membership change and submits it through `admin`. Rejects if a joining node is not running. */
+export async function changeMembers(
+  cluster: Cluster,
+  admin: Admin,
+  { joining = [], leaving = [] }: { readonly joining?: readonly string[]; readonly leaving?: readonly string[] },
+): Promise<void> {
+  const cards = await Promise.all(
+    joining.map(async (name) => {
+      const card = await cluster.node(name)?.admin.card()
+      if (card === undefined) throw new Error(`${name} does not run`)
+      return { ...card, address: addressOf(name) }
+    }),
+  )
+  const { clusterId, epoch } = await admin.card()
+  const change = { clusterId, epoch, leaving, joining: cards }
+  await admin.changeMembers(
+    signChange(change, (text) => operatorKey.sign(text)),
+    { timeoutMs: 2_000 },
+  )
+}

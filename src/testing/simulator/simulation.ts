@@ -1,0 +1,440 @@
+/**
+ * Runs one whole simulation from a seed. In the safety phase a cluster and its clients work under faults. In the
+ * liveness phase the cluster is healed and must make progress. The final checks come last. The knobs, derived from the
+ * seed, configure the run.
+ */
+import { OptionRules, assert, flagNumbers } from '../../../base/index.ts'
+import type { Final } from '../checkers/checker.ts'
+import { describeOperation } from '../history/history.ts'
+import type { History } from '../history/history.ts'
+import type { Violation } from '../checkers/violations.ts'
+import { cluster } from '../cluster/cluster.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { OlderRelease } from '../cluster/cluster-options.ts'
+import { describeNodes } from './describe-nodes.ts'
+import { drawersOf } from './workloads/draws/knobs.ts'
+import { DrawWorkload } from './workloads/draws/workload.ts'
+import { planAppFaults } from './faults/apps.ts'
+import { DamageBudget } from './faults/damage-budget.ts'
+import { planClientFaults } from './faults/clients.ts'
+import { planDeviceFaults } from './faults/devices.ts'
+import { planDrawFaults } from './faults/draws.ts'
+import { planRunnerFaults } from './faults/runners.ts'
+import { FaultInjector, planFaults } from './faults/schedule.ts'
+import type { PlannedFault } from './faults/schedule.ts'
+import { planTrustFaults } from './faults/trust.ts'
+import { pickKnobs, pickBftKnobs } from './knobs.ts'
+import type { Knobs } from './knobs.ts'
+import { moduleCallersOf } from './workloads/modules/knobs.ts'
+import { ModuleWorkload } from './workloads/modules/workload.ts'
+import { Operator } from './operator.ts'
+import { SeededRandom } from '../runtime/random.ts'
+import type { CoverageList } from '../coverage-table/coverage.ts'
+import type { BehaviourName } from '../coverage-table/rows.ts'
+import { watchRejections } from '../runtime/event-loop.ts'
+import { checkRestored } from './restore-check.ts'
+import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
+import type { Trace } from '../runtime/trace.ts'
+import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
+import type { WorkloadOperation } from './workloads/store/operation.ts'
+import { DocumentWorkload } from './workloads/documents/workload.ts'
+import { RunnerWorkload } from './workloads/runners/workload.ts'
+import { ServiceWorkload } from './workloads/services/workload.ts'
+import { StreamWorkload } from './workloads/streams/workload.ts'
+import { SyncWorkload } from './workloads/sync/workload.ts'
+import { StoreWorkload } from './workloads/store/workload.ts'
+
+const simulationRules = new OptionRules<SimulationOptions>({
+  knobs: 'object',
+  only: 'any',
+  older: 'object',
+  log: 'function',
+  note: 'function',
+  keepEvents: 'number',
+})
+
+/** Options of {@link simulate}. */
+export interface SimulationOptions {
+  /** Fixed values for some knobs, in place of those derived from the seed. */
+  readonly knobs?: Partial<Knobs>
+  /** The numbers of the faults that may happen. Default: all. */
+  readonly only?: ReadonlySet<number>
+  /** An older release. Members run either it or this release until they are upgraded. */
+  readonly older?: Omit<OlderRelease, 'untilMs'>
+  /** Gets the log lines of the nodes. */
+  readonly log?: (line: string) => void
+  /** Gets the lines of the timeline. */
+  readonly note?: (line: string) => void
+  /** How many events the trace keeps in addition to its hash. */
+  readonly keepEvents?: number
+}
+
+/** The result of a run. */
+export interface Simulation {
+  readonly seed: number
+  readonly knobs: Knobs
+  readonly planned: readonly PlannedFault[]
+  readonly trace: Trace
+  /** The violations as text, each with its property; empty for a good run. */
+  readonly violations: readonly string[]
+  readonly broken: readonly Violation[]
+  /** Facts for a summary line. */
+  readonly facts: Readonly<Record<string, number>>
+  readonly coverage: CoverageList
+}
+
+/** Within this time, a healed cluster must complete all requests. */
+const progressMs = 10_000
+/** How often within that time a watch is asked for its progress. */
+const progressRequests = 10
+/** Time limit for the replacement of a lost member, which needs a snapshot and a promotion. */
+const replacementMs = 30_000
+const formMs = 10_000
+const fewSessions = 100
+const onlyOnRaft = { drawers: 0, moduleCallers: 0 }
+/** The fraction of the fault phase during which members can start with an older release. */
+const upgradedAfter = 0.6
+
+const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFaults, planRunnerFaults, planDrawFaults]
+
+/** The knobs of a seed, with some overridden. */
+export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
+  const random = new SeededRandom(seed).split('knobs')
+  const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
+  if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
+  // With a low session limit, so many additional clients would constantly evict each other's sessions.
+  if (knobs.sessions < fewSessions) return withoutOptionalWorkloads(knobs)
+  return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
+}
+
+/** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
+function hasActivator({ liars }: Knobs): boolean {
+  return Object.values(liars).includes('activator')
+}
+
+/**
+ * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with an older release, `usurper` replaces
+ * those.
+ */
+function withMilderBehaviours(knobs: Knobs): Knobs {
+  const fatal: readonly BehaviourName[] = ['forger', 'time shifter', 'activator']
+  const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
+  return { ...knobs, liars: Object.fromEntries(liars) }
+}
+
+/** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
+export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
+  simulationRules.check(options, 'simulate')
+  const drawn = knobsOf(seed, options.knobs)
+  const knobs = options.older === undefined ? drawn : withMilderBehaviours(drawn)
+  // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
+  const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutOptionalWorkloads(knobs) : knobs, options)
+  return run.whole()
+}
+
+/** Whether the run has an older release that does not know this flag. */
+function lacks(older: SimulationOptions['older'], flag: number): boolean {
+  return older !== undefined && older.flagsUpTo < flag
+}
+
+class Run {
+  private readonly seed: number
+  private readonly knobs: Knobs
+  private readonly world: Cluster
+  private readonly history: History
+  private readonly workload: StoreWorkload
+  private readonly stateWork: StoreWorkload
+  private readonly syncWork: SyncWorkload
+  private readonly serviceWork: ServiceWorkload
+  private readonly streamWork: StreamWorkload
+  private readonly documentWork: DocumentWorkload
+  private readonly runnerWork: RunnerWorkload
+  private readonly drawWork: DrawWorkload
+  private readonly moduleWork: ModuleWorkload
+  private readonly damageBudget: DamageBudget
+  private readonly faults: FaultInjector
+  private readonly planned: readonly PlannedFault[]
+  private readonly operator: Operator
+  private readonly random: SeededRandom
+  /** Whether too many copies may be damaged for progress. Then the run checks only safety. */
+  private readonly safetyOnly: boolean
+
+  constructor(seed: number, knobs: Knobs, { log, note, older, only, keepEvents }: SimulationOptions) {
+    this.seed = seed
+    this.knobs = knobs
+    this.world = cluster(knobs.nodes, {
+      seed,
+      programs: standardPrograms,
+      limits: limitsOf(knobs),
+      consensus: knobs.consensus,
+      liars: knobs.liars,
+      sizes: sizesOf(knobs),
+      tickMs: knobs.tickMs,
+      electionTimeoutMs: knobs.electionTimeoutMs,
+      delayMs: knobs.delayMs,
+      disk: knobs.disk,
+      skew: knobs.skew,
+      folds: knobs.folds,
+      ...(knobs.tls === 'off' || lacks(older, flagNumbers.trust)
+        ? {}
+        : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
+      ...(log === undefined ? {} : { log }),
+      ...(older === undefined ? {} : { older: { ...older, untilMs: upgradedAfter * knobs.faultsMs } }),
+      ...(keepEvents === undefined ? {} : { keepEvents }),
+    })
+    this.world.onNote = note
+    this.history = this.world.history
+    const work = (name: string, operations: readonly WorkloadOperation[]): StoreWorkload =>
+      new StoreWorkload(name, this.world, this.history, {
+        operations,
+        everyMs: knobs.everyMs,
+        hurryRate: knobs.hurryRate,
+        cancelRate: knobs.cancelRate,
+        fewSessions: knobs.sessions < fewSessions,
+      })
+    this.workload = work('workload', standardOperations)
+    this.stateWork = work('state workload', stateOperations)
+    this.syncWork = new SyncWorkload(this.world, knobs)
+    this.serviceWork = new ServiceWorkload(this.world, knobs)
+    this.streamWork = new StreamWorkload(this.world, knobs)
+    this.documentWork = new DocumentWorkload(this.world, knobs)
+    this.runnerWork = new RunnerWorkload(this.world, knobs)
+    this.drawWork = new DrawWorkload(this.world, knobs)
+    this.moduleWork = new ModuleWorkload(this.world, knobs)
+    this.damageBudget = new DamageBudget(this.world, knobs.damage)
+    this.faults = new FaultInjector(this.world, this.damageBudget)
+    const all = planFaults(this.world, knobs)
+    for (const plan of plans) all.push(...plan(this.world, knobs, all.length))
+    this.planned = only === undefined ? all : all.filter(({ number }) => only.has(number))
+    this.operator = new Operator(this.world, this.damageBudget, knobs, () => this.drawWork.key.renews())
+    this.random = this.world.random.split('simulation')
+    this.safetyOnly = knobs.damage === 'any'
+  }
+
+  async whole(): Promise<Simulation> {
+    const { world, history } = this
+    const unwatch = watchRejections((reason) =>
+      world.violations.add('run', `nobody handled the rejection ${textOf(reason)}`),
+    )
+    let finals: Finals | undefined
+    try {
+      await this.safetyPhase()
+      if (!this.safetyOnly) finals = await this.livenessPhase()
+      world.checkers.finished({ history, finals })
+      if (!this.safetyOnly && this.operator.saved !== undefined) await this.restore()
+    } catch (error) {
+      world.violations.add('run', `the run broke at ${world.time.nowMs} ms: ${textOf(error)}`)
+    } finally {
+      unwatch()
+    }
+    return this.result()
+  }
+
+  private result(): Simulation {
+    const { seed, knobs, planned, world, history } = this
+    const { history: revisions, leases } = world.watched
+    const facts = {
+      virtualMs: Math.round(world.time.nowMs),
+      events: world.trace.count,
+      operations: history.operations.length,
+      revisions: revisions.revision,
+      answers: history.answers,
+      faults: planned.length,
+      terms: world.watched.elections.terms,
+      index: world.watched.machines.highest,
+      crashes: world.crashes,
+      changes: this.operator.changes,
+    }
+    const { found, all } = world.violations
+    const keepsAll = revisions.compactRevision !== revisions.revision - knobs.historyRevisions
+    if (!keepsAll) world.coverage.hit('history: compacted by itself')
+    const { folds, floors } = world.watched.documents.folds
+    if (folds > 0) world.coverage.hit('document: folded', folds)
+    if (floors > 0) world.coverage.hit('document: floor raised', floors)
+    if (leases.endedByTime > 0) world.coverage.hit('lease: ended by time', leases.endedByTime)
+    const coverage = world.coverage.list()
+    return { seed, knobs, planned, trace: world.trace, violations: found, broken: all, facts, coverage }
+  }
+
+  private async safetyPhase(): Promise<void> {
+    const { world, workload, history, knobs } = this
+    const [first] = world.names
+    if (knobs.firstCrash !== undefined && first !== undefined) world.crashAtPoint(first, 1, knobs.firstCrash)
+    if (hasActivator(knobs)) world.adversary.holdBackFlag()
+    world.startAll()
+    if (knobs.firstCrash !== undefined && first !== undefined) {
+      await world.run(this.random.between(50, 500))
+      world.crashAtPoint(first, 0)
+      world.start(first)
+    }
+    // In most runs the cluster forms before the faults. In some runs it forms under faults.
+    if (knobs.formFirst) await world.until(() => world.converged(), formMs)
+    const untilMs = world.time.nowMs + knobs.faultsMs
+    const enough = (): boolean => world.time.nowMs >= untilMs && history.operations.length >= knobs.operations
+    const later = knobs.reconfigure ? Array.from({ length: 60 }, (_, i) => `n${knobs.nodes + 1 + i}`) : []
+    const clients = world.random.split('clients')
+    for (let i = 1; i <= knobs.clients; i++) {
+      const client = world.client(`c${i}`, later, clients.chance(knobs.followRate))
+      workload.start(client, knobs.workers, enough)
+    }
+    for (let i = 1; i <= knobs.stateClients; i++) {
+      this.stateWork.start(world.client(`s${i}`, later), knobs.workers, () => world.time.nowMs >= untilMs)
+    }
+    this.syncWork.start(later, () => world.time.nowMs >= untilMs)
+    this.serviceWork.begin(later)
+    this.streamWork.begin(later)
+    this.documentWork.start(later)
+    this.runnerWork.begin(later, () => world.time.nowMs >= untilMs)
+    this.drawWork.start(later)
+    this.moduleWork.start(later)
+    void this.operator.begin()
+    this.faults.begin(this.planned)
+    if (world.liars.length > 0) world.adversary.begin(knobs.faultsMs)
+    await world.run(knobs.faultsMs)
+    world.adversary.end()
+  }
+
+  /** Heals the network and the disks. Then all operations must end: first with a bare majority of nodes, then with all nodes. */
+  private async livenessPhase(): Promise<Finals | undefined> {
+    const { world, workload, operator, knobs } = this
+    operator.end()
+    this.syncWork.hurry = true
+    for (const work of [this.streamWork, this.drawWork, this.moduleWork]) work.endFaults()
+    const kept = knobs.coreFirst ? this.bareMajority() : undefined
+    if (kept !== undefined) {
+      const down = world.names.filter((name) => !kept.includes(name))
+      for (const name of down) world.crash(name)
+      world.note('all', `healed, but ${down.join(' and ')} stay down`)
+      this.faults.end(kept)
+      await this.progress()
+    }
+    world.note('all', 'healed')
+    this.faults.end()
+    const healedMs = world.time.nowMs
+    await this.awaitOperator()
+    await this.progress()
+    await this.syncWork.settle()
+    await this.serviceWork.settle(healedMs)
+    for (const work of [this.streamWork, this.documentWork, this.runnerWork, this.drawWork, this.moduleWork])
+      await work.settle()
+    await this.convergence('')
+    await this.stateSettles()
+    const finals = workload.busy === 0 ? await this.finals('late') : undefined
+    if (knobs.blackoutAtEnd && finals !== undefined) await this.blackout(finals)
+    return finals
+  }
+
+  /** Waits until the operator's task is done and every lost member is replaced, even if a loss shows only when the member starts. */
+  private async awaitOperator(): Promise<void> {
+    const { world, operator } = this
+    await world.until(
+      () => world.names.every((name) => world.node(name) !== undefined || world.ruined.has(name)),
+      progressMs,
+    )
+    void operator.replaceLostMembers()
+    if (await world.until(() => operator.idle, replacementMs)) return
+    const { doing, lastError } = operator
+    world.violations.add('progress', `the operator gets stuck, ${doing}: ${lastError}; ${describeNodes(world)}`)
+  }
+
+  /** A bare majority of nodes that can go on alone; undefined while members are being changed or a node is lost. */
+  private bareMajority(): string[] | undefined {
+    const { world, damageBudget, operator, random } = this
+    // All nodes are needed to found the cluster and to activate the first version of each program.
+    if (world.watched.machines.highest === 0 || !world.watched.inForce.whole) return undefined
+    if (damageBudget.spare === 0 || damageBudget.broken().length > 0 || operator.busy) return undefined
+    const names = [...world.names]
+    while (names.length > world.names.length - damageBudget.spare)
+      names.splice(Math.floor(random.between(0, names.length)), 1)
+    return names
+  }
+
+  private async progress(): Promise<void> {
+    const { world, workload, history } = this
+    // Workers stop only after enough operations. That takes longer if the faults have prevented many operations.
+    const missing = Math.max(0, this.knobs.operations - history.operations.length)
+    const workers = this.knobs.clients * this.knobs.workers
+    const uncertifiedMs = Math.max(0, world.certifiedMs - world.time.nowMs)
+    const limitMs = uncertifiedMs + progressMs + 4 * (missing / workers) * this.knobs.everyMs + this.syncWork.leasesMs
+    const busy = (): number => workload.busy + this.stateWork.busy + this.syncWork.busy
+    if (await world.until(() => busy() === 0, limitMs)) return
+    const waiting = history.operations.filter((one) => one.outcome === 'pending').map(describeOperation)
+    for (const one of this.syncWork.pending()) world.violations.add('every acquire ends', `${one} goes on and on`)
+    world.violations.add(
+      'progress',
+      `no progress, ${busy()} workers are busy: ${describeNodes(world)}\n    ${waiting.join('\n    ')}`,
+    )
+  }
+
+  /** Waits until every watch has reached the newest revision, and every lease that nobody renews has ended. */
+  private async stateSettles(): Promise<void> {
+    const { world, knobs } = this
+    const { shared } = this.stateWork
+    const { history, leases } = world.watched
+    shared.hurry = true
+    const leftMs = shared.ttlMsMax / (1 - knobs.skew) + progressMs
+    if (!(await world.until(() => leases.attached().length === 0, leftMs))) {
+      world.violations.add(
+        'lease bound',
+        `not ended ${leftMs} ms after faults were over: ${leases.attached().join(', ')}`,
+      )
+    }
+    const { revision } = history
+    // The request is repeated, because a node that lags answers with an older revision, and a lost connection loses the request.
+    for (let asked = 0; asked < progressRequests; asked++) {
+      for (const { watch } of shared.behind(revision)) watch.requestProgress()
+      if (await world.until(() => shared.behind(revision).length === 0, progressMs / progressRequests)) return
+    }
+    const behind = shared.behind(revision).map(({ name, through }) => `${name} is at ${through}`)
+    world.violations.add('watch guarantees', `watches do not come to revision ${revision}: ${behind.join('; ')}`)
+  }
+
+  private async convergence(when: string): Promise<void> {
+    const { world } = this
+    if (await world.until(() => world.converged(), progressMs)) return
+    world.violations.add('convergence', `the nodes do not converge${when}: ${describeNodes(world)}`)
+  }
+
+  private async finals(client: string): Promise<Finals | undefined> {
+    const { world, workload } = this
+    let finals: Finals | undefined
+    void workload.finals(world.client(client)).then((found) => (finals = found))
+    await world.until(() => finals !== undefined, progressMs)
+    if (finals === undefined) world.violations.add('progress', `the final reads of ${client} were not answered`)
+    return finals
+  }
+
+  /** Cuts the power of all nodes at once. Everything that was read before must still be there afterwards. */
+  private async blackout(before: Finals): Promise<void> {
+    const { world } = this
+    world.note('all', 'blackout')
+    for (const name of world.names) world.crash(name)
+    for (const name of world.names) world.start(name)
+    const after = await this.finals('last')
+    if (after === undefined) return
+    for (const [key, one] of before) {
+      const other = after.get(key)
+      if (one?.value === other?.value && one?.revision === other?.revision) continue
+      world.violations.add(
+        'acknowledged is kept',
+        `${key} was ${one?.value} @${one?.revision} before all nodes lost power, and ${other?.value} @${other?.revision} after`,
+      )
+    }
+    // Damage to a file that is read only at a start shows now.
+    await this.awaitOperator()
+    await this.convergence(' after a loss of power')
+  }
+
+  private async restore(): Promise<void> {
+    const { world, history, operator, knobs, seed } = this
+    assert(operator.saved !== undefined, 'a snapshot')
+    world.note('operator', 'restores the last snapshot into a new cluster')
+    await checkRestored(`${seed}/restored`, operator.saved, history, world, knobs, this.drawWork, this.moduleWork)
+  }
+}
+
+type Finals = ReadonlyMap<string, Final | undefined>
+
+function textOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error)
+}

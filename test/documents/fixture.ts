@@ -1,0 +1,97 @@
+/** Fixture for offline documents: client processes with device storage that share one fake log and may crash. */
+import type {
+  Engine,
+  LiveDocument,
+  WatchDelivery,
+  WatchHandle,
+  WatchListener,
+  WatchRequest,
+} from '../../src/api/index.ts'
+import { silentLogger } from '../../base/index.ts'
+import { Documents } from '../../src/documents/index.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
+import { DeviceMaintenance } from '../../src/documents/device/maintenance.ts'
+import type { MaintenanceHost } from '../../src/documents/device/maintenance.ts'
+import { VirtualTime, seededRandom } from '../net/schedulers.ts'
+import { FakeLog } from './fake-log.ts'
+
+/** One process's connection to the log. */
+class LogConnection implements Engine {
+  isCut = false
+  isUp: () => void = () => undefined
+  private readonly log: FakeLog
+
+  constructor(log: FakeLog) {
+    this.log = log
+  }
+
+  private through(work: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    return this.isCut ? new Promise(() => undefined) : work()
+  }
+
+  command(program: string, method: string, args: Uint8Array): Promise<Uint8Array> {
+    return this.through(() => this.log.command(program, method, args))
+  }
+
+  query(program: string, method: string, args: Uint8Array): Promise<Uint8Array> {
+    return this.through(() => this.log.query(program, method, args))
+  }
+
+  watch(request: WatchRequest, listener: WatchListener): WatchHandle {
+    const heard =
+      <Args extends readonly unknown[]>(tell: (...args: Args) => void) =>
+      (...args: Args): void => {
+        if (!this.isCut) tell(...args)
+      }
+    return this.log.watch(request, {
+      opened: heard((revision: number) => listener.opened(revision)),
+      delivered: heard((delivery: WatchDelivery) => listener.delivered(delivery)),
+      progress: heard((revision: number) => listener.progress(revision)),
+      ended: heard((error: Error) => listener.ended(error)),
+    })
+  }
+}
+
+/** A log, and a device whose processes can crash. */
+export class Fixture {
+  readonly time = new VirtualTime()
+  readonly log = new FakeLog(this.time)
+  readonly disk = new MemoryDisk()
+  private readonly lines = new Set<LogConnection>()
+  private seed: number
+
+  constructor(seed = 1) {
+    this.seed = seed
+  }
+
+  process(disk: MemoryDisk | undefined = this.disk): {
+    readonly documents: Documents
+    cut(): void
+    crash(): Promise<void>
+  } {
+    const { time, log } = this
+    const storage = disk && new MemoryStorage(disk)
+    const network = { isUp: () => log.network !== 'down', known: () => Promise.resolve() }
+    const ports = { clock: time, scheduler: time, random: seededRandom(this.seed++), network }
+    const line = new LogConnection(log)
+    this.lines.add(line)
+    const upkeep = storage && ((host: MaintenanceHost) => new DeviceMaintenance(host, storage, silentLogger))
+    const documents = new Documents({ engine: line, ports, maintenance: upkeep })
+    line.isUp = () => documents.retryNow()
+    const crash = async (): Promise<void> => {
+      line.isCut = true
+      await storage?.close()
+    }
+    return { documents, crash, cut: () => void (line.isCut = true) }
+  }
+
+  /** Everybody can reach the log again. */
+  reconnect(): void {
+    this.log.network = 'up'
+    for (const line of this.lines) if (!line.isCut) line.isUp()
+  }
+
+  open(documents: Documents, key = 'n'): Promise<LiveDocument> {
+    return this.time.until(documents.doc(key))
+  }
+}

@@ -1,0 +1,147 @@
+/** Test fixture: devices in a mesh under virtual time, each with a connection to one log that the test can cut. */
+import { NitroError, silentLogger } from '../../base/index.ts'
+import { MemoryNetwork } from '../../net/index.ts'
+import type {
+  DocumentOptions,
+  Engine,
+  LiveDocument,
+  RefusedChange,
+  WatchHandle,
+  WatchListener,
+  WatchRequest,
+} from '../../src/api/index.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
+import { DeviceMaintenance } from '../../src/documents/device/maintenance.ts'
+import { Documents } from '../../src/documents/index.ts'
+import { openMesh } from '../../src/platform/mesh/index.ts'
+import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
+import { FakeLog } from '../documents/fake-log.ts'
+import { VirtualTime, seededRandom } from '../net/schedulers.ts'
+
+/** A device's connection to the log. Watches resume after a reconnect, as a client's do. */
+class LogConnection implements Engine {
+  isUp = false
+  private readonly log: FakeLog
+  private readonly watches = new Set<() => void>()
+
+  constructor(log: FakeLog) {
+    this.log = log
+  }
+
+  set(isUp: boolean): void {
+    this.isUp = isUp
+    for (const renew of [...this.watches]) renew()
+  }
+
+  private async through(work: () => Promise<Uint8Array>): Promise<Uint8Array> {
+    this.check('no')
+    return work().finally(() => this.check('maybe'))
+  }
+
+  private check(executed: 'no' | 'maybe'): void {
+    if (!this.isUp) throw new NitroError('Unavailable', 'offline', { executed })
+  }
+
+  command: Engine['command'] = (program, method, args) => this.through(() => this.log.command(program, method, args))
+  query: Engine['query'] = (program, method, args) => this.through(() => this.log.query(program, method, args))
+
+  watch(request: WatchRequest, listener: WatchListener): WatchHandle {
+    let { fromRevision } = request
+    let handle: WatchHandle | undefined
+    const delivered: WatchListener['delivered'] = (delivery) => {
+      for (const { revision } of delivery.revisions()) fromRevision = revision + 1
+      listener.delivered(delivery)
+    }
+    const renew = (): void => {
+      handle?.close()
+      handle = this.isUp ? this.log.watch({ ...request, fromRevision }, { ...listener, delivered }) : undefined
+    }
+    this.watches.add(renew)
+    renew()
+    const close = (): void => {
+      this.watches.delete(renew)
+      handle?.close()
+    }
+    return { close, consumed: () => undefined, requestProgress: () => undefined }
+  }
+}
+
+export interface Device {
+  readonly note: LiveDocument
+  readonly refused: RefusedChange[]
+  readonly text: string
+  type(text: string): ReturnType<LiveDocument['change']>
+  online(isUp?: boolean): void
+  kill(): Promise<void>
+}
+
+export class MeshFixture {
+  readonly time = new VirtualTime()
+  readonly log = new FakeLog(this.time)
+  readonly network: MemoryNetwork
+  readonly disks = new Map<string, MemoryDisk>()
+  readonly random: ReturnType<typeof seededRandom>
+  private readonly lives = new Map<string, number>()
+
+  constructor(seed = 1) {
+    this.random = seededRandom(seed)
+    this.network = new MemoryNetwork({ clock: this.time, scheduler: this.time, random: this.random })
+  }
+
+  portsOf(host: string) {
+    const { time, random, lives } = this
+    const life = lives.get(host)
+    const after = (ms: number, run: () => void) => time.after(ms, () => lives.get(host) === life && run())
+    const scheduler = { after, endOfTurn: (run: () => void) => void after(0, run) }
+    return { clock: time, scheduler, random, transport: this.network.transport(host) }
+  }
+
+  mesh(host: string, options: Partial<MeshOptions> = {}): Promise<Mesh> {
+    const ports = this.portsOf(host)
+    return openMesh({ name: 'shed', label: host, listen: `${host}:1`, join: ['a:1', 'b:1'], ports, ...options })
+  }
+
+  kill(host: string): void {
+    this.lives.set(host, (this.lives.get(host) ?? 0) + 1)
+    this.network.killHost(host)
+  }
+
+  /** Starts offline, with the document `n` open. */
+  async device(host: string, options: DocumentOptions = {}): Promise<Device> {
+    const disk = this.disks.get(host) ?? new MemoryDisk()
+    this.disks.set(host, disk)
+    const storage = new MemoryStorage(disk)
+    const way = new LogConnection(this.log)
+    const documents = new Documents({
+      engine: way,
+      ports: { ...this.portsOf(host), network: { isUp: () => way.isUp, known: () => Promise.resolve() } },
+      lines: [(await this.mesh(host)).line],
+      maintenance: (parts) => new DeviceMaintenance(parts, storage, silentLogger),
+    })
+    const note = await this.time.until(documents.doc('n', options))
+    const refused: RefusedChange[] = []
+    note.on('refused', (one) => refused.push(one))
+    return {
+      note,
+      refused,
+      get text() {
+        return note.text('body').toString()
+      },
+      type: (text) => note.change((doc) => doc.text('body').insert(doc.text('body').length, text)),
+      online: (isUp = true) => {
+        way.set(isUp)
+        if (isUp) documents.retryNow()
+      },
+      kill: () => {
+        this.kill(host)
+        way.set(false)
+        return storage.close()
+      },
+    }
+  }
+
+  /** Compacts the document's whole history in the log. */
+  forget(): void {
+    this.log.fold('n', (doc) => doc.settle(doc.version()))
+  }
+}

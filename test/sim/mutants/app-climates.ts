@@ -1,0 +1,61 @@
+/**
+ * The simulator's climates (presets of knobs) for services, streams and documents, in which faults hit apps and
+ * devices.
+ */
+import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import { only, steady } from './base-knobs.ts'
+
+/** Apps or devices do the work, and little happens to nodes. */
+const calmNodes: Partial<Knobs> = {
+  ...steady,
+  faultsMs: 15_000,
+  formFirst: true,
+  clients: 1,
+  workers: 1,
+  stateClients: 0,
+  operations: 10,
+  sessions: 10_000,
+  pauseMs: [2_000, 6_000],
+  coreFirst: false,
+}
+
+const devices: Partial<Knobs> = {
+  ...calmNodes,
+  devices: 3,
+  documentEveryMs: 120,
+  documentMs: 15_000,
+  devicePauseMs: [200, 2_000],
+  deviceWeights: { 'device asleep': 1, 'device restart': 1, 'device pause': 0.3, 'device without its disk': 0.1 },
+  folds: { updateBytes: 500, quietMs: 500, againMs: 500, keepBytes: 500 },
+}
+
+export const appClimates = {
+  /** Apps call each other, die, pause, are cut off and restarted, while little happens to nodes. */
+  services: {
+    ...calmNodes,
+    instances: 2,
+    callEveryMs: 60,
+    callMs: 15_000,
+    appPauseMs: [300, 2_500],
+  },
+  /**
+   * Apps append, consume, broadcast and change settings; they die, pause and are cut off, while little happens to
+   * nodes.
+   */
+  streams: { ...calmNodes, streamApps: 3, streamEveryMs: 250, callMs: 15_000, appPauseMs: [300, 2_500] },
+  /** Devices change documents, sleep, start again and lose their disks, while history is short and little happens to nodes. */
+  documents: devices,
+  /** The same with high latency, so that devices often die while a change is in flight. */
+  unanswered: {
+    ...devices,
+    delayMs: [30, 90],
+    devicePauseMs: [100, 600],
+    deviceWeights: { 'device asleep': 0.5, 'device restart': 1, 'device pause': 0, 'device without its disk': 0 },
+  },
+  /** The same while the log is often late, so that devices share their changes through the members. */
+  outages: {
+    ...devices,
+    pauseMs: [300, 1_500],
+    weights: only({ kill: 1, pause: 1, pair: 1, split: 1, 'slow route': 0.5 }),
+  },
+} satisfies Record<string, Partial<Knobs>>

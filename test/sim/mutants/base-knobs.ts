@@ -1,0 +1,26 @@
+/** The base knobs and fault weights from which the simulator's climates (presets of knobs) are built. */
+import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import { faultKinds } from '../../../src/testing/coverage-table/rows.ts'
+import type { FaultKind } from '../../../src/testing/coverage-table/rows.ts'
+
+export function only(kinds: Partial<Record<FaultKind, number>>): Record<FaultKind, number> {
+  return Object.fromEntries(faultKinds.map((kind) => [kind, kinds[kind] ?? 0])) as Record<FaultKind, number>
+}
+
+/** A short run with frequent faults. The other knobs come from the seed. */
+export const dense: Partial<Knobs> = {
+  syncClients: 0,
+  instances: 0,
+  streamApps: 0,
+  devices: 0,
+  runners: 0,
+  drawers: 0,
+  moduleCallers: 0,
+  nodes: 3,
+  faultsMs: 12_000,
+  everyMs: 250,
+  pauseMs: [200, 1_500],
+  blackoutAtEnd: false,
+  tls: 'off',
+}
+export const steady: Partial<Knobs> = { ...dense, damage: 'none', reconfigure: false }
