@@ -63,7 +63,7 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
     return undefined
   const service = isExplicit ? nextWord() : first
   if (service === undefined) return undefined
-  const words = { isExplicit, service, endpoint: nextWord(), ours: cliOptions, theirs: left }
+  const words = { isExplicit, service, endpoint: nextWord(), cliOptions, inputFlags: left }
   const place = splitService(service)
   // If `--namespace` is given as well, `call` checks that the two agree.
   if (place === undefined || cliOptions.some((word) => /^--namespace(?:=|$)/.test(word))) return words

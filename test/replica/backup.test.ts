@@ -22,7 +22,7 @@ test('a node that waits for its first state gives no empty one', async () => {
 
 test('a node that can write no state gives none', async () => {
   const end = await SnapshotPeer.make(1, new ManualClock(), 5)
-  end.flusher.whole = false
+  end.flusher.isIntact = false
   await expect(backupOf(end)).rejects.toMatchObject({ code: 'Unavailable' })
 })
 

@@ -1,19 +1,18 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { levelFactory, lockDirectory, nodeFiles } from '../../src/storage/index.ts'
 import { folderWith } from '../runner/folders.ts'
 
 test('of two first starts in one directory, the slower one is refused and leaves the lock file alone', async () => {
   const directory = folderWith()
-  let isOvertaken = false
-  const open = (path, options) =>
-    levelFactory.open(path, options).finally(async () => {
-      if (isOvertaken) return
-      isOvertaken = true
+  const open = vi.fn<typeof levelFactory.open>(levelFactory.open).mockImplementationOnce((path, options) =>
+    levelFactory.open(path, options).catch(async (error) => {
       const lock = await lockDirectory(nodeFiles, levelFactory, directory)
       onTestFinished(() => lock.close())
-    })
+      throw error
+    }),
+  )
   await expect(lockDirectory(nodeFiles, { open }, directory)).rejects.toMatchObject({ code: 'DirectoryLocked' })
   expect(existsSync(join(directory, 'lock/LOCK'))).toBe(true)
 })

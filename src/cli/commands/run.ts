@@ -56,7 +56,7 @@ export function runCommand(context: CliContext, childWords: number): Command {
         )
       }
       const request = {
-        typed: homePath(source),
+        source: homePath(source),
         flags,
         waits: flags.wait,
         command: words.length > 0 || !flags.command ? words : undefined,

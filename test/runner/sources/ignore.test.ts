@@ -8,7 +8,7 @@ import { folderWith } from '../folders.ts'
 const names = ['key1', 'keyx', 'KEY2', '...', 'vendor/f', 'vendor/key3', 'vendor/deep/vendor/f']
 const files = Object.fromEntries(['', 'a/', '[b]/'].flatMap((base) => names.map((name) => [base + name, ''])))
 
-async function compareWithGit(top: string, nested: string) {
+async function expectSameAsGit(top: string, nested: string) {
   const folder = folderWith({ ...files, '.gitignore': top, 'a/.gitignore': nested, '[b]/.gitignore': nested })
   const git = (...args: string[]) => execFileSync('git', args, { cwd: folder, encoding: 'utf8' })
   git('init', '--quiet')
@@ -23,7 +23,7 @@ test.each([
   ['a directory that a nested file includes again', '**/vendor/\nkey3', '!/vendor'],
   ['all directories but one', '/*/\n!/a/', ''],
   ['a pattern that is not finished', 'key[\nkey\\\n(\n\\(\n\\\\(', ''],
-])('%s is treated as git treats it', (_, top, nested) => compareWithGit(top, nested))
+])('%s is treated as git treats it', (_, top, nested) => expectSameAsGit(top, nested))
 
 test('random rules on two levels select the same files as in git', async () => {
   const part = fc.constantFrom('a', 'vendor', 'deep', 'f', '*', '**', 'key?', '*[[:digit:]]', '[!a]*')
@@ -35,5 +35,5 @@ test('random rules on two levels select the same files as in git', async () => {
     )
     .map(([start, parts, end]) => start + parts.join('/') + end)
   const rules = fc.array(rule, { maxLength: 4 }).map((lines) => lines.join('\n'))
-  await fc.assert(fc.asyncProperty(rules, rules, compareWithGit), { numRuns: 30, seed: 1 })
+  await fc.assert(fc.asyncProperty(rules, rules, expectSameAsGit), { numRuns: 30, seed: 1 })
 })
