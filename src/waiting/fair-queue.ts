@@ -49,7 +49,17 @@ export class FairQueue {
       signal?.throwIfAborted()
       this.checkCapacity(user)
       const waiter: Waiter = {
-        start: () => void this.execute(task).then(resolve, reject).finally(cleanUp),
+        start: () => {
+          this.running++
+          // The caller gets its result before the next task starts, which may depend on what the caller records of it.
+          void this.execute(task)
+            .then(resolve, reject)
+            .finally(() => {
+              cleanUp()
+              this.running--
+              this.startNext()
+            })
+        },
         cancel: (reason) => {
           cleanUp()
           this.remove(user, waiter)
@@ -79,15 +89,11 @@ export class FairQueue {
   }
 
   private async execute<T>(task: () => Promise<T>): Promise<T> {
-    this.running++
     try {
       return await task()
     } catch (error) {
       if (this.options.failsAll?.(error) === true) this.cancelAll(error)
       throw error
-    } finally {
-      this.running--
-      this.startNext()
     }
   }
 
