@@ -175,11 +175,20 @@ export class Operator {
     // The removed node ends by itself, perhaps before the answer arrives.
     this.cluster.release(name)
     const remove = (admin: Admin): Promise<void> => admin.removeMember(name, { timeoutMs: this.removalMs })
-    if (this.signs) await this.retry(this.signed({ leaving: [name] }), 'MemberUnknown')
+    if (this.signs) await this.retry((admin) => this.removeSigned(admin, name), 'MemberUnknown')
     else await this.takeOut(remove, 'MemberUnknown')
     await this.sleep(this.random.between(0, 2_000))
     this.cluster.crash(name)
     this.cluster.coverage.hit('operator: member removed')
+  }
+
+  /**
+   * A leaving member that is down is started again, since the fault schedule no longer does that. Together with a
+   * Byzantine member it would exceed the faults that the cluster tolerates, and its removal could never be ordered.
+   */
+  private removeSigned(admin: Admin, name: string): Promise<void> {
+    if (this.cluster.liars.length > 0 && !this.cluster.isRunning(name)) this.cluster.start(name)
+    return changeMembers(this.cluster, admin, { leaving: [name] })
   }
 
   private async replaceHealthy(): Promise<void> {
