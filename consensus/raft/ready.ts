@@ -1,5 +1,6 @@
 /**
- * The work that a core hands out, and the messages that stand for it in asynchronous mode.
+ * Defines `Ready`, the output of the Raft core: state to persist, messages to send and entries to apply. Also builds
+ * the messages that request those writes and applies when storage is asynchronous.
  *
  * ## Why an acknowledgement of an append names term, index and log term
  *

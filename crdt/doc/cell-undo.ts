@@ -1,6 +1,8 @@
 /**
- * Undo and redo for a document's registers, maps, sets, flags and counters. Before a bundle changes such a cell, or one
- * key of it, the state is recorded. Undo applies the later operations of other replicas to that state, and edits the
+ * Undo and redo for a document's registers, maps, sets, flags and counters. Before a local transaction (bundle) changes
+ * such a value (cell), or one key of it, its state is recorded.
+ *
+ * Undo applies the later operations of other replicas to that state, and edits the
  * cell to match the result. Redo applies the bundle's own operations as well. So remote changes take effect as if the
  * bundle had never been made, or had always been there.
  */

@@ -1,5 +1,6 @@
 /**
- * The internal state of a document: the graph of its events, the values that the events have made, and the journal of their operations.
+ * The internal state of a CRDT document: its event graph, its current values and the journal of their operations. A
+ * place is the container of one value. Each root container has an epoch, and raising it empties the root.
  *
  * An address is a place under one epoch of its root; the journal refers to addresses. Operations of a past epoch stay in the journal for
  * replicas that lack them, and change nothing.

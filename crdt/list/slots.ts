@@ -1,6 +1,6 @@
 /**
- * The slots of a movable list: a list of places where elements are or were. A slot either makes an element and holds its first value, or is
- * a place that an element was moved to and holds the dot of the slot that made the element.
+ * The list of slots (positions) underneath the movable list CRDT. Inserting an element adds a slot with its initial
+ * value. Moving it adds a slot that refers to the original slot by its id: replica and sequence number.
  *
  *   made here       [value]
  *   moved to here   [rid, seq]

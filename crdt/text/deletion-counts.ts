@@ -1,7 +1,7 @@
 /**
- * Applies the undo operations of a text or list (hide and restore) to the walker's tree. A hide counts as one more
- * deletion of an item and a restore as one fewer, so versions can still be visited in any order. An item is visible
- * when its count is zero. The counts are kept only for sequences that contain an undo.
+ * Counts how often each item of a text or list is deleted, so that undo merges with concurrent edits (`walker.ts`).
+ * Undoing an insertion (hide) adds one and undoing a deletion (restore) subtracts one, so versions can be visited in
+ * any order. An item is visible at zero. Only sequences that contain an undo keep these counts.
  */
 import { IntColumn } from '../graph/columns.ts'
 import { opKind } from './op-log.ts'

@@ -1,5 +1,7 @@
 /**
- * Arguments and results of the documents program.
+ * Encodes the commands and queries for collaborative documents, and defines their size limits. A document is stored as
+ * a base (snapshot) plus later updates. `fold` compacts them into a new base, and `hold` blocks writes until then.
+ * `created` is the document's create revision.
  *
  *   merge    blob key, uint created, uint fresh, uint only, uint lease, blob update     -> uint revision, uint created
  *   delete   blob key                                                                   -> uint revision, u8 deleted

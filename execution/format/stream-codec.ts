@@ -1,6 +1,7 @@
 /**
- * Arguments and results of the stream commands that append events, move a consumer group's places (offsets) and bury
- * (dead-letter) events. A stream's name is `namespace/name`.
+ * Encodes the stream commands that append events and move a consumer group's offsets. `bury` (dead-letter) shares the
+ * leading fields of `move`, so it is shown here, but `stream-set-codec.ts` encodes it. A stream's name is
+ * `namespace/name`. A grant is a held lock with its fencing token.
  *
  *   append   blob stream, uint n, n x event                    -> uint n, n x (uint first sequence, uint count)
  *   move     blob stream, blob group, u8 bits, [grant], [uint number], then   -> u8 moved

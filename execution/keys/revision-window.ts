@@ -1,8 +1,8 @@
 /**
- * Computes the compact revision that retains the last N revisions of one kind. Ordinary keys and documents share one
- * revision counter but have separate histories, so only some revisions count for each. Marks sample the count at
- * certain revisions. Between two marks the result is conservative and retains slightly more history than requested.
- * While every revision counts there are no marks, and the result is exact.
+ * Computes how far a history can be compacted while keeping its last N revisions. Keys and documents have separate
+ * histories but share one revision counter, so subtracting N is not enough. A mark records how many revisions up to a
+ * given one belong to this history. Between marks, slightly more than N are kept. While all revisions belong to it,
+ * there are no marks and the result is exact.
  *
  * For example, with N = 100, a count of 150 and a mark { count: 40, revision: 1000 }, the 50th counted revision is 1010
  * or later, so history can be compacted at 1010.

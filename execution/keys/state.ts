@@ -1,5 +1,6 @@
 /**
- * The versioned key space: current records, their history, their hash sum, and the running chain over all changes.
+ * The state machine's versioned key-value data: the current record of each key, and its history. It maintains two
+ * hashes for comparing replicas: a sum over the current records, and a hash chain over all changes.
  *
  * Every change is encoded once (record.ts) and hashed. The hash goes to three places: the sum over current records, where it takes the
  * place of its predecessor's hash; the chain; and the row of the record, so that the bytes can be checked when they are read back.

@@ -1,6 +1,7 @@
 /**
- * Sorts and deduplicates the rows of a state digest (`digest.ts`) in bounded memory. Rows have equal length and begin
- * with a name. Of the rows with the same name, only the last in sort order is kept.
+ * Sorts and deduplicates, in bounded memory, the input to the cryptographic hash of the whole state (`digest.ts`). Each
+ * record is a fixed-size row that starts with an identifying hash, its name. Of the rows with the same name, only the
+ * last in sort order is kept.
  *
  * Rows are distributed over buckets by the leading bits of their names. A full bucket drops its duplicates, or splits
  * in two if that frees too little, so no single sort takes long. When there are too many buckets, the upper half of the

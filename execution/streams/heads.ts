@@ -1,6 +1,6 @@
 /**
- * Maintains the stored records of stream heads, consumer groups and tails, and tracks which of them the next flush must
- * write.
+ * Tracks which stream records the next flush must write, and encodes them: each stream's head (metadata), its consumer
+ * groups' offsets, and its tail (newest events).
  */
 import type { KvChange } from '../../base/index.ts'
 import { HashedRecords } from '../keys/hashed-records.ts'

@@ -12,7 +12,7 @@ import {
   frameTypes,
   settings,
   initialWindowBytes,
-  windowBytesMax,
+  largestWindowBytes,
   protocolError,
 } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
@@ -130,7 +130,7 @@ export class Http2Connection {
   drain(): void {
     if (this.isOver || this.isLeaving) return
     this.isLeaving = true
-    this.sender.goaway(windowBytesMax, errorCodes.noError, '')
+    this.sender.goaway(largestWindowBytes, errorCodes.noError, '')
   }
 
   /** The transport is gone. */
@@ -174,7 +174,7 @@ export class Http2Connection {
         return this.reset(id)
       case frameTypes.windowUpdate:
         checkFrameSize(end - at === 4)
-        return this.windowUpdate(id, bytes.readUInt32BE(at) & windowBytesMax)
+        return this.windowUpdate(id, bytes.readUInt32BE(at) & largestWindowBytes)
       case frameTypes.settings:
         return this.settings(flag, id, bytes, at, end)
       case frameTypes.ping:
@@ -226,7 +226,7 @@ export class Http2Connection {
     } else if (id === 0) {
       if (bytes === 0) throw protocolError('a window grows by nothing')
       sender.window += bytes
-      if (sender.window > windowBytesMax) {
+      if (sender.window > largestWindowBytes) {
         throw new ConnectionError(errorCodes.flowControlError, 'the window of the connection is too large')
       }
     }

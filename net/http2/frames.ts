@@ -65,6 +65,6 @@ export function protocolError(why: string): ConnectionError {
 /** The initial flow-control window of a stream and of the connection, in bytes. */
 export const initialWindowBytes = 65_535
 /** The largest size that a window may get. */
-export const windowBytesMax = 0x7fff_ffff
+export const largestWindowBytes = 0x7fff_ffff
 /** The longest frame that may be sent to a side that has not asked for longer ones. */
 export const initialFrameBytes = 16_384

@@ -1,6 +1,6 @@
 /** Reassembles HTTP/2 header blocks from HEADERS and CONTINUATION frames, skipping padding and priority fields. */
 import { ByteWriter } from '../../base/index.ts'
-import { ConnectionError, errorCodes, flags, windowBytesMax, protocolError } from './frames.ts'
+import { ConnectionError, errorCodes, flags, largestWindowBytes, protocolError } from './frames.ts'
 import type { Http2Limits } from './limits.ts'
 
 /** Takes a complete block, which is `bytes[at, end)`. */
@@ -70,6 +70,6 @@ export function paddingOf(bytes: Buffer, at: number, end: number): number {
 
 /** Priorities are ignored, except that a stream must not depend on itself. Returns the length of a priority. */
 export function priorityOf(id: number, bytes: Buffer, at: number): number {
-  if ((bytes.readUInt32BE(at) & windowBytesMax) === id) throw protocolError('a stream depends on itself')
+  if ((bytes.readUInt32BE(at) & largestWindowBytes) === id) throw protocolError('a stream depends on itself')
   return 5
 }

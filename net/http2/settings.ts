@@ -1,5 +1,5 @@
 /** Writes and applies HTTP/2 SETTINGS frames (RFC 9113, section 6.5). */
-import { ConnectionError, errorCodes, initialFrameBytes, frameTypes, settings, windowBytesMax } from './frames.ts'
+import { ConnectionError, errorCodes, initialFrameBytes, frameTypes, settings, largestWindowBytes } from './frames.ts'
 import type { Sender } from './sender.ts'
 
 /** The largest value for the length of a frame that a client may ask for. */
@@ -27,7 +27,7 @@ export function readSettings(sender: Sender, bytes: Buffer, at: number, end: num
         check(value <= 1, errorCodes.protocolError)
         break
       case settings.initialWindowSize:
-        check(value <= windowBytesMax, errorCodes.flowControlError)
+        check(value <= largestWindowBytes, errorCodes.flowControlError)
         sender.streamWindow = value
         break
       case settings.maxFrameSize:

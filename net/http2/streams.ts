@@ -3,7 +3,7 @@
  * streams.
  */
 import type { FloodGuard } from './flood-guard.ts'
-import { ConnectionError, errorCodes, initialWindowBytes, windowBytesMax } from './frames.ts'
+import { ConnectionError, errorCodes, initialWindowBytes, largestWindowBytes } from './frames.ts'
 import type { ErrorCode } from './frames.ts'
 import { headerBlock } from './header-block.ts'
 import type { HeaderList } from './header-list.ts'
@@ -143,14 +143,14 @@ export class Streams implements StreamOwner {
   }
 
   grow(stream: Http2Stream, bytes: number): void {
-    if (stream.window + bytes > windowBytesMax) return this.fail(stream, errorCodes.flowControlError)
+    if (stream.window + bytes > largestWindowBytes) return this.fail(stream, errorCodes.flowControlError)
     stream.grow(bytes)
   }
 
   /** The windows of all streams change. Throws ConnectionError. */
   growAll(bytes: number): void {
     const all = this.open.all()
-    if (all.some(({ window }) => window + bytes > windowBytesMax)) {
+    if (all.some(({ window }) => window + bytes > largestWindowBytes)) {
       throw new ConnectionError(errorCodes.flowControlError, 'the window of a stream is too large')
     }
     for (const stream of all) stream.grow(bytes)

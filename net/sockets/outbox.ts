@@ -7,8 +7,8 @@
  * Memory that the kernel has copied is used again, if nothing was written after it.
  *
  * A client's frames carry the mask key zero, which leaves the payload as it is. Section 5.3 asks for random keys, to
- * protect proxies from web pages that choose the bytes on the wire. That danger does not exist here: both ends are our own programs, and
- * requests of browsers are refused. And masking a megabyte in JavaScript twice costs more than everything else about sending it.
+ * protect proxies from web pages that choose the bytes on the wire. That danger does not exist here: this code never runs in a browser,
+ * which masks its own frames. And masking a megabyte in JavaScript twice costs more than everything else about sending it.
  */
 
 /** Pieces up to this size are copied. Measured over loopback: limits of 512 and of 4,096 both cost more CPU per frame. */

@@ -1,7 +1,7 @@
 /**
  * Estimates the cluster's wall time for scheduled jobs, as the local wall clock plus a measured offset.
  *
- * The state machine stamps every grant with the wall time of its log entry. So the time is read by taking a grant that
+ * Every lock acquisition is stamped with the wall time of its log entry. So the time is read by taking a lock that
  * conflicts with nothing. That works with members of every release, and needs no permission beyond that for the job's
  * own name.
  */

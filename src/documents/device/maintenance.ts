@@ -1,6 +1,6 @@
 /**
- * Connects a client's documents to its local storage and runs the background work: sending changes that ended processes
- * left behind, and keeping the prefixes of `keepDocs` current.
+ * Connects a client's documents to its offline storage, and runs two background jobs: uploading unsent changes left by
+ * processes that have exited, and downloading the documents under the key prefixes passed to `keepDocs`.
  */
 import { latin1, utf8 } from '../../../base/index.ts'
 import type { Logger, Timer } from '../../../base/index.ts'

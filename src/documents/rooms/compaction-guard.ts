@@ -1,5 +1,6 @@
 /**
- * Prevents a working copy from applying both a peer's shared change and the rebased form of that change.
+ * Prevents an open document from applying one edit twice: once as received from a peer before it was committed (a
+ * shared change), and again after its author has rebased it under new ids.
  *
  * Compaction can void a shared change, which its device then rebases under a new writer id. Watches do not report
  * compaction, so a copy would accept both. Therefore the log's compaction frontier is read before shared changes and a

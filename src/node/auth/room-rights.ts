@@ -1,5 +1,6 @@
 /**
- * Authorizes relay clients to read and write in document rooms, using the key permissions that this member has applied.
+ * Decides whether a client may receive or send a document's presence and uncommitted edits (its room). Uses this
+ * member's copy of the permissions on the document's key.
  */
 import { isNitroError } from '../../../base/index.ts'
 import { knownCaller } from '../../../execution/index.ts'

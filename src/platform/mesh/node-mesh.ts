@@ -1,4 +1,6 @@
-/** `openMesh` for Node: sets up the WebSocket transport, with TLS if the process has an identity. */
+/**
+ * `openMesh` for Node: joins a peer-to-peer gossip group over WebSocket, with TLS if the process has a certificate.
+ */
 import { NitroError } from '../../../base/index.ts'
 import { isLoopback, readEndpoint, wsTransport } from '../../../net/node.ts'
 import { identityAt } from '../../client/environment/index.ts'

@@ -1,6 +1,7 @@
 /**
- * Starts and stops the runner of one machine: the host supervisor, the campaign to be planner, and the app
- * `nitro/runner`.
+ * Starts and stops the runner, the daemon that runs deployed services on one machine. It supervises their processes,
+ * serves their logs, statistics and tunnelled connections, and stands for election as the planner, which assigns
+ * service instances to machines.
  */
 import { join } from 'node:path'
 import { silentLogger, silentMetrics, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'

@@ -1,6 +1,7 @@
 /**
- * Schedules the work of the BFT ordering: periodic ticks, one alarm, and one `turn` callback at the end of each turn of
- * the event loop in which something happened.
+ * The timers that drive BFT consensus on a member: a periodic tick, a one-shot timer for the earliest deadline, and one
+ * callback at the end of each event loop turn that has work. If a callback throws, all of them stop and the failure is
+ * reported.
  */
 import type { Clock, Scheduler, Timer } from '../../../base/index.ts'
 

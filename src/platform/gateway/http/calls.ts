@@ -1,6 +1,6 @@
 /**
- * Forwards calls from the HTTP gateway to apps: resolves the endpoint for the listener, forwards the call, and builds
- * the error if the service is missing or down.
+ * Finds the service endpoint that a request to the HTTP gateway names, and forwards the call to it. Builds the error if
+ * the service is missing or down.
  */
 import { NitroError, asNitroError, nearestName } from '../../../../base/index.ts'
 import { noHeaders, noService, settle, tokenOf, andThen, firstWordOf } from '../../service/gateway.ts'

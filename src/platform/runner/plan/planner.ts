@@ -1,7 +1,8 @@
 /**
- * The planner's election and main loop. Every runner campaigns, and the elected one plans for the whole cluster.
+ * The election and main loop of the planner, which assigns service instances to machines. Every runner is a candidate,
+ * and the winner plans for the whole cluster.
  *
- * Any error ends the term. So a write with an unknown outcome is either visible to the next planner or rejected by its
+ * Any error ends its leadership. So a write with an unknown outcome is either visible to the next planner or rejected by its
  * leadership guard, and all timeouts restart after an outage.
  */
 import { isNitroError, messageOf } from '../../../../base/index.ts'

@@ -1,6 +1,6 @@
 /**
- * Commits a stream consumer's places (consumer offsets), for all its partitions in one command and with one command in
- * flight. The grant of one partition guards the whole command, because all grants of a consumer share a lease.
+ * Commits a stream consumer's offsets for all its partitions in one command, with one command in flight. The command
+ * succeeds only while the consumer holds its partition locks. Checking one lock is enough, because they share a lease.
  */
 import { isNitroError } from '../../../../base/index.ts'
 import type { Clock, Scheduler, Timer } from '../../../../base/index.ts'

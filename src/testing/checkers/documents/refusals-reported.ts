@@ -1,6 +1,7 @@
 /**
- * Checks "refused changes are told": in the end each document change is in the log, or its author has received a copy
- * that contains it. A change may disappear only with a crashed process or a lost disk.
+ * Checks "refused changes are told": no document edit is lost silently. In the end each edit is committed, or its
+ * author was notified of the refusal and given a copy with the edit. The exceptions are a crash before the edit was
+ * saved, and a lost disk.
  */
 import type { Checker, Report } from '../checker.ts'
 import type { Fact } from '../facts.ts'

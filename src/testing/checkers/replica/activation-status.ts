@@ -1,6 +1,6 @@
 /**
- * Tracks whether a cluster has activated all programs and flags (feature gates) that its nodes support. Until then it
- * needs all nodes, as it does for founding.
+ * Tracks whether any node of a simulated cluster has activated all program versions and feature flags that it supports.
+ * Activation needs every node to be up, not just a quorum. Reports no violations itself.
  */
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Machine } from '../../../../execution/index.ts'
