@@ -90,8 +90,8 @@ const furtherEntries = new Set([
   'src/client/members.ts',
   'src/client/shared/shared-client.ts',
   'src/client/web.ts',
-  'src/documents/database/index.ts',
-  'src/documents/device/memory.ts',
+  'src/documents/browser/index.ts',
+  'src/documents/offline/memory.ts',
   'src/documents/fold-task.ts',
   'src/documents/observe.ts',
   'src/platform/gateway/http/listening.ts',
@@ -117,7 +117,7 @@ const furtherEntries = new Set([
 const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs tables machine',
+    'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents draws modules group',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',

@@ -83,7 +83,7 @@ export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, set
 /** Methods of the modules program by code. */
 export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
 
-/** The numbered methods of each built-in program. Clients need only these; `../tables/` has the rest of each method. */
+/** The numbered methods of each built-in program. Clients need only these; `../dispatch/` has the rest of each method. */
 export interface MethodCodes {
   readonly kv: typeof kvMethods
   readonly session: typeof sessionMethods

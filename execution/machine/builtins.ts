@@ -1,14 +1,14 @@
 /**
- * Dispatches the commands and queries of built-in programs to the handlers listed in `../tables/`. Permissions must
+ * Dispatches the commands and queries of built-in programs to the handlers listed in `../dispatch/`. Permissions must
  * already have been checked.
  */
 import { ByteReader, NitroError } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { CommandHeader } from '../format/command.ts'
-import { builtinCommand, builtinQuery } from '../tables/all.ts'
-import type { BuiltinMethod } from '../tables/all.ts'
-import { noFlag } from '../tables/row.ts'
-import type { BuiltinContext } from '../tables/row.ts'
+import { builtinCommand, builtinQuery } from '../dispatch/all.ts'
+import type { BuiltinMethod } from '../dispatch/all.ts'
+import { noFlag } from '../dispatch/row.ts'
+import type { BuiltinContext } from '../dispatch/row.ts'
 
 export class Builtins {
   private readonly context: BuiltinContext

@@ -12,8 +12,8 @@ import type { CommandHeader } from '../format/command.ts'
 import { programPermissionKey } from '../format/permission-key.ts'
 import { knownCaller } from '../format/principal.ts'
 import type { Caller, NormalizedCaller } from '../format/principal.ts'
-import { builtinCommand, builtinQuery } from '../tables/all.ts'
-import type { CommandRow } from '../tables/row.ts'
+import { builtinCommand, builtinQuery } from '../dispatch/all.ts'
+import type { CommandRow } from '../dispatch/row.ts'
 
 export class MachineGate extends Gate {
   /** Throws unless a command may run, at the moment when it is applied. */

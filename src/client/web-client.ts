@@ -19,7 +19,7 @@ const webPlatform: Platform = {
   deviceKeys,
   cronOf: cronLater,
   loadDocuments: () => import('../documents/index.ts'),
-  openStorage: async (name) => (await import('../documents/database/index.ts')).openDatabase(name),
+  openStorage: async (name) => (await import('../documents/browser/index.ts')).openDatabase(name),
 }
 
 /**
@@ -37,7 +37,7 @@ export function connect<const List extends readonly Program[] = readonly []>(
 /** Loads the key once and caches it. A failed load is retried on the next call. */
 function deviceKeys(name: string): DeviceKeys {
   let found: Promise<DeviceKey> | undefined
-  const look = async (): Promise<DeviceKey> => (await import('../documents/database/index.ts')).keyOfDevice(name)
+  const look = async (): Promise<DeviceKey> => (await import('../documents/browser/index.ts')).keyOfDevice(name)
   return {
     key() {
       found ??= look().catch((error: unknown) => {

@@ -26,7 +26,7 @@ import { DocumentLog, startStateOf } from './log.ts'
 import { DocumentPresence } from './presence.ts'
 import { Rooms } from './rooms/rooms.ts'
 import type { DocumentPorts } from './sender.ts'
-import type { DeviceMaintenance, MaintenanceHost } from './device/maintenance.ts'
+import type { DeviceMaintenance, MaintenanceHost } from './offline/maintenance.ts'
 
 /** The page size for listing documents. */
 const pageDocuments = 1_000

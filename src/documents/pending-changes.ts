@@ -8,7 +8,7 @@
 import type { Doc } from '../../crdt/index.ts'
 import { updateOfLast } from '../../crdt/internal.ts'
 import { documentLimits } from '../../execution/format/document-codec.ts'
-import type { Journal } from './device/journal.ts'
+import type { Journal } from './offline/journal.ts'
 import type { ChangeReceipt } from './receipt.ts'
 
 /** The progress of a writer that may have pending events. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { databaseError } from '../../src/documents/database/indexed-db.ts'
+import { databaseError } from '../../src/documents/browser/indexed-db.ts'
 
 test('errors of browsers are named after what a user can do', () => {
   const names = ['QuotaExceededError', 'VersionError', 'SecurityError', 'InvalidStateError', 'UnknownError']

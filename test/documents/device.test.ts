@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, LiveDocument } from '../../src/api/index.ts'
-import { MemoryDisk } from '../../src/documents/device/memory.ts'
+import { MemoryDisk } from '../../src/documents/offline/memory.ts'
 import { Fixture } from './fixture.ts'
 
 const type = (note: LiveDocument, text: string): void =>

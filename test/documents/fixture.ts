@@ -9,9 +9,9 @@ import type {
 } from '../../src/api/index.ts'
 import { silentLogger } from '../../base/index.ts'
 import { Documents } from '../../src/documents/index.ts'
-import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
-import { DeviceMaintenance } from '../../src/documents/device/maintenance.ts'
-import type { MaintenanceHost } from '../../src/documents/device/maintenance.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
+import { DeviceMaintenance } from '../../src/documents/offline/maintenance.ts'
+import type { MaintenanceHost } from '../../src/documents/offline/maintenance.ts'
 import { VirtualTime, seededRandom } from '../net/schedulers.ts'
 import { FakeLog } from './fake-log.ts'
 

@@ -1,7 +1,7 @@
 /** A document handle's journal keeps its writes in order when the disk is slower than the program. */
 import { expect, test } from 'vitest'
-import { Journal, readJournal } from '../../src/documents/device/journal.ts'
-import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
+import { Journal, readJournal } from '../../src/documents/offline/journal.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
 
 test.each([
   ['begun anew', (journal: Journal) => journal.restart(2, [], [], false)],

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest'
 import type { LiveDocument } from '../../src/api/index.ts'
-import { MemoryDisk } from '../../src/documents/device/memory.ts'
+import { MemoryDisk } from '../../src/documents/offline/memory.ts'
 import { seededRandom } from '../net/schedulers.ts'
 import { Fixture } from './fixture.ts'
 

@@ -4,8 +4,8 @@ import type { ValueMap } from '../../base/index.ts'
 import { Draws } from '../../execution/draws/draws.ts'
 import { awaitedIn, thresholdOf } from '../../execution/index.ts'
 import { State } from '../../execution/keys/state.ts'
-import { drawsTable } from '../../execution/tables/draws.ts'
-import type { BuiltinContext } from '../../execution/tables/row.ts'
+import { drawsTable } from '../../execution/dispatch/draws.ts'
+import type { BuiltinContext } from '../../execution/dispatch/row.ts'
 
 const cluster = Uint8Array.of(7)
 const points = (count: number, key: number, rest = key): Uint8Array =>

@@ -10,8 +10,8 @@ import type {
   WatchListener,
   WatchRequest,
 } from '../../src/api/index.ts'
-import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
-import { DeviceMaintenance } from '../../src/documents/device/maintenance.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
+import { DeviceMaintenance } from '../../src/documents/offline/maintenance.ts'
 import { Documents } from '../../src/documents/index.ts'
 import { openMesh } from '../../src/platform/mesh/index.ts'
 import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'

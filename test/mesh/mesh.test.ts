@@ -4,7 +4,7 @@ import { memberFrames, silentLogger, silentMetrics, utf8 } from '../../base/inde
 import type { NitroError } from '../../base/index.ts'
 import { clientHello, connectSession } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
-import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
 import { defineGossip, openMesh } from '../../src/platform/mesh/index.ts'
 import type { Mesh, MeshOptions } from '../../src/platform/mesh/index.ts'
 import { MeshFixture } from './fixture.ts'

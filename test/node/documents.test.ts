@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Client } from '../../src/client/index.ts'
 import { runFoldTask } from '../../src/documents/fold-task.ts'
-import { MemoryDisk, MemoryStorage } from '../../src/documents/device/memory.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
 import { inlineFolding } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { documentsSuite } from '../compliance/documents.ts'

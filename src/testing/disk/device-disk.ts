@@ -5,7 +5,7 @@
  * first delay loses the write. One that dies during the second has written it without knowing.
  */
 import type { ChangeList, DocumentStorage } from '../../documents/index.ts'
-import { MemoryDisk, MemoryStorage } from '../../documents/device/memory.ts'
+import { MemoryDisk, MemoryStorage } from '../../documents/offline/memory.ts'
 import type { Life } from '../runtime/process.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 

@@ -157,7 +157,7 @@ export const documents: readonly Mutant[] = [
     climate: 'documents',
     patches: [
       {
-        file: 'src/documents/device/stored-document.ts',
+        file: 'src/documents/offline/stored-document.ts',
         find: '      if (isClean()) await this.journal.clear()\n',
         replace: '      if (isClean() || this.orphans.length === 0) await this.journal.clear()\n',
       },

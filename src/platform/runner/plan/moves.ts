@@ -2,8 +2,8 @@
  * The planner's rollout strategies: decide which instances of one service to add and remove next, to move towards its
  * target. Memory is reserved on the hosts as instances are added. `plan.ts` has a worked example.
  */
-import { hasMemory, suits } from './hosts.ts'
-import type { Hosts, HostLoad } from './hosts.ts'
+import { hasMemory, suits } from './placement.ts'
+import type { Hosts, HostLoad } from './placement.ts'
 import { countByHost, isReady, isSameSpec, inRemovalOrder } from './roster.ts'
 import type { PlacedInstance, Roster, Target } from './roster.ts'
 import type { KnownInstance } from './model.ts'

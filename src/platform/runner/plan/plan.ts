@@ -9,7 +9,7 @@
  * failure clears when they are ready.
  *
  * Example: a service has two instances of release 1, #1 on host a and #2 on host b. A new instance takes the lowest
- * free number, and `hosts.ts` chooses its host.
+ * free number, and `placement.ts` chooses its host.
  *
  *        event                    step                      progress   good release
  *     1  release 2 is deployed    add #3 (release 2) on a   moving     1
@@ -27,7 +27,7 @@
  * In both cases, at least two instances are ready throughout, and at most three exist.
  */
 import type { Failure, Progress, DesiredState } from '../state/model.ts'
-import { Hosts } from './hosts.ts'
+import { Hosts } from './placement.ts'
 import { movesOf } from './moves.ts'
 import { isReady, isSameSpec, rosterOf } from './roster.ts'
 import type { InstanceSpec, Roster, Target } from './roster.ts'

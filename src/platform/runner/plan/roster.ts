@@ -3,8 +3,8 @@
  * or stopping.
  */
 import type { Placement, Report, DesiredState } from '../state/model.ts'
-import { suits } from './hosts.ts'
-import type { Hosts, HostLoad } from './hosts.ts'
+import { suits } from './placement.ts'
+import type { Hosts, HostLoad } from './placement.ts'
 import { plannerLimits, stateOf } from './model.ts'
 import type { KnownInstance, KnownDesiredState, Waits } from './model.ts'
 

@@ -2,8 +2,8 @@
  * A frame that stands in for a browser tab in the tests of IndexedDB storage. Removing the frame releases everything
  * that it holds.
  */
-import { openDatabase } from '../../../../src/documents/database/index.ts'
-import type { DatabaseGlobals } from '../../../../src/documents/database/index.ts'
+import { openDatabase } from '../../../../src/documents/browser/index.ts'
+import type { DatabaseGlobals } from '../../../../src/documents/browser/index.ts'
 
 Object.assign(globalThis, {
   openDatabase: (name: string, hasLocks: boolean) => {

@@ -4,8 +4,8 @@
  */
 import { systemRandom, systemScheduler, text, utf8 } from '../../../../base/index.ts'
 import type { Scheduler } from '../../../../base/index.ts'
-import { openDatabase } from '../../../../src/documents/database/index.ts'
-import type { DatabaseGlobals } from '../../../../src/documents/database/index.ts'
+import { openDatabase } from '../../../../src/documents/browser/index.ts'
+import type { DatabaseGlobals } from '../../../../src/documents/browser/index.ts'
 import type { DocumentStorage } from '../../../../src/documents/index.ts'
 import { storageCases } from '../../../compliance/document-storage.ts'
 import type { StorageFixture } from '../../../compliance/document-storage.ts'

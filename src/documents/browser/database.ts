@@ -11,7 +11,7 @@
  * then continues in a new list.
  */
 import { NitroError } from '../../../base/index.ts'
-import type { ChangeList, DocumentStorage } from '../device/storage.ts'
+import type { ChangeList, DocumentStorage } from '../offline/storage.ts'
 import { resultOf, databaseError, transact } from './indexed-db.ts'
 import type { Database, Durability, Mode, Store } from './indexed-db.ts'
 import type { Tabs } from './tabs.ts'

@@ -4,7 +4,7 @@
  */
 import { NitroError, hex, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
 import type { Random, Scheduler } from '../../../base/index.ts'
-import type { DocumentStorage } from '../device/storage.ts'
+import type { DocumentStorage } from '../offline/storage.ts'
 import { DatabaseStorage, stores } from './database.ts'
 import { databaseError, open } from './indexed-db.ts'
 import type { IndexedDatabases } from './indexed-db.ts'
