@@ -33,7 +33,7 @@ test('clients and machines come in by invites, and members are linked encrypted'
 })
 
 test('a founder that lost power before the others formed the cluster still gets in', async () => {
-  const world = cluster(3, { seed: 2, tls: 'on' })
+  const world = cluster(3, { seed: 1, tls: 'on' })
   world.crashAtPoint('n1', 1, 'bootstrap:before-form')
   world.startAll()
   const areFormed = (): boolean => ['n2', 'n3'].every((name) => world.node(name)?.status().ready === true)
