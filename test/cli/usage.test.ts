@@ -169,3 +169,8 @@ test.each([
   const { code, err } = await runInHarness(typed.split(' '))
   expect([code, err.split('\n').at(-2)]).toEqual([2, `hint: nitrostate ${meant}`])
 })
+
+test('a wrong address of a second new member is named', async () => {
+  const { code, err } = await runInHarness(['member', 'add', 'n4', 'd:4', 'n5', 'nowhere', '--operator-key', 'key'])
+  expect([code, err]).toEqual([2, expect.stringContaining('nowhere')])
+})

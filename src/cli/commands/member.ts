@@ -1,6 +1,6 @@
 /** `nitrostate member list|add|promote|update|remove|replace`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
-import { NitroError, isNitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { MemberInfo, RequestOptions, Trust } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
 import { shellLine } from '../../server/index.ts'
@@ -101,7 +101,16 @@ interface OperatorKeyFlag {
 /** Parses `name address name address`. Throws `InvalidArgument`. */
 function pairsOf(words: readonly string[]): readonly NewMember[] {
   if (words.length % 2 !== 0) throw new NitroError('InvalidArgument', `${words.at(-1)} has no address`)
-  return words.flatMap((name, at) => (at % 2 === 0 ? [{ name, address: endpoint(words[at + 1] as string) }] : []))
+  return words.flatMap((name, at) => (at % 2 === 0 ? [{ name, address: addressOf(words[at + 1] as string) }] : []))
+}
+
+/** Commander prints the errors of its parsers only while it parses, so an action must throw one of its own. */
+function addressOf(word: string): string {
+  try {
+    return endpoint(word)
+  } catch (error) {
+    throw new NitroError('InvalidArgument', `"${word}" is not an address. ${messageOf(error)}`)
+  }
 }
 
 function promoteCommand(context: CliContext): Command {
