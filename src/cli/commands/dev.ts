@@ -116,14 +116,6 @@ export function devCommand(context: CliContext): Command {
     })
 }
 
-/** Two interrupts: the first stops the cluster cleanly, the second stops it at once. */
-function interrupts(context: CliContext): { readonly first: AbortSignal; readonly second: AbortSignal; off(): void } {
-  const first = new AbortController()
-  const second = new AbortController()
-  const off = context.onInterrupt(() => (first.signal.aborted ? second.abort() : first.abort()))
-  return { first: first.signal, second: second.signal, off }
-}
-
 async function run(context: CliContext, options: DevOptions, directory: DevDirectory): Promise<void> {
   const { first, second, off } = interrupts(context)
   const started = context.clock.monotonicMs()
