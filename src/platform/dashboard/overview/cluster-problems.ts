@@ -163,7 +163,7 @@ function memberProblems(status: NodeStatus, newest: number, now: number): readon
     )
   }
   if (worstLateMs >= thresholds.lateMs) {
-    const follows = `In the last minute a tick ran ${countText(worstLateMs)} ms late. Requests wait meanwhile, and elections may follow.`
+    const follows = `In the last minute the event loop lagged by ${countText(worstLateMs)} ms. Requests wait meanwhile, and elections may follow.`
     add(
       'late',
       `The event loop of ${name} lags`,
