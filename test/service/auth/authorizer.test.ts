@@ -90,6 +90,14 @@ describe('a call', () => {
     expect(await ask({ remote: 'x' })).toBe('UserEmpty')
   })
 
+  test('gets the decision for its own endpoint when one connection alternates between two', async () => {
+    const connection = by('ada')
+    const answers: (string | undefined)[] = []
+    for (const endpoint of ['refund', 'delete', 'delete', 'refund', 'refund'])
+      answers.push(await ask(connection, endpoint))
+    expect(answers).toEqual(['ada', 'PermissionDenied', 'PermissionDenied', 'ada', 'ada'])
+  })
+
   test('that is refused names the command that allows it', async () => {
     await expect(async () => rights.admit(by("o'neill"), 'billing', 'refund')).rejects.toThrow(
       "o'neill may not call shop/billing/refund; root can allow it: " +

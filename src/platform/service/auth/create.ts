@@ -94,7 +94,7 @@ class CachingAuthorizer implements ClusterAuthorizer {
     const number = recent?.number ?? this.numberOf(certificate)
     const decision = this.decision(credentials, service, endpoint, `${number}`)
     if (recent === undefined) this.recent.set(certificate, { number, service, endpoint, decision })
-    else Object.assign(recent, { service, endpoint, question: decision })
+    else Object.assign(recent, { service, endpoint, decision } satisfies Partial<RecentDecision>)
     return decision.answer()
   }
 
