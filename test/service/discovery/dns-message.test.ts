@@ -126,3 +126,12 @@ test('an instance is found although its label has a dot', () => {
   const packet = Buffer.from(text.replaceAll('v1_2', 'v1.2'), 'latin1')
   expect(announcementsIn(decodeDns(packet), 'n', () => true)).toMatchObject([{ label: 'v1.2', instance }])
 })
+
+test('the data of unused record types is skipped without being parsed, and all lengths are checked first', () => {
+  const decode = (...records: string[]) =>
+    decodeDns(Buffer.from(`000084000000000${records.length}00000000${records.join('')}`, 'hex'))
+  const [nsec, address] = ['00002f000100000001', '000001000100000001']
+  expect(decode(`${nsec}0002c0ff`, `${address}00040a000001`).records).toMatchObject([{ address: '10.0.0.1' }])
+  expect(() => decode(`${nsec}ffff00`)).toThrow('longer than its packet')
+  expect(() => decode(`${address}00050a00000100`)).toThrow('has the wrong length')
+})

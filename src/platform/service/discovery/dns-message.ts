@@ -3,7 +3,7 @@
  * and parses them. This file adds the limits that the library does not check.
  */
 import dns from 'dns-packet'
-import type { Answer, RecordType } from 'dns-packet'
+import type { Answer, Question, RecordType } from 'dns-packet'
 import { NitroError, messageOf } from '../../../../base/index.ts'
 
 /** The most questions and records in a received packet. */
@@ -14,11 +14,24 @@ const countOffsets = [4, 6, 8, 10]
 const nameBytesMax = 253
 const labelBytesMax = 63
 const textBytesMax = 255
-/**
- * dns-packet reads past the end of a truncated record without an error, and then loses its position. With room for the
- * longest record behind the packet, the number of bytes that it has read reveals the truncation.
- */
-const overrun = Buffer.alloc(0x1_0000, 0xff)
+const headerBytes = 12
+const responseFlag = 0x8000
+/** Type, class, time to live and data length, which follow the name of a record. */
+const recordFieldsBytes = 10
+/** The numbers of A, PTR, TXT, AAAA and SRV. */
+const usedTypes = new Set([1, 12, 16, 28, 33])
+
+/** The library's parser for one part of a packet. It leaves the number of bytes that it has read in `bytes`. */
+interface PartCodec<T> {
+  readonly decode: ((packet: Buffer, offset: number) => T) & { readonly bytes: number }
+}
+
+/** These exports are missing from the library's types. */
+const parts = dns as unknown as {
+  readonly name: PartCodec<string>
+  readonly question: PartCodec<Question>
+  readonly answer: PartCodec<Answer>
+}
 
 /** Labels from left to right. A label that contains dots is written and read as several labels. */
 export type DnsName = readonly string[]
@@ -94,20 +107,43 @@ function checkLength(text: string, min: number, max: number): string {
 
 /** Parses an untrusted packet. Throws `MalformedFrame`. */
 export function decodeDns(packet: Uint8Array): DnsMessage {
-  const bytes = Buffer.concat([packet, overrun])
   try {
-    if (countOffsets.reduce((sum, at) => sum + bytes.readUInt16BE(at), 0) > partsMax) throw new Error('too many parts')
-    const { id = 0, type, questions = [], answers = [], authorities = [], additionals = [] } = dns.decode(bytes)
-    if ((dns.decode.bytes ?? 0) > packet.length) throw new Error('it ends too early')
-    return {
-      id,
-      isResponse: type === 'response',
-      questions: questions.map((question) => ({ name: splitName(question.name), type: question.type })),
-      records: [...answers, ...authorities, ...additionals].flatMap((answer) => recordOf(answer) ?? []),
-    }
+    return readMessage(Buffer.from(packet.buffer, packet.byteOffset, packet.length))
   } catch (error) {
     throw new NitroError('MalformedFrame', `malformed DNS message: ${messageOf(error)}`)
   }
+}
+
+/**
+ * Gives the library one record at a time. Its parser for whole packets does not check the lengths of records, and
+ * fails on a malformed record of a type that we do not need.
+ */
+function readMessage(packet: Buffer): DnsMessage {
+  const [questionCount = 0, ...recordCounts] = countOffsets.map((offset) => packet.readUInt16BE(offset))
+  const recordCount = recordCounts.reduce((sum, count) => sum + count, 0)
+  if (questionCount + recordCount > partsMax) throw new Error('too many parts')
+  let at = headerBytes
+  const questions: DnsQuestion[] = []
+  for (let i = 0; i < questionCount; i++) {
+    const { name, type } = parts.question.decode(packet, at)
+    questions.push({ name: splitName(name), type })
+    at += parts.question.decode.bytes
+  }
+  const records: DnsRecord[] = []
+  for (let i = 0; i < recordCount; i++) {
+    parts.name.decode(packet, at)
+    const fieldsAt = at + parts.name.decode.bytes
+    const dataAt = fieldsAt + recordFieldsBytes
+    const end = dataAt + packet.readUInt16BE(dataAt - 2)
+    if (end > packet.length) throw new Error('a record is longer than its packet')
+    if (usedTypes.has(packet.readUInt16BE(fieldsAt))) {
+      const record = recordOf(parts.answer.decode(packet.subarray(0, end), at))
+      if (at + parts.answer.decode.bytes !== end) throw new Error('a record has the wrong length')
+      if (record !== undefined) records.push(record)
+    }
+    at = end
+  }
+  return { id: packet.readUInt16BE(0), isResponse: (packet.readUInt16BE(2) & responseFlag) !== 0, questions, records }
 }
 
 /** Returns undefined for the types and classes that discovery does not use. */
