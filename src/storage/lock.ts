@@ -27,6 +27,7 @@ export async function lockDirectory(files: Files, kv: KvFactory, directory: stri
       if (!isNitroError(error, 'StateDamaged')) throw error
     }
   }
-  await files.remove(path)
+  // The locked file itself stays: a new one could be locked a second time.
+  for (const name of await files.list(path)) if (name !== 'LOCK') await files.remove(`${path}/${name}`)
   return kv.open(path, { create: true })
 }

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { levelFactory, lockDirectory, nodeFiles } from '../../src/storage/index.ts'
@@ -17,9 +17,10 @@ test('of two first starts in one directory, the slower one is refused and leaves
   expect(existsSync(join(directory, 'lock/LOCK'))).toBe(true)
 })
 
-test('a damaged lock database is replaced', async () => {
-  const directory = folderWith({ 'lock/CURRENT': 'damaged' })
+test('a damaged lock database is replaced, except for the file that another process may have locked meanwhile', async () => {
+  const directory = folderWith({ 'lock/CURRENT': 'damaged', 'lock/LOCK': 'original' })
   const lock = await lockDirectory(nodeFiles, levelFactory, directory)
   await expect(lockDirectory(nodeFiles, levelFactory, directory)).rejects.toMatchObject({ code: 'DirectoryLocked' })
   await lock.close()
+  expect(readFileSync(join(directory, 'lock/LOCK'), 'utf8')).toBe('original')
 })
