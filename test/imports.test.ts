@@ -42,7 +42,7 @@ const allowed: Readonly<Record<string, string>> = {
     'base src/waiting types:execution net net/http2 src/api src/store src/sync src/client src/node src/client/environment net/grpc ' +
     'dns-packet protobufjs node:',
   'src/platform/runner':
-    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore tar-stream node:',
+    'base src/waiting net src/api src/store src/sync src/client src/client/environment src/platform/service ignore node:',
   'src/platform/gateway/http':
     'base src/waiting net src/api src/client src/platform/service src/platform/runner prom-client node:',
   'src/platform/gateway/yjs':

@@ -1,4 +1,4 @@
-/** The bytes that release 0.2.0 sends and stores, in the formats for which we use a library. No update may change them. */
+/** The bytes that release 0.2.0 sends and stores as MessagePack, DNS and tar. No change of code or library may alter them. */
 import { createHash } from 'node:crypto'
 import { chmodSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'

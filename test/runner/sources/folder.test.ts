@@ -176,8 +176,8 @@ describe('unpacking', () => {
     ['a file twice', /EEXIST/, [file('a'), file('a')]],
     ['too many files', /more than 3 files/, ['a', 'b', 'c', 'd'].map((name) => file(name))],
     ['too many bytes', /more than 10 bytes/, [file('a', 6), file('b', 6)]],
-    ['what is no archive', /Invalid tar header/, [Buffer.alloc(512, 'x')]],
-    ['endless padding', /belong to no file/, [file('a'), Buffer.alloc(8 << 20)]],
+    ['what is no archive', /damaged/, [Buffer.alloc(512, 'x')]],
+    ['an extended header of a megabyte', /a name is too long/, [file('n'.repeat(1 << 20))]],
   ])('refuses %s, and writes nothing beside its directory', async (_, why, parts) => {
     const folder = folderWith({ 'code.tgz': gzipSync(Buffer.concat([...parts, tarEnd])) })
     const unpacked = unpack(join(folder, 'code.tgz'), join(folder, 'into'), {
@@ -194,6 +194,14 @@ describe('unpacking', () => {
     await unpack(join(folder, 'code.tgz'), join(folder, 'into'))
     expect(statSync(join(folder, 'into/large')).size).toBe(5 << 20)
     expect(readdirSync(join(folder, 'into/d'))).toHaveLength(100)
+  })
+
+  test('ignores whatever follows the end of the archive', async () => {
+    const folder = folderWith({
+      'code.tgz': gzipSync(Buffer.concat([file('a'), tarEnd, file('b'), Buffer.from('junk')])),
+    })
+    await unpack(join(folder, 'code.tgz'), join(folder, 'into'))
+    expect(readdirSync(join(folder, 'into'))).toEqual(['a'])
   })
 
   test('reads the format of Unix V7', async () => {
@@ -217,7 +225,9 @@ describe('unpacking', () => {
     ['after compression', gzipSync(Buffer.concat([file('a', 200_000), tarEnd])).subarray(0, 200)],
   ])('refuses an archive that is cut off %s', async (_, bytes) => {
     const folder = folderWith({ 'code.tgz': bytes })
-    await expect(unpack(join(folder, 'code.tgz'), join(folder, 'into'))).rejects.toThrow(/unexpected end/i)
+    await expect(unpack(join(folder, 'code.tgz'), join(folder, 'into'))).rejects.toThrow(
+      /ends too early|unexpected end/,
+    )
   })
 
   test.each(['gnu', 'pax', 'ustar'])('reads long names as tar writes them in the format %s', async (format) => {

@@ -1,8 +1,7 @@
 /**
  * Writes the tar headers (POSIX.1-2001, with pax records for long names) of an uploaded folder.
  *
- * A cluster recognizes unchanged code by the hash of its archive, so these bytes must never change. tar-stream, which
- * reads archives, formats the same headers differently.
+ * A cluster recognizes unchanged code by the hash of its archive, so these bytes must never change.
  */
 
 export interface TarEntry {
@@ -15,8 +14,8 @@ export interface TarEntry {
 }
 
 export const blockBytes = 512
-const nameBytes = 100
-const typeFlags = { file: '0', directory: '5', link: '2' } as const
+export const nameBytes = 100
+export const typeFlags = { file: '0', directory: '5', link: '2' } as const
 
 /** The end-of-archive marker. */
 export const tarEnd: Buffer = Buffer.alloc(2 * blockBytes)
@@ -57,6 +56,6 @@ function header(flag: string, path: string, bytes: number, mode: number, target:
   return out
 }
 
-function checksumOf(bytes: Buffer): number {
+export function checksumOf(bytes: Buffer): number {
   return bytes.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 0x20 : byte), 0)
 }

@@ -9,8 +9,7 @@ import { pipeline } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { NitroError, isNitroError, messageOf } from '../../../../base/index.ts'
 import { runLimits } from '../state/values.ts'
-import { readTar } from './tar-reader.ts'
-import type { StreamedEntry } from './tar-reader.ts'
+import { TarReader } from './tar-reader.ts'
 import type { TarEntry } from './tar.ts'
 
 export interface UnpackOptions {
@@ -32,7 +31,7 @@ export async function unpack(archive: string, into: string, options: UnpackOptio
   try {
     await mkdir(into, { recursive: true })
     const root = await realpath(into)
-    await makeLinks(root, await writeFiles(root, readTar(chunks), options))
+    await makeLinks(root, await writeFiles(root, new TarReader(chunks), options))
   } catch (error) {
     options.signal?.throwIfAborted()
     throw isNitroError(error) ? error : refused(messageOf(error))
@@ -44,13 +43,13 @@ export async function unpack(archive: string, into: string, options: UnpackOptio
 /** Writes files and directories, and returns the links that remain to be created. */
 async function writeFiles(
   root: string,
-  entries: AsyncIterable<StreamedEntry>,
+  reader: TarReader,
   { strip = 0, signal, limits = runLimits }: UnpackOptions,
 ): Promise<readonly TarEntry[]> {
   const links: TarEntry[] = []
   let count = 0
   let bytes = 0
-  for await (const { content, ...entry } of entries) {
+  for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
     signal?.throwIfAborted()
     if (++count > limits.filesMax) throw refused(`it has more than ${limits.filesMax} files`)
     bytes += entry.bytes
@@ -62,7 +61,7 @@ async function writeFiles(
     await mkdir(entry.type === 'directory' ? path : dirname(path), { recursive: true })
     if (entry.type === 'link') links.push({ ...entry, path })
     if (entry.type !== 'file') continue
-    await writeFile(path, content, { flag: 'wx', mode: entry.isExecutable ? 0o755 : 0o644 })
+    await writeFile(path, reader.content(entry.bytes), { flag: 'wx', mode: entry.isExecutable ? 0o755 : 0o644 })
   }
   return links
 }
