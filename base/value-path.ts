@@ -8,20 +8,23 @@ import { NitroError } from './errors.ts'
 /** Field names and array indexes, from the outside in. */
 export type ValuePath = readonly (string | number)[]
 
+/**
+ * Ordinary fields would show up in logged errors, and the declarations of `#` fields do not compile with the default
+ * target of TypeScript 5.
+ */
+const refusals = new WeakMap<RefusedValue, { readonly problem: string; readonly path: ValuePath }>()
+
 /** A `NotCanonical` error about one part of a value. */
 export class RefusedValue extends NitroError {
-  readonly #problem: string
-  readonly #path: ValuePath
-
   constructor(problem: string, path: ValuePath = []) {
     super('NotCanonical', withPath(problem, path))
-    this.#problem = problem
-    this.#path = path
+    refusals.set(this, { problem, path })
   }
 
   /** The error to throw when encoding the part at `path` has thrown. Errors of other classes stay as they are. */
   static at(thrown: unknown, ...path: ValuePath): unknown {
-    return thrown instanceof RefusedValue ? new RefusedValue(thrown.#problem, [...path, ...thrown.#path]) : thrown
+    const inner = thrown instanceof RefusedValue ? refusals.get(thrown) : undefined
+    return inner === undefined ? thrown : new RefusedValue(inner.problem, [...path, ...inner.path])
   }
 }
 
