@@ -28,7 +28,7 @@ export async function growUnderLoad({ report, directory }: ScenarioContext): Pro
         ['put', 'early', 'bird', '--endpoints', cluster.endpoints(['n1', 'n2']).join(',')].concat('--timeout', '3s'),
       )
       expect(put.code === 5, `exit code ${put.code}: ${put.err}`)
-      expect(/has not formed yet: a peer is missing/.test(put.err), put.err)
+      expect(/no configuration yet \(not every peer has been reached: n3\)/.test(put.err), put.err)
       const roles = [await cluster.status('n1'), await cluster.status('n2')].map((one) => one?.role)
       expect(roles.join() === 'bootstrapping,bootstrapping', `roles ${roles.join()}`)
       return put.err.split('\n', 1)[0]

@@ -58,7 +58,7 @@ async function crashesBeforeAnnouncing(report: ScenarioContext['report'], direct
       await sleep(1_000)
       const endpoints = cluster.endpoints(['n1', 'n2']).join()
       const put = await nitrostate(['put', 'early', 'bird', '--timeout', '2s', '--endpoints', endpoints])
-      expect(put.code === 5 && /has not formed yet/.test(put.err), `exit code ${put.code}: ${put.err}`)
+      expect(put.code === 5 && /no configuration yet .*n3/.test(put.err), `exit code ${put.code}: ${put.err}`)
       for (const name of ['n1', 'n2']) {
         const role = (await cluster.status(name))?.role
         expect(role === 'bootstrapping', `${name} is ${role}`)
