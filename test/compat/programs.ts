@@ -64,7 +64,7 @@ export async function programs(report: Report, builds: Builds): Promise<void> {
 function snippetsOf({ path }: Build): string[] {
   const text = readFileSync(join(path, 'README.md'), 'utf8')
   const found = [...text.matchAll(/^```ts\n([^]*?)^```$/gm)].map(([, code = '']) => code)
-  expect(found.length > 0, 'the README of the release has no program')
+  expect(found.length > 3, `only ${found.length} programs in the README of the release`)
   // one goes on with what the one before imports
   return found.map((code) => (code.includes('import ') ? code : `import { openNode } from 'nitrostate'\n${code}`))
 }

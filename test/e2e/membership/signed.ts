@@ -23,7 +23,7 @@ export async function signedChanges({ report, directory }: ScenarioContext): Pro
         const all = await Promise.all(names.map((name) => cluster.status(name)))
         return all.every((one) => one?.ready === true) ? true : undefined
       },
-      { why: () => cluster.tails(names) },
+      { timeoutMs: 30_000, why: () => cluster.tails(names) },
     )
   const member = async (...words: readonly string[]): Promise<string> => {
     const endpoints = cluster.endpoints(['n2', 'n3']).join()
