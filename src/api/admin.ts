@@ -45,6 +45,30 @@ export type DrawsStatus = {
   readonly unable: string
 }
 
+/** The size of the state against its quotas, as far as one node has applied the log. */
+export type SpaceStatus = Omit<Usage, 'shortages'> & {
+  /** The settings of these names; 0 for no quota. */
+  readonly quotaBytes: number
+  readonly quotaKeys: number
+  /** The quotas that are used up, or that refused the last attempt to grow the state and would refuse it again. */
+  readonly reachedQuotas: readonly ('quotaBytes' | 'quotaKeys')[]
+  /** `memberId` is 0 if the member has been removed since its report. */
+  readonly shortages: readonly (Shortage & { readonly memberId: number })[]
+}
+
+/** The size of the file system that holds a node's data directory, and how much of it the node may still use. */
+export type DiskStatus = { readonly freeBytes: number; readonly totalBytes: number }
+
+/** The memory of a node's process. Garbage counts as used until it is collected. */
+export type MemoryStatus = {
+  readonly heapUsedBytes: number
+  readonly heapLimitBytes: number
+  /** The whole process, with the memory outside the JavaScript heap. */
+  readonly usedBytes: number
+  /** The limit of the container, or else the memory of the machine. */
+  readonly limitBytes: number
+}
+
 /** The status of one node. All fields are cheap to compute. */
 export interface NodeStatus {
   readonly name: string
@@ -97,6 +121,16 @@ export interface NodeStatus {
   readonly evidence?: readonly ProvenLie[]
   /** Undefined until the first request for a draw or for the draw key. */
   readonly draws?: DrawsStatus
+  /** Undefined while the node has no state. Releases before 0.3.0 lack this field and the following ones. */
+  readonly space?: SpaceStatus
+  /** Undefined if the node does not measure its disk, for example because it keeps its data in memory. */
+  readonly disk?: DiskStatus
+  /** Undefined if the node does not measure its memory. */
+  readonly memory?: MemoryStatus
+  /** For how long the oldest unfinished write has waited for the disk, in milliseconds; 0 if there is none. */
+  readonly pendingWriteMs?: number
+  /** How many entries the node has yet to apply, of those that it knows to be committed in the cluster. */
+  readonly lagEntries?: number
 }
 
 /** The term, leader and revisions that a node knows. */

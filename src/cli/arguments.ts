@@ -7,7 +7,8 @@ import { NitroError, timerMsMax } from '../../base/index.ts'
 import { defaultLimits } from '../../execution/codec.ts'
 import { parseAddress } from '../../net/index.ts'
 import type { CliContext } from './context.ts'
-import { bytesOf, millisecondsOf } from './measures.ts'
+import { bytesOf } from '../server/index.ts'
+import { millisecondsOf } from './measures.ts'
 
 /** Parses `500`, `500ms`, `10s`, `1.5m`, `1h` or `7d` into milliseconds, at least one. */
 export function duration(value: string): number {

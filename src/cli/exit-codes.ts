@@ -1,8 +1,8 @@
 /** The CLI's exit codes, and the mapping from error codes to them. */
 import { isNitroError, type ErrorCode } from '../../base/index.ts'
 
-/** Exit codes of every command. */
-export const exitCodes = { ok: 0, error: 1, usage: 2, notFound: 3, lost: 4, unavailable: 5 } as const
+/** Exit codes of every command. Only a server ends with 6. */
+export const exitCodes = { ok: 0, error: 1, usage: 2, notFound: 3, lost: 4, unavailable: 5, noSpace: 7 } as const
 
 /** Ends a command with an exit code, and without a further message. */
 export class ExitWith extends Error {
@@ -34,6 +34,7 @@ const codeOf: Partial<Record<ErrorCode, number>> = {
   ConnectionClosed: exitCodes.unavailable,
   NotBootstrapped: exitCodes.unavailable,
   ServiceNotFound: exitCodes.unavailable,
+  NoSpace: exitCodes.noSpace,
 }
 
 /** The exit code for an error that a command threw. */

@@ -28,6 +28,7 @@ const contract = `
 Exit codes:
   0 ok   1 error   2 wrong usage   3 not found   4 lease or lock lost
   5 cluster unavailable   6 the server can't start again with its data directory
+  7 no space: a quota is reached, or members are short of disk or memory
 
 Data goes to standard output, all messages go to standard error. Set NO_COLOR=1
 for output without colours.

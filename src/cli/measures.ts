@@ -1,7 +1,7 @@
-/** Parses and formats durations and sizes. The CLI's flags and tables use the same notation: `90s`, `7d`, `64M`. */
+/** Parses durations, and formats them and sizes. The CLI's flags and tables use the same notation: `90s`, `7d`, `64M`. */
+import { sizeUnits } from '../server/index.ts'
 
 const timeUnits = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 } as const
-const sizeUnits = { T: 2 ** 40, G: 2 ** 30, M: 2 ** 20, K: 2 ** 10, B: 1 } as const
 
 export const mebibyte: number = sizeUnits.M
 
@@ -9,13 +9,6 @@ export const mebibyte: number = sizeUnits.M
 export function millisecondsOf(text: string): number {
   const [, number, unit = 'ms'] = /^(\d+(?:\.\d+)?)(ms|[smhd])$/i.exec(text.trim()) ?? []
   return Math.round(Number(number) * timeUnits[unit.toLowerCase() as keyof typeof timeUnits])
-}
-
-/** Reads `512K` or `1.5G`, also as `GB`, `Gi` or `GiB`: all count in 1024s. NaN for anything else, and for a number without a unit. */
-export function bytesOf(text: string): number {
-  const [, number, unit = 'B'] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])i?B?|B)$/i.exec(text.trim()) ?? []
-  const bytes = Math.round(Number(number) * sizeUnits[unit.toUpperCase() as keyof typeof sizeUnits])
-  return Number.isSafeInteger(bytes) ? bytes : Number.NaN
 }
 
 /**
@@ -37,6 +30,11 @@ export function exactTime(ms: number): string {
 export function shortSize(bytes: number): string {
   const [unit, size] = Object.entries(sizeUnits).find(([, one]) => one <= bytes) ?? ['B', 1]
   return `${Math.round((bytes / size) * 10) / 10}${unit}`
+}
+
+/** Rounds down, so that only a full quota is `100%`. */
+export function percent(part: number, whole: number): string {
+  return `${Math.floor((100 * part) / whole)}%`
 }
 
 /** A field that is a plain value in JSON, and a text with its unit in tables. */

@@ -13,6 +13,7 @@ const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
       [],
     ]),
   ),
+  config: ['cluster set', 'cluster unset'],
   lease: ['grant', 'revoke'],
   program: ['deploy', 'call', 'rollback', 'remove'],
   doc: ['delete', 'forget'],
@@ -24,7 +25,7 @@ const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
 }
 
 export function isMutating(command: Command): boolean {
-  const [first = '', second = ''] = wordsOf(command)
+  const [first = '', ...rest] = wordsOf(command)
   const subcommands = mutatingCommands[first]
-  return subcommands !== undefined && (subcommands.length === 0 || subcommands.includes(second))
+  return subcommands !== undefined && (subcommands.length === 0 || subcommands.includes(rest.join(' ')))
 }

@@ -12,6 +12,7 @@ import { benchCommand } from './commands/bench.ts'
 import { callCommand } from './commands/call.ts'
 import { compactCommand } from './commands/compact.ts'
 import { completeCommand, completionCommand } from './commands/completion.ts'
+import { clusterConfigCommand, withDefaultVerb } from './commands/config.ts'
 import { delCommand } from './commands/del.ts'
 import { devCommand } from './commands/dev.ts'
 import { docCommand } from './commands/doc.ts'
@@ -76,6 +77,7 @@ export function buildProgram(context: CliContext, childWords: number): Command {
         serverCommand(context),
         statusCommand(context),
         healthCommand(context),
+        clusterConfigCommand(context),
         memberCommand(context),
         transferCommand(context),
         hashCommand(context),
@@ -188,7 +190,7 @@ export async function runCli(typed: readonly string[], context: CliContext): Pro
     root,
     context,
   )
-  const args = withOptionsBehind(named, root)
+  const args = withOptionsBehind(withDefaultVerb(named, root), root)
   const pending: Promise<void>[] = []
   forEachCommand(root, (command) => {
     layOutHelp(command, wantsAll)

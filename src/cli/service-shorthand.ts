@@ -35,8 +35,12 @@ export function addCallOptions(command: Command): Command {
   )
 }
 
+/** This command is younger than release 0.2.0, in which a service could have its name. So the two share the word. */
+const sharedWord = 'config'
+
 /** Whether the CLI handles this first word itself, so that it cannot be the shorthand for a service. */
 export function isReservedWord(word: string, root: Command): boolean {
+  if (word === sharedWord) return false
   return root.commands.some((command) => command.name() === word) || isForeignCommand(word)
 }
 
@@ -64,10 +68,16 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
   const service = isExplicit ? nextWord() : first
   if (service === undefined) return undefined
   const words = { isExplicit, service, endpoint: nextWord(), cliOptions, inputFlags: left }
+  if (first === sharedWord && (words.endpoint === 'cluster' || words.endpoint === 'help' || wantsList(words))) return undefined
   const place = splitService(service)
   // If `--namespace` is given as well, `call` checks that the two agree.
   if (place === undefined || cliOptions.some((word) => /^--namespace(?:=|$)/.test(word))) return words
   return { ...words, service: place[1], cliOptions: [...cliOptions, '--namespace', place[0]] }
+}
+
+/** Whether the words call nothing, and at most ask for help. */
+function wantsList({ endpoint, inputFlags }: CallWords): boolean {
+  return endpoint === undefined && inputFlags.every((word) => word === '--help' || word === '-h')
 }
 
 /**
@@ -83,8 +93,7 @@ export async function expandServiceShorthand(
   if (words === undefined) return { args }
   const { cliOptions, service, endpoint, inputFlags } = words
   // If flags are given without an endpoint, the endpoint defaults to `call`, as it does at the gateway.
-  const wantsList = inputFlags.every((word) => word === '--help' || word === '-h')
-  const rest = endpoint === undefined && wantsList ? [] : [endpoint ?? 'call', ...inputFlags]
+  const rest = wantsList(words) ? [] : [endpoint ?? 'call', ...inputFlags]
   const call = { args: ['call', ...cliOptions, '--', service, ...rest] }
   if (words.isExplicit) return call
   const found = await lookUp(context, words)
@@ -94,13 +103,15 @@ export async function expandServiceShorthand(
   // Let `call` report the problem: the service does not exist, or the user may not see it.
   if (found === 'refused') return call
   if (found === 'absent')
-    return looksLikeCall ? call : { ...call, remark: unknownCommandHint(service, root, context.invocation) }
+    return looksLikeCall && service !== sharedWord ? call : { ...call, remark: unknownCommandHint(service, root, context.invocation) }
   const longer = `"${context.invocation} call ${service} ..." says more`
   return { args, remark: `hint: if ${service} is a service: no cluster has answered in time; ${longer}\n` }
 }
 
 /** The hint for an unknown first word. Users often omit `service`, as in `stop shop`. */
 function unknownCommandHint(word: string, root: Command, invocation: string): string {
+  if (word === sharedWord)
+    return `hint: for settings, see "${invocation} config cluster" or "${invocation} service config"\n`
   const group = root.commands.find((command) => command.name() === 'service')
   return group?.commands.some((command) => command.name() === word) === true
     ? `hint: the command is "${invocation} service ${word}"\n`

@@ -91,7 +91,9 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
 type FieldType = 'string' | 'number' | 'boolean' | 'object'
 type Fields<T> = { readonly [K in keyof T]-?: FieldType }
 
-const statusFields: Fields<Omit<NodeStatus, 'heldBack' | 'evidence' | 'certificateEndMs' | 'draws'>> = {
+type WithoutOptional<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] }
+
+const statusFields: Fields<WithoutOptional<NodeStatus>> = {
   name: 'string',
   id: 'number',
   role: 'string',

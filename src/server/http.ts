@@ -3,7 +3,7 @@
  *
  *   /livez    the process answers; restart it when this fails
  *   /readyz   the node can serve; send it traffic while this holds
- *   /health   the same as /readyz, in etcd's form: {"health":"true"}
+ *   /health   the same as /readyz, in etcd's form: {"health":"true"}; it also fails during the alarm NOSPACE
  *   /v3/...   the JSON form of etcd's API, which the gateway answers
  *   /v1/...   logins of people and devices; see `login-routes.ts`
  *   /.well-known/jwks.json   the public keys of logins, by which others check them
@@ -14,6 +14,7 @@ import type { Scheduler } from '../../base/index.ts'
 import { headerBlock } from '../../net/http2/index.ts'
 import type { RequestHandler } from '../../net/http2/index.ts'
 import type { NodeAuth, NodeStatus } from '../api/index.ts'
+import { noSpaceMembers } from '../platform/gateway/etcd/index.ts'
 import { applyCors } from './cors.ts'
 import { serveLogin, isLoginPath } from './login-routes.ts'
 
@@ -55,8 +56,10 @@ const plain = (status: number, body: string): Answer => ({
 })
 
 const routes: Readonly<Record<string, Route>> = {
-  '/health'(sources) {
-    const reason = firstProblem(sources.status())
+  '/health'(sources, query) {
+    const status = sources.status()
+    const hasAlarm = status !== undefined && noSpaceMembers(status).length > 0
+    const reason = hasAlarm && !query.getAll('exclude').includes('NOSPACE') ? 'ALARM NOSPACE' : firstProblem(status)
     return reason === undefined ? json(200, { health: 'true' }) : json(503, { health: 'false', reason })
   },
   '/livez'(sources) {

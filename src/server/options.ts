@@ -10,6 +10,7 @@ import {
   readList,
   readMilliseconds,
   readPeers,
+  readSize,
   readText,
   type SettingValue,
 } from './setting-values.ts'
@@ -60,6 +61,10 @@ export interface ServerOptions {
   /** An address, or `off`. */
   readonly dashboardListen: string
   readonly dashboardReadOnly: boolean
+  /** The first values of the cluster's settings. */
+  readonly quotaBytes: number | undefined
+  readonly historyRevisions: number | undefined
+  readonly historyBytes: number | undefined
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
@@ -131,6 +136,9 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     consensus: readChoice(given.consensus, protocols),
     operator: readText(given.operator),
     ...readServices(given),
+    quotaBytes: readSize(given.quotaBytes),
+    historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
+    historyBytes: readSize(given.historyBytes),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),

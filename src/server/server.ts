@@ -114,6 +114,8 @@ function nodeOptionsOf(
     options
   const { tls, invite, foundingSecret, certificateTtlMs, certFile, keyFile, trustedCaFile, allowOrigin } = options
   const { consensus, operator, oidcIssuer: issuer, oidcAudience: audience } = options
+  const { quotaBytes, historyRevisions, historyBytes } = options
+  const initialSettings = { quotaBytes, historyRevisions, historyBytes }
   return {
     name,
     dataDir,
@@ -136,6 +138,7 @@ function nodeOptionsOf(
     ...(join === undefined ? {} : { join }),
     ...(consensus === undefined ? {} : { consensus }),
     ...(operator === undefined ? {} : { operator }),
+    ...((quotaBytes ?? historyRevisions ?? historyBytes) === undefined ? {} : { initialSettings }),
     ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),

@@ -3,6 +3,7 @@
  * typed (from the configuration file).
  */
 import { NitroError } from '../../base/index.ts'
+import { bytesOf } from './sizes.ts'
 
 /** A value, and its origin for error messages. */
 export interface SettingValue {
@@ -39,6 +40,15 @@ export function readMilliseconds(given: SettingValue | undefined, min: number, m
 /** A whole number in [0, max]. Throws `InvalidArgument`. */
 export function readCount(given: SettingValue | undefined, max: number): number | undefined {
   return readWhole(given, { min: 0, max, what: 'a whole number' })
+}
+
+/** A whole number of bytes, or a size with its unit. Throws `InvalidArgument`. */
+export function readSize(given: SettingValue | undefined): number | undefined {
+  if (given === undefined) return undefined
+  const text = typeof given.value === 'string' ? given.value.trim() : JSON.stringify(given.value)
+  const bytes = bytesOf(/^\d+$/.test(text) ? `${text}B` : text)
+  if (bytes > 0 || text === '0') return bytes
+  throw refuse(given, 'a size such as 64M or 2G, or 0 for no limit')
 }
 
 function readWhole(

@@ -4,7 +4,7 @@
  */
 
 /** The type of a setting, which says how its text is read. */
-export type SettingKind = 'text' | 'boolean' | 'milliseconds' | 'count' | 'list' | 'peers'
+export type SettingKind = 'text' | 'boolean' | 'milliseconds' | 'count' | 'size' | 'list' | 'peers'
 
 export interface Setting {
   readonly kind: SettingKind
@@ -180,6 +180,9 @@ export const settings = {
     'NITROSTATE_DASHBOARD_READ_ONLY',
     'with --services: nothing can be changed through the dashboard',
   ),
+  quotaBytes: setting('size', '--quota-bytes <bytes>', 'NITROSTATE_QUOTA_BYTES', "first value of the cluster's quota, such as 2G (default: none)"),
+  historyRevisions: setting('count', '--history-revisions <n>', 'NITROSTATE_HISTORY_REVISIONS', "first value of how many past revisions the cluster keeps (default: 100000)"),
+  historyBytes: setting('size', '--history-bytes <bytes>', 'NITROSTATE_HISTORY_BYTES', "first value of how much history the cluster keeps (default: 256M in a new cluster)"),
   flagsUpTo: setting(
     'count',
     '--flags-up-to <n>',

@@ -1,7 +1,8 @@
 /** Conventions for every CLI command: consistent terms, and one format for lists, sizes, times and JSON. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { metricTable } from '../../base/index.ts'
-import { Measure, bytesOf, exactTime, millisecondsOf, shortSize } from '../../src/cli/measures.ts'
+import { bytesOf } from '../../src/server/index.ts'
+import { Measure, exactTime, millisecondsOf, shortSize } from '../../src/cli/measures.ts'
 import { verbs } from '../../src/cli/usage-errors.ts'
 import { withOptionsBehind } from '../../src/cli/command-path.ts'
 import { openNode, type Node } from '../../src/node/index.ts'

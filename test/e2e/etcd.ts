@@ -2,7 +2,7 @@
  * Runs unmodified etcd clients against a NitroState cluster, also while the leader is killed: Debian's `etcdctl`,
  * Patroni and `python3-etcd3`, and the npm package `etcd3`.
  *
- * Parts: etcdctl, operators, etcd3, python, patroni, users, crowd, failover, start. Name some to run only those.
+ * Parts: etcdctl, operators, space, etcd3, python, patroni, users, crowd, failover, start. Name some to run only those.
  */
 import { crowd } from './etcd/crowd.ts'
 import { etcd3 } from './etcd/etcd3.ts'
@@ -11,8 +11,9 @@ import { failover } from './etcd/failover.ts'
 import { operators } from './etcd/operators.ts'
 import { patroni } from './etcd/patroni.ts'
 import { pythonEtcd3 } from './etcd/python-etcd3.ts'
+import { space } from './etcd/space.ts'
 import { start } from './etcd/start.ts'
 import { users } from './etcd/users.ts'
 import { runParts } from './harness/index.ts'
 
-await runParts('etcd', { etcdctl, operators, etcd3, python: pythonEtcd3, patroni, users, crowd, failover, start })
+await runParts('etcd', { etcdctl, operators, space, etcd3, python: pythonEtcd3, patroni, users, crowd, failover, start })

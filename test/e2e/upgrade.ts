@@ -2,7 +2,8 @@
  * Tests rolling upgrades from each packed release to this build, back, and forward again. Clients of both versions and
  * of etcd meanwhile write, read, watch and hold locks, and must be unaffected. If this build has flags (feature gates)
  * that the release lacks, they are activated at the end, and the release must then be rejected. From 0.2.0 on,
- * documents, streams, draws and modules are in use throughout, and a BFT cluster is upgraded too.
+ * documents, streams, draws and modules are in use throughout, and a BFT cluster is upgraded too. In the end each
+ * cluster must have kept its history, and takes a quota.
  *
  * `--release VERSION` selects one release. `--seconds` is how long clients work for each release, by default 180.
  * `--short` is the quick run for every change: ten clients of each version, and members are replaced as fast as

@@ -82,6 +82,14 @@ test('a node that is still being opened is live but not ready', async () => {
   expect(await ask('/readyz')).toMatchObject({ status: 503, body: 'not running\n' })
 })
 
+test('a reached quota fails only /health, so that no probe restarts the node or keeps deletes from it', async () => {
+  const size = { bytes: 9, keys: 1, historyBytes: 0, quotaBytes: 9, quotaKeys: 0, shortages: [] }
+  status = nodeStatus({ space: { ...size, reachedQuotas: ['quotaBytes'] } })
+  expect(await ask('/health')).toMatchObject({ status: 503, body: '{"health":"false","reason":"ALARM NOSPACE"}\n' })
+  for (const path of ['/health?exclude=NOSPACE&serializable=true', '/livez', '/readyz'])
+    expect(await ask(path), path).toMatchObject({ status: 200 })
+})
+
 test('a stopped node is not live', async () => {
   status = nodeStatus({ role: 'stopped' })
   expect(await ask('/livez')).toMatchObject({ status: 503 })

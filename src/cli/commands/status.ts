@@ -12,22 +12,26 @@ import { shortTime } from '../measures.ts'
 import { followMove } from '../endpoint-update.ts'
 import { printRows, type Row } from '../output.ts'
 import { shareNotes } from '../draw-status.ts'
+import { resourceNotes, resourceRow } from '../resource-status.ts'
 import { sharedOptions, addSharedOptions } from '../shared-options.ts'
 import { hintIfUnreachable, probeNodes, type Probe } from './node-probe.ts'
 
 const examples = `
 KEYS and REVISION include the product's own keys, which "range" hides.
+On a terminal, the table of --resources follows the first one.
 The exit code is 5 if no node answers.
 
 Examples:
   nitrostate status
   nitrostate status --cluster    # all members, also those that --endpoints does not name
   nitrostate status --check      # for scripts: is the whole cluster ready?
+  nitrostate status --resources  # size against the quota, disk, memory, pending write and lag
   nitrostate status -o json      # more than the table shows`
 
 interface Options {
   readonly cluster?: true
   readonly check?: true
+  readonly resources?: true
 }
 
 export function statusCommand(context: CliContext): Command {
@@ -35,8 +39,9 @@ export function statusCommand(context: CliContext): Command {
     .description('show role, leader, log positions and revision of each node')
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .option('--check', 'exit code 5 unless every node answers and is ready')
+    .option('--resources', 'show the size of the state, free disk, memory, a pending write and lag instead')
     .addHelpText('after', examples)
-    .action(async ({ cluster, check }: Options, command: Command) => {
+    .action(async ({ cluster, check, resources }: Options, command: Command) => {
       const shared = sharedOptions(context, command)
       let members: readonly MemberInfo[] = []
       const probes = await probeNodes(context, command, cluster === true, async (client, timeoutMs) => {
@@ -49,11 +54,12 @@ export function statusCommand(context: CliContext): Command {
       })
       const output = shared.output ?? 'table'
       const anyAnswered = probes.some(answered)
-      if (output === 'table') await printRows(context, output, anyAnswered ? tableRows(probes, members) : [], 'role')
-      else await printRows(context, output, probes.map(fullRow), 'role')
+      if (output !== 'table') await printRows(context, output, probes.map(fullRow), 'role')
+      else if (anyAnswered) await printTables(context, probes, members, resources === true)
       for (const { endpoint, error } of probes) {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
+      for (const line of resourceNotes(probes.flatMap(({ answer }) => answer ?? []))) await note(context, asTyped(line, context.invocation))
       for (const line of evidenceLines(probes)) await note(context, line)
       for (const line of drawNotes(probes, members)) await note(context, asTyped(escapeText(line), context.invocation))
       const others = members.filter(({ address }) => !probes.some(({ endpoint }) => endpoint === address))
@@ -65,6 +71,20 @@ export function statusCommand(context: CliContext): Command {
       const isHealthy = check === true ? probes.every(({ answer }) => answer?.ready) : anyAnswered
       if (!isHealthy) throw new ExitWith(exitCodes.unavailable)
     })
+}
+
+/** Scripts count on one line for each node, so only a terminal gets both tables. */
+async function printTables(context: CliContext, probes: readonly Probe<NodeStatus>[], members: readonly MemberInfo[], onlyResources: boolean): Promise<void> {
+  if (!onlyResources) {
+    await printRows(context, 'table', tableRows(probes, members), 'role')
+    if (!context.stdout.isTerminal || probes.every(({ answer }) => answer?.space === undefined)) return
+    await context.stdout.write('\n')
+  }
+  const rows = probes.map(({ endpoint, answer }) => ({
+    name: answer?.name ?? members.find(({ address }) => address === endpoint)?.name ?? endpoint,
+    ...resourceRow(answer),
+  }))
+  await printRows(context, 'table', rows, 'name')
 }
 
 function answered(probe: Probe<NodeStatus>): boolean {

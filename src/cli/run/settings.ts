@@ -8,9 +8,9 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { runLimits } from '../../platform/runner/codec.ts'
 import type { Change } from '../../platform/runner/deploy/index.ts'
-import { readConfigFile } from '../../server/index.ts'
+import { readConfigFile, bytesOf } from '../../server/index.ts'
 import { oneOf } from '../arguments.ts'
-import { bytesOf, mebibyte } from '../measures.ts'
+import { mebibyte } from '../measures.ts'
 import { namespaceName } from '../namespace.ts'
 
 /** A change, and the name of the service if one is given. */

@@ -36,6 +36,7 @@ import type { CallParams, CallValue } from '../../wire/index.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text } from './params.ts'
+import { resourceStatus } from './resource-status.ts'
 import { version } from '../version.ts'
 import { watchList } from './watch-list.ts'
 
@@ -291,6 +292,7 @@ export class AdminService {
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
       ...(draws === undefined ? {} : { draws }),
+      ...resourceStatus(replica),
     }
   }
 

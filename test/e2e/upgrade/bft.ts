@@ -9,6 +9,7 @@ import { Cluster, Load, ExpectedState, expect, until, writeCounterProgram } from
 import type { Report } from '../harness/index.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
+import { upgradedSettings } from './settings.ts'
 
 const names = ['n1', 'n2', 'n3', 'n4']
 const writes = 20
@@ -58,6 +59,7 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
       for (const name of names) promises.verify(name, await cluster.contents(name, 'linearizable'))
       return `${load.acknowledged} writes, ${await cluster.hashesAgree(names)}`
     })
+    await upgradedSettings(report, cluster, names)
   } finally {
     await Promise.all([running?.stop(), cluster.close()])
   }

@@ -16,6 +16,7 @@ import { HashMonitor } from './hashes.ts'
 import { refusal } from './refusal.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
+import { upgradedSettings } from './settings.ts'
 import { Violations } from './violations.ts'
 
 interface UpgradeOptions {
@@ -148,6 +149,7 @@ export async function upgradeRaft(report: Report, builds: Builds, options: Upgra
     await report.check('documents have all changes', () => documents.compare())
     await report.check('hashes agreed all the time', () => hashes.stop())
     await report.check('and at the end', () => cluster.hashesAgree(names))
+    await upgradedSettings(report, cluster, names)
   } finally {
     await Promise.allSettled(closing.map((close) => close()))
     await cluster.close()

@@ -4,7 +4,8 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { endpoint, endpointList } from '../../arguments.ts'
 import type { CliContext } from '../../context.ts'
-import { bytesOf, mebibyte } from '../../measures.ts'
+import { bytesOf } from '../../../server/index.ts'
+import { mebibyte } from '../../measures.ts'
 import { processOptions } from '../../process-options.ts'
 import type { RunnerFlags } from '../../runner/serve.ts'
 

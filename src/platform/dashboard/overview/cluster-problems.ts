@@ -7,6 +7,7 @@ import { countText, counted, listed, durationText } from '../components/format.t
 import { greatest, leaderOf, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
 import type { Finding } from './problem.ts'
+import { resourceProblems } from './resource-problems.ts'
 
 const thresholds = {
   behindEntries: 10_000,
@@ -38,10 +39,13 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
   }
   const newest = greatest(statuses, (one) => one.commitIndex) ?? 0
   const spare = sparesOf(cluster)
+  // Without any leader no member is ready, which is one problem and not one for each member.
+  const hasLeader = leaderOf(statuses) !== undefined
   return [
     ...leadership(cluster, spare),
     ...cluster.members.flatMap((member) => absence(member, spare)),
-    ...statuses.flatMap((status) => memberProblems(status, newest, cluster.at)),
+    ...statuses.flatMap((status) => memberProblems(status, newest, cluster.at, hasLeader)),
+    ...resourceProblems(statuses),
     ...clusterWideProblems(statuses),
   ]
 }
@@ -133,17 +137,17 @@ function absence(member: Member, spare: number): readonly Finding[] {
   ]
 }
 
-function memberProblems(status: NodeStatus, newest: number, now: number): readonly Finding[] {
+function memberProblems(status: NodeStatus, newest: number, now: number, hasLeader: boolean): readonly Finding[] {
   const { name, appliedIndex, worstLateMs, certificateEndMs = Infinity } = status
   const findings: Finding[] = []
   const add = (kind: string, what: string, follows: string, helps: string, tone: Finding['tone'] = 'warn'): void =>
     void findings.push({ id: `${kind}/${name}`, tone, what, follows, helps })
-  if (!status.ready && status.leader !== '') {
+  if (!status.ready && hasLeader) {
     add(
       'ready',
       `${name} is not ready`,
       `It serves no clients: ${status.waiting}.`,
-      'Do not restart it: it waits for others.',
+      'Do not restart it: it becomes ready by itself when that cause has ended.',
     )
   } else if (newest - appliedIndex > thresholds.behindEntries) {
     const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so its reads are stale.`

@@ -2,7 +2,7 @@
  * The dashboard's model of the cluster's status, and its update after each polling round. Times are milliseconds since
  * 1970.
  */
-import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
+import type { MemberInfo, NodeStatus, SpaceStatus } from '../../../api/index.ts'
 
 export interface Member extends MemberInfo {
   /** The member's last reported status, and when it arrived. */
@@ -52,6 +52,11 @@ export function statusesOf({ members }: Pick<Cluster, 'members'>): readonly Node
 /** Returns the highest value that any member reports; undefined if none answered. */
 export function greatest(statuses: readonly NodeStatus[], of: (status: NodeStatus) => number): number | undefined {
   return statuses.length === 0 ? undefined : Math.max(...statuses.map(of))
+}
+
+/** The size and the shortages in the newest state that a member reports. */
+export function spaceOf(statuses: readonly NodeStatus[]): SpaceStatus | undefined {
+  return [...statuses].sort((one, other) => other.appliedIndex - one.appliedIndex).find(({ space }) => space)?.space
 }
 
 export function clusterAfter(before: Cluster | undefined, { at, table, statuses }: Round): Cluster {

@@ -22,6 +22,7 @@ import type { Cluster, Member } from './cluster-status.ts'
 import { useHealth } from './health.tsx'
 import { headline } from './problem.ts'
 import type { Problem } from './problem.ts'
+import { Resources } from './resources.tsx'
 
 const problemsAtOnce = 10
 
@@ -64,6 +65,7 @@ export function OverviewPage(): VNode {
             <Chart title="Calls through this gateway" unit="per second" least={10} points={calls} />
           </div>
           <Members cluster={cluster} />
+<Resources cluster={cluster} />
         </>
       )}
     </>

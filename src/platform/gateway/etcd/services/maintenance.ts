@@ -2,10 +2,10 @@
 import { utf8 } from '../../../../../base/index.ts'
 import type { Sha256 } from '../../../../../base/index.ts'
 import type { KvEntry } from '../../../../../execution/codec.ts'
-import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { Backend } from '../node/backend.ts'
 import type { CallContext } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
+import { answerAlarm, noSpaceMembers, waitForRoom } from './alarms.ts'
 import { readPages } from './kv-range.ts'
 import { service, stream, unary } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
@@ -16,15 +16,13 @@ import { sendSnapshot } from './snapshot.ts'
 /** The version of etcd's API that the gateway implements. Clients refuse servers whose version is too old. */
 export const etcdVersion = '3.5.21'
 
-const alarmActions = { activate: 1 } as const
 /** The compact revision that etcd reports if nothing was ever compacted. */
 const neverCompacted = -1
 
 export function maintenanceService(backend: Backend): readonly Method[] {
   const maintenance = new MaintenanceService(backend)
   return service('etcdserverpb.Maintenance', [
-    unary('Alarm', ['AlarmRequest', 'AlarmResponse'], ['/v3/maintenance/alarm'], (request) =>
-      maintenance.alarm(request),
+    unary('Alarm', ['AlarmRequest', 'AlarmResponse'], ['/v3/maintenance/alarm'], (request, call) => answerAlarm(backend, request, call),
     ),
     unary('Status', ['StatusRequest', 'StatusResponse'], ['/v3/maintenance/status'], () => maintenance.status()),
     unary('Defragment', ['DefragmentRequest', 'DefragmentResponse'], ['/v3/maintenance/defragment'], (_request, call) =>
@@ -57,17 +55,15 @@ class MaintenanceService {
     this.backend = backend
   }
 
-  /** There are no alarms, because a full disk or damaged data ends a node. So raising an alarm fails, and clearing one succeeds. */
-  async alarm({ action }: Decoded<'AlarmRequest'>): Promise<Encodable<'AlarmResponse'>> {
-    if (action === alarmActions.activate) throw new RpcError('unimplemented', 'etcdserver: alarms can not be raised')
-    return { header: this.backend.header() }
-  }
-
   async status(): Promise<Encodable<'StatusResponse'>> {
-    const { commitIndex, appliedIndex, term, logBytes, role } = this.backend.status()
+    const status = this.backend.status()
+    const { commitIndex, appliedIndex, term, logBytes, role, space } = status
     const { leaderId } = this.backend.position()
+    // Tools compare this size with the quota. Without a quota it stays the size of the log, as in earlier releases.
+    const bytes = space !== undefined && space.quotaBytes > 0 ? space.bytes : logBytes
     // At least 1, because clients divide by this size.
-    const dbSize = Math.max(1, logBytes)
+    const dbSize = Math.max(1, bytes)
+    const alarms = noSpaceMembers(status).map((id) => `memberID:${id} alarm:NOSPACE `)
     return {
       header: this.backend.header(),
       version: etcdVersion,
@@ -77,14 +73,15 @@ class MaintenanceService {
       raftIndex: commitIndex,
       raftTerm: term,
       raftAppliedIndex: appliedIndex,
-      errors: leaderId === 0 ? [refuse('noLeader').message] : [],
+      errors: leaderId === 0 ? [refuse('noLeader').message, ...alarms] : alarms,
       isLearner: role === 'learner',
     }
   }
 
-  /** Does nothing, because the storage compacts itself. */
+  /** The storage compacts itself, so this only waits for it while members are short of room. */
   async defragment(call: CallContext): Promise<Encodable<'DefragmentResponse'>> {
     await this.backend.requireRoot(call)
+    await waitForRoom(this.backend, call)
     return { header: this.backend.header() }
   }
 
