@@ -35,6 +35,13 @@ export interface OpenFileOptions {
   readonly durableWrites?: boolean
 }
 
+/** The room on a disk. */
+export interface FileSystemSpace {
+  /** Bytes that an unprivileged process can still write. */
+  readonly freeBytes: number
+  readonly totalBytes: number
+}
+
 /** A file system. Paths use `/`. */
 export interface Files {
   open(path: string, options?: OpenFileOptions): Promise<FileHandle>
@@ -49,6 +56,8 @@ export interface Files {
   /** Removes a file, or a directory with everything in it; nothing happens if it does not exist. */
   remove(path: string): Promise<void>
   syncDirectory(directory: string): Promise<void>
+  /** Measures the disk that holds a directory (statfs). Without this method or its result, the disk counts as unlimited. */
+  space?(directory: string): Promise<FileSystemSpace | undefined>
 }
 
 /** Writes a small file so that after a crash it has either the old or the new content, complete. */

@@ -31,6 +31,16 @@ export interface KvSnapshot extends KvView {
   close(): Promise<void>
 }
 
+/** The compaction of a store in which deleted records keep their room until its files are rewritten. */
+export interface KvCompaction {
+  /** About how much free room a compaction needs while it runs, also one that the store starts by itself. */
+  readonly workingBytes: number
+  /** Whether enough was deleted that {@link run} is worth its cost. */
+  readonly isDue: boolean
+  /** Gives the room of deleted records back. Reads and writes go on meanwhile. */
+  run(): Promise<void>
+}
+
 export interface Kv extends KvView {
   /**
    * Applies all changes atomically; with `sync`, durably before the call resolves. The store does not use the bytes after that, so
@@ -40,13 +50,14 @@ export interface Kv extends KvView {
   getSync(key: Uint8Array): Uint8Array | undefined
   snapshot(): KvSnapshot
   close(): Promise<void>
+  readonly compaction?: KvCompaction | undefined
 }
 
 export interface KvFactory {
   /**
    * Opens the store at `path`. With `create`, the store must not exist yet; without `create`, it must exist.
    * Throws `DirectoryLocked` if another process has it open, `StateDamaged` if it can't be opened,
-   * and `DiskFull` or `DirectoryUnusable` for these problems.
+   * and `DiskFull` or `DirectoryUnusable` for these problems. `bufferBytes` suggests a size for the store's write buffer.
    */
-  open(path: string, options: { readonly create: boolean }): Promise<Kv>
+  open(path: string, options: { readonly create: boolean; readonly bufferBytes?: number }): Promise<Kv>
 }

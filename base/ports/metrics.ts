@@ -25,6 +25,8 @@ export const metricTable = {
   nitrostate_disk_wal_fsync_duration_seconds: ['histogram', 'Time of one durable log write.'],
   nitrostate_disk_wal_bytes_total: ['counter', 'Bytes written to the log.'],
   nitrostate_disk_flush_duration_seconds: ['histogram', 'Time of one state flush.'],
+  nitrostate_disk_free_bytes: ['gauge', 'Free bytes on the disk of the data directory, without the reserve.'],
+  nitrostate_disk_total_bytes: ['gauge', 'Size of the disk of the data directory.'],
   nitrostate_disk_durable_applied_index: ['gauge', 'Highest index whose effects are on disk.'],
   nitrostate_store_keys: ['gauge', 'Keys in the store.'],
   nitrostate_store_revision: ['gauge', 'Current revision.'],

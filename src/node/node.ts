@@ -168,6 +168,7 @@ export async function openNode<const List extends readonly Program[] = readonly 
         limits: options.limits,
         timing: { tickMs, electionTicks: Math.max(3, Math.round((options.electionTimeoutMs ?? 10 * tickMs) / tickMs)) },
         sizes: { ...(options.dataDir === undefined ? memorySizes : {}), ...options.sizes },
+        minFreeDiskBytes: options.minFreeDiskBytes,
       },
       ports,
     )

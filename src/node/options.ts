@@ -104,6 +104,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly timeoutMs?: number | undefined
   /** How long a user's token is valid, in milliseconds. Default: one hour. */
   readonly authTokenTtlMs?: number | undefined
+  /** With less free room than this, the disk is short and growth is refused. Default: 480 MiB, less on disks below 5 GB. */
+  readonly minFreeDiskBytes?: number | undefined
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /** Replacements for clock, disk, network and the like. The simulator and tests provide their own. */
@@ -142,6 +144,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     tickMs: 'numeric',
     electionTimeoutMs: 'numeric',
     timeoutMs: 'number',
+    minFreeDiskBytes: 'number',
     sizes: 'any',
     ports: 'any',
     limits: 'any',

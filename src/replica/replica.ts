@@ -79,9 +79,10 @@ export class Replica {
     const { loadSimplex = () => import('./simplex/index.ts') } = ports
     const simplex = options.consensus === 'bft' ? await loadSimplex() : undefined
     const dataDirectory = await DataDirectory.open(options, ports)
-    const replica = new Replica(options, ports, dataDirectory, simplex)
+    const replica = new Replica(dataDirectory.options, { ...ports, ...dataDirectory.ports }, dataDirectory, simplex)
     try {
       await replica.begin()
+      dataDirectory.space.start()
     } catch (error) {
       await replica.close()
       throw error

@@ -16,7 +16,10 @@ import type { Kv } from '../../../base/index.ts'
 import { Machine, metadataKey } from '../../../execution/index.ts'
 import type { BlockReader } from '../../../execution/index.ts'
 import {
+  DiskSpace,
   lockDirectory,
+  meteredFiles,
+  meteredKv,
   openTemporaryState,
   openLog,
   openState,
@@ -33,6 +36,7 @@ import {
   memberByName,
 } from '../members/configuration.ts'
 import type { Configuration, Founder } from '../members/configuration.ts'
+import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
 import type { GroupParts } from './group-parts.ts'
 import { MemberKeys } from './member-keys.ts'
@@ -55,8 +59,11 @@ const dataNames = ['log', 'state', 'membership', votesFolder]
 /** One open data directory. */
 export class DataDirectory {
   identity: Identity
+  /** The options, with sizes that fit the disk. */
   readonly options: ReplicaOptions
+  /** All writes to the directory must use these ports, which keep `space` up to date. */
   readonly ports: ReplicaPorts
+  readonly space: DiskSpace
   readonly membership: MembershipFile
   readonly keys: MemberKeys
   private state: StateDirectory | undefined
@@ -67,10 +74,14 @@ export class DataDirectory {
    * Locks the directory, then reads or makes the identity. Throws `IdentityLost`, `InvalidArgument`, `DirectoryUnusable`,
    * `DirectoryLocked`, `DiskFull`.
    */
-  static async open(options: ReplicaOptions, ports: ReplicaPorts): Promise<DataDirectory> {
-    const { files, kv } = ports
-    const { dataDir } = options
-    await files.makeDirectory(dataDir)
+  static async open(given: ReplicaOptions, unmetered: ReplicaPorts): Promise<DataDirectory> {
+    const { dataDir } = given
+    await unmetered.files.makeDirectory(dataDir)
+    const space = await DiskSpace.open(unmetered, dataDir, given.minFreeDiskBytes)
+    const options = { ...given, sizes: sizesForDisk(given.sizes, space.totalBytes) }
+    const files = meteredFiles(unmetered.files, space)
+    const kv = meteredKv(unmetered.kv, space)
+    const ports = { ...unmetered, files, kv }
     // Without the lock, a second process that forms or joins would remove the files that the first process has made.
     const lock = await lockDirectory(files, kv, dataDir)
     try {
@@ -78,7 +89,7 @@ export class DataDirectory {
       if (identity.stage === 'member') await checkProtocol(options, ports.files)
       const keys = await MemberKeys.open(ports, dataDir)
       checkKeys(keys, identity, identity.bootstrap ?? [])
-      return new DataDirectory(options, ports, identity, keys, lock)
+      return new DataDirectory(options, ports, space, identity, keys, lock)
     } catch (error) {
       await lock.close()
       throw error
@@ -119,9 +130,17 @@ export class DataDirectory {
     return identity
   }
 
-  private constructor(options: ReplicaOptions, ports: ReplicaPorts, identity: Identity, keys: MemberKeys, lock: Kv) {
+  private constructor(
+    options: ReplicaOptions,
+    ports: ReplicaPorts,
+    space: DiskSpace,
+    identity: Identity,
+    keys: MemberKeys,
+    lock: Kv,
+  ) {
     this.options = options
     this.ports = ports
+    this.space = space
     this.identity = identity
     this.keys = keys
     this.membership = new MembershipFile(ports.files, options.dataDir, ports.logger)
@@ -408,6 +427,7 @@ export class DataDirectory {
         await this.log?.close()
       }
     } finally {
+      await this.space.close()
       await this.lock.close()
     }
   }

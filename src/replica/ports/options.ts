@@ -43,6 +43,8 @@ export interface ReplicaOptions {
   readonly limits: Partial<MachineLimits>
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
+  /** The disk is short below this many free bytes; undefined to derive that from its size. */
+  readonly minFreeDiskBytes?: number | undefined
 }
 
 /** The parts of {@link ReplicaOptions} that have defaults. */
@@ -64,6 +66,7 @@ export interface ReplicaSettings {
   readonly limits?: Partial<MachineLimits> | undefined
   readonly timing?: Partial<ReplicaTiming> | undefined
   readonly sizes?: Partial<ReplicaSizes> | undefined
+  readonly minFreeDiskBytes?: number | undefined
 }
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
@@ -104,6 +107,10 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   if (sizes.logSegmentBytes % 512 !== 0 || sizes.logSegmentBytes < 1024) {
     bad('logSegmentBytes', 'must be a multiple of 512 from 1,024 on')
   }
+  const { minFreeDiskBytes } = settings
+  if (minFreeDiskBytes !== undefined && !(Number.isSafeInteger(minFreeDiskBytes) && minFreeDiskBytes >= 0)) {
+    bad('minFreeDiskBytes', 'must be a whole number of bytes, 0 or more')
+  }
   // Refused here, before a directory is locked.
   const programs = (settings.programs ?? []).filter((program) => program?.isDeployed !== true)
   manifestOf(programs, settings.limits)
@@ -124,6 +131,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     limits: settings.limits ?? {},
     timing,
     sizes,
+    minFreeDiskBytes,
   }
 }
 

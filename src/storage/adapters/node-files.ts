@@ -231,6 +231,12 @@ export const nodeFiles: Files = {
   remove: (path) => attempt('remove', path, () => fs.promises.rm(path, { recursive: true, force: true })),
 
   syncDirectory,
+
+  async space(directory) {
+    const { bavail, blocks, bsize } = await attempt('measure', directory, () => fs.promises.statfs(directory))
+    // A file system without a fixed size, such as ramfs, reports no blocks at all.
+    return blocks === 0 ? undefined : { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+  },
 }
 
 /**

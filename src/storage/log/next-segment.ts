@@ -7,6 +7,9 @@ import { isNitroError } from '../../../base/index.ts'
 import { sectorBytes } from './bytes.ts'
 import { prepareSegment, segmentName } from './segment.ts'
 
+/** The largest share of the free room that a new segment takes. */
+const freeShareMax = 1 / 32
+
 /** A file of zeros that still has its temporary name. */
 export interface PreparedSegment {
   readonly file: FileHandle
@@ -34,15 +37,11 @@ export class NextSegment {
 
   /** Begins to prepare a file, unless one is prepared or being prepared. */
   prepare(): void {
-    const { segmentBytes: capacity } = this.options
-    this.prepared ??= this.make(capacity).then(
-      (file) => ({ file, capacity }),
-      (error: unknown) => {
-        // on a full disk there may be room again before the segment is needed; any other error is final
-        if (!isNitroError(error, 'DiskFull')) this.onFailure(error)
-        return undefined
-      },
-    )
+    this.prepared ??= this.make(0).catch((error: unknown) => {
+      // on a full disk there may be room again before the segment is needed; any other error is final
+      if (!isNitroError(error, 'DiskFull')) this.onFailure(error)
+      return undefined
+    })
   }
 
   /** Hands the prepared file over to the caller; undefined if none was prepared, or if preparing it failed. */
@@ -56,24 +55,33 @@ export class NextSegment {
   async fit(prepared: PreparedSegment | undefined, size: number): Promise<PreparedSegment> {
     if (prepared !== undefined && prepared.capacity >= size) return prepared
     await prepared?.file.close()
-    const capacity = Math.max(this.options.segmentBytes, Math.ceil(size / sectorBytes) * sectorBytes)
-    return { file: await this.make(capacity), capacity }
+    return this.make(size)
   }
 
-  /** Removes segments that the synced witness no longer includes. One file may be kept for recycling. */
+  /** Removes segments that the synced witness no longer includes. One file may be kept for recycling, if room is ample. */
   async discard(sequences: readonly number[]): Promise<void> {
-    const { files, directory } = this.options
+    const { files, directory, segmentBytes } = this.options
+    const recycles = (await this.usualCapacity()) === segmentBytes
     for (const sequence of sequences) {
       const name = segmentName(sequence)
-      if (this.recyclable === undefined) this.recyclable = name
+      if (recycles && this.recyclable === undefined) this.recyclable = name
       else await files.remove(`${directory}/${name}`)
     }
   }
 
-  private make(capacity: number): Promise<FileHandle> {
+  /** Makes a file for at least `size` bytes. */
+  private async make(size: number): Promise<PreparedSegment> {
     const { files, directory } = this.options
+    const capacity = Math.max(await this.usualCapacity(), Math.ceil(size / sectorBytes) * sectorBytes)
     const { recyclable } = this
     this.recyclable = undefined
-    return prepareSegment(files, directory, capacity, recyclable)
+    return { file: await prepareSegment(files, directory, capacity, recyclable), capacity }
+  }
+
+  /** Segments shrink with the free room. */
+  private async usualCapacity(): Promise<number> {
+    const { files, directory, segmentBytes } = this.options
+    const freeBytes = (await files.space?.(directory))?.freeBytes ?? Infinity
+    return Math.min(segmentBytes, sectorBytes * Math.max(2, Math.floor((freeBytes * freeShareMax) / sectorBytes)))
   }
 }

@@ -128,6 +128,8 @@ export async function prepareSegment(
     }
   } catch (error) {
     await file.close().catch(() => undefined)
+    // The unfinished file would keep the last free room of a full disk.
+    await files.remove(path).catch(() => undefined)
     throw error
   }
   return file

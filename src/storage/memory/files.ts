@@ -8,7 +8,7 @@
  * prefix of each directory's name changes survives. A sector is never half written, and directories themselves are
  * durable when made.
  */
-import type { FileHandle, Files, OpenFileOptions, Random } from '../../../base/index.ts'
+import type { FileHandle, FileSystemSpace, Files, OpenFileOptions, Random } from '../../../base/index.ts'
 import { NitroError, assert, below, compareBytes, emptyBytes, utf8 } from '../../../base/index.ts'
 import { GrowingBytes } from './growing-bytes.ts'
 
@@ -23,6 +23,8 @@ export type MemoryDelay = (operation: string, bytes: number, path: string) => Pr
 
 /** Content that exists as long as a name on a {@link MemoryFiles} does: the store of a {@link MemoryKv}. */
 export interface Attachment {
+  /** The room that the content takes on the disk. */
+  readonly bytes: number
   /** Loses the content that was not synced. */
   crash(random?: Random): void
 }
@@ -113,6 +115,10 @@ export interface MemoryFilesOptions {
 
 /** The Files port in memory. One instance is one disk; it outlives the nodes that crash on it. */
 export class MemoryFiles implements Files {
+  /** The size of the disk, which may change at any time. A write beyond it fails with `DiskFull`, without effect. */
+  capacityBytes = Infinity
+  /** The room that other programs take. */
+  foreignBytes = 0
   private readonly directories = new Map<string, Directory>()
   private readonly delay: MemoryDelay | undefined
   private readonly mayCrash: boolean
@@ -137,6 +143,30 @@ export class MemoryFiles implements Files {
       for (const [name, inode] of names) out.set(`${directory}/${name}`, inode.current.view.slice())
     }
     return out
+  }
+
+  /** The room that files and stores take. */
+  get usedBytes(): number {
+    let bytes = 0
+    for (const { names } of this.directories.values()) {
+      for (const { current, attachment } of names.values()) bytes += current.length + (attachment?.bytes ?? 0)
+    }
+    return bytes
+  }
+
+  private get freeBytes(): number {
+    const { capacityBytes } = this
+    return capacityBytes === Infinity ? Infinity : Math.max(0, capacityBytes - this.foreignBytes - this.usedBytes)
+  }
+
+  /** Takes no time, since a system answers this from memory. */
+  async space(): Promise<FileSystemSpace | undefined> {
+    return this.capacityBytes === Infinity ? undefined : { freeBytes: this.freeBytes, totalBytes: this.capacityBytes }
+  }
+
+  /** Throws `DiskFull` unless `bytes` more fit on the disk. */
+  checkRoom(operation: string, bytes: number): void {
+    if (bytes > 0 && bytes > this.freeBytes) throw new NitroError('DiskFull', `${operation}: no space left on device`)
   }
 
   paths(): string[] {
@@ -292,6 +322,7 @@ export class MemoryFiles implements Files {
       if (generation === this.generation && !closed) await this.delay?.(operation, bytes, path)
       check(operation)
     }
+    const checkEnd = (end: number): void => this.checkRoom(`write ${path}`, end - inode.current.length)
     return {
       async size() {
         await enter('size', 0)
@@ -310,10 +341,12 @@ export class MemoryFiles implements Files {
       },
       async write(offset, data) {
         await enter('write', data.length)
+        checkEnd(offset + data.length)
         inode.write(offset, data)
       },
       async writeParts(offset, parts) {
         await enter('write', totalLength(parts))
+        checkEnd(offset + totalLength(parts))
         let at = offset
         for (const part of parts) {
           inode.write(at, part)
@@ -332,6 +365,7 @@ export class MemoryFiles implements Files {
       },
       async truncate(size) {
         await enter('truncate', 0)
+        checkEnd(size)
         inode.resize(size)
       },
       async close() {

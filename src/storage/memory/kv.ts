@@ -21,9 +21,15 @@ class MemoryStore implements Attachment {
   /** Batches that were not synced, oldest first. */
   pending: (readonly StoredChange[])[] = []
   open: MemoryKv | undefined
+  bytes = 0
+  readonly disk: MemoryFiles
+
+  constructor(disk: MemoryFiles) {
+    this.disk = disk
+  }
 
   apply(changes: readonly StoredChange[], sync: boolean): void {
-    applyTo(this.records, changes)
+    this.bytes += applyTo(this.records, changes)
     this.pending.push(changes)
     if (sync) this.settle(this.pending.length)
   }
@@ -37,16 +43,26 @@ class MemoryStore implements Attachment {
     if (random !== undefined) this.settle(below(random, this.pending.length + 1))
     this.pending = []
     this.records = new Map(this.durable)
+    this.bytes = 0
+    for (const [key, value] of this.records) this.bytes += recordBytes(key, value)
     this.open?.abandon()
     this.open = undefined
   }
 }
 
-function applyTo(records: Map<string, Uint8Array>, changes: readonly StoredChange[]): void {
+/** Returns the bytes by which the records have grown. */
+function applyTo(records: Map<string, Uint8Array>, changes: readonly StoredChange[]): number {
+  let bytes = 0
   for (const { key, value } of changes) {
+    bytes += recordBytes(key, value) - recordBytes(key, records.get(key))
     if (value === undefined) records.delete(key)
     else records.set(key, value)
   }
+  return bytes
+}
+
+function recordBytes(key: string, value: Uint8Array | undefined): number {
+  return value === undefined ? 0 : key.length + value.length
 }
 
 /** An open store in memory. */
@@ -68,6 +84,8 @@ export class MemoryKv implements Kv {
     for (const { key, value } of changes) bytes += key.length + (value?.length ?? 0)
     await this.delay?.('batch', bytes)
     this.check()
+    // As in LevelDB, a batch needs room even if it only deletes.
+    this.store.disk.checkRoom('batch', bytes)
     this.store.apply(
       changes.map(({ key, value }) => ({ key: latin1(key), value: value?.slice() })),
       options.sync,
@@ -154,7 +172,7 @@ export class MemoryKvFactory implements KvFactory {
       const what = create ? 'exists already' : 'does not exist'
       throw new NitroError('StateDamaged', `state database ${path} ${what}`, { details: { path } })
     }
-    const store = found instanceof MemoryStore ? found : new MemoryStore()
+    const store = found instanceof MemoryStore ? found : new MemoryStore(this.files)
     if (found === undefined) this.files.attach(name, store)
     if (store.open !== undefined) {
       throw new NitroError('DirectoryLocked', `state database ${path} is in use`, { details: { path } })

@@ -82,6 +82,11 @@ export class VirtualDisk {
     this.files.crash(keepsAll)
   }
 
+  /** The size of the disk, unlimited at first, and the room that other programs take. Tests may change both at any time. */
+  get space(): Pick<MemoryFiles, 'capacityBytes' | 'foreignBytes' | 'usedBytes'> {
+    return this.files
+  }
+
   /** The content of all files, by path. */
   image(): ReadonlyMap<string, Uint8Array> {
     return this.files.image()
@@ -151,6 +156,7 @@ export class VirtualDisk {
       },
       remove: (path) => files.remove(path),
       syncDirectory: (directory) => files.syncDirectory(directory),
+      space: () => files.space(),
     }
   }
 }
