@@ -112,6 +112,7 @@ export const errorCodes = {
   NotLeader: row(true, 'no', 'This node is not the leader and could not forward the request.'),
   ProposalDropped: row(true, 'no', 'The leader has too much uncommitted work, or is handing over.'),
   Overloaded: row(true, 'no', 'A queue is full; slow down and try again.'),
+  NoSpace: row(true, 'no', 'The state may not grow: a quota is reached, or members are short of disk or memory.'),
   SessionEvicted: row(false, 'maybe', 'The session is no longer known; its answers are gone.'),
   Superseded: row(false, 'maybe', 'The answer is gone, because a newer one was acknowledged.'),
   ConnectionClosed: row(true, 'maybe', 'The connection closed before an answer came.'),

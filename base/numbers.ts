@@ -14,6 +14,7 @@ export const flagNumbers = {
   bft: 7,
   wasm: 8,
   programOptions: 9,
+  settings: 10,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */
@@ -29,6 +30,7 @@ export const programNumbers = {
   streams: 9,
   draws: 10,
   modules: 11,
+  cluster: 12,
 } as const
 
 /**
@@ -46,6 +48,7 @@ export const programFlags: Readonly<Record<keyof typeof programNumbers, number>>
   streams: flagNumbers.streams,
   draws: flagNumbers.draws,
   modules: flagNumbers.wasm,
+  cluster: flagNumbers.settings,
 }
 
 /** Kinds of messages between members; clients and meshes send `gossip`, too. */

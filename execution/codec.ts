@@ -97,7 +97,14 @@ export {
   encodeTimeToLiveArgs,
 } from './format/lease-codec.ts'
 export type { LeaseGrant, LeaseRevoke, LeaseStatus } from './format/lease-codec.ts'
-export { defaultLimits, limitsWith, maxCommandBytes, maxEntryBytes, maxEntryCommands } from './format/limits.ts'
+export {
+  defaultLimits,
+  limitsWith,
+  maxCommandBytes,
+  maxEntryBytes,
+  maxEntryCommands,
+  maxValueBytes,
+} from './format/limits.ts'
 export type { MachineLimits } from './format/limits.ts'
 export { featureName, notOnBftMessage } from './format/error-messages.ts'
 export { decodeResult, errorResult, explainedResult, okResult, okStatus, withoutMessage } from './format/result.ts'
@@ -162,3 +169,5 @@ export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } fro
 export { decodeAdmitted, encodeTrustArgs, trustFields } from './format/trust-codec.ts'
 export type { Admitted, InviteArgs, InviteKind, SealedSecret } from './format/trust-codec.ts'
 export { RangePage, RecordCursor } from './format/range-page.ts'
+export { checkedChanges, decodeSettings, decodeUsage, settingNames } from './format/cluster-codec.ts'
+export type { CheckedChanges, ClusterSettings, SettingChanges, Shortage, Usage } from './format/cluster-codec.ts'

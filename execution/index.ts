@@ -24,13 +24,22 @@ export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'
 export { authLimits } from './format/auth-limits.ts'
 export { knownCaller } from './format/principal.ts'
-export { builtinName, calledName, callsBuiltin, drawMethods, flagOfProgram, moduleMethods } from './format/command.ts'
+export {
+  builtinName,
+  calledName,
+  callsBuiltin,
+  clusterMethods,
+  drawMethods,
+  flagOfProgram,
+  moduleMethods,
+} from './format/command.ts'
 export {
   authFlag,
   documentsFlag,
   drawsFlag,
   flagsUpTo,
   knownFlags,
+  settingsFlag,
   streamsFlag,
   trustFlag,
   wasmFlag,
@@ -89,3 +98,4 @@ export type {
   ReadView,
   Transaction,
 } from './user-programs/program.ts'
+export { encodeShortageReport, shortageTtlMs } from './format/cluster-codec.ts'

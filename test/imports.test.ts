@@ -117,7 +117,7 @@ const furtherEntries = new Set([
 const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format keys leases sessions sync documents streams draws auth trust user-programs modules wasm programs dispatch machine',
+    'format keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica': 'ports members data commands snapshots raft simplex watch documents draws modules group',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',

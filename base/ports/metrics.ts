@@ -32,6 +32,15 @@ export const metricTable = {
   nitrostate_store_leases: ['gauge', 'Leases that have not ended.'],
   nitrostate_store_streams: ['gauge', 'Streams of events.'],
   nitrostate_store_stream_bytes: ['gauge', 'Total size of the events that all streams retain.'],
+  nitrostate_store_size_bytes: ['gauge', 'Size of the state without its history, as the quota counts it.'],
+  nitrostate_store_history_bytes: ['gauge', 'Size of the replaced and deleted records that the histories keep.'],
+  nitrostate_store_quota_bytes: ['gauge', 'The setting quotaBytes; 0 for no quota.'],
+  nitrostate_store_quota_keys: ['gauge', 'The setting quotaKeys; 0 for no quota.'],
+  nitrostate_store_quota_keys_used: ['gauge', 'Keys, documents, streams and leases, as the quota counts them.'],
+  nitrostate_store_growth_blocked: [
+    'gauge',
+    '1 while the cluster takes no new data because members are short of disk or memory.',
+  ],
   nitrostate_store_deployed_programs: ['gauge', 'Programs that are deployed as WebAssembly.'],
   nitrostate_program_calls_total: [
     'counter',

@@ -6,6 +6,7 @@ import { NitroError } from '../../base/index.ts'
 import { byCode, calledName } from '../format/command.ts'
 import type { Builtin, CommandHeader, MethodCodes } from '../format/command.ts'
 import { authTable } from './auth.ts'
+import { clusterTable } from './cluster.ts'
 import { documentsTable } from './documents.ts'
 import { drawsTable } from './draws.ts'
 import { kvTable } from './kv.ts'
@@ -30,6 +31,7 @@ export const tables: Readonly<Record<Builtin, Table>> = {
   streams: streamsTable,
   draws: drawsTable,
   modules: modulesTable,
+  cluster: clusterTable,
 } satisfies { readonly [Name in Builtin]: Table<MethodCodes[Name]> }
 
 /** The row of a built-in method, with the name of its program. */

@@ -9,6 +9,7 @@ import type { Modules } from '../modules/modules.ts'
 import type { Activation } from '../programs/activation.ts'
 import type { TxnContext } from '../programs/txn.ts'
 import type { Sessions } from '../sessions/sessions.ts'
+import type { Settings } from '../space/settings.ts'
 import type { Trust } from '../trust/trust.ts'
 
 /** The parts of the machine that handlers work on. */
@@ -18,6 +19,7 @@ export interface BuiltinContext extends TxnContext {
   readonly draws: Draws
   readonly modules: Modules
   readonly sessions: Sessions
+  readonly settings: Settings
   readonly trust: Trust
 }
 

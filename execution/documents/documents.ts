@@ -318,7 +318,7 @@ export class Documents {
     const { create, version, lease } = fields
     const position = this.position++
     const record = state.append(entry, value, { kind, create, mod: revision, version, lease, position })
-    if (kind === recordKinds.put) state.records.sum(record, state.sum, 1)
+    if (kind === recordKinds.put) state.countCurrent(record, 1)
     return record
   }
 

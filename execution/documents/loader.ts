@@ -117,7 +117,7 @@ export class DocumentLoader {
         retire(record)
         continue
       }
-      records.sum(record, state.sum, 1)
+      state.countCurrent(record, 1)
       keep(record)
       if (kindOf(entry) === 0) bases.push(entry)
       else this.addToTail(records, bases.at(-1) as KeyEntry, entry)

@@ -20,10 +20,23 @@ export const sessionIdBytes = 16
 /** Bits of a command's first byte. */
 const commandFlags = { session: 1, caller: 2 } as const
 
-const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules } = programNumbers
+const { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules, cluster } = programNumbers
 
 /** The built-in programs of this release by code. */
-export const builtins = { kv, session, lease, sync, system, auth, trust, documents, streams, draws, modules } as const
+export const builtins = {
+  kv,
+  session,
+  lease,
+  sync,
+  system,
+  auth,
+  trust,
+  documents,
+  streams,
+  draws,
+  modules,
+  cluster,
+} as const
 
 /** The name of a built-in program. */
 export type Builtin = keyof typeof builtins
@@ -83,6 +96,9 @@ export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, set
 /** Methods of the modules program by code. */
 export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
 
+/** Methods of the cluster program by code. */
+export const clusterMethods = { configure: 1, initialize: 2, report: 3 } as const
+
 /** The numbered methods of each built-in program. Clients need only these; `../dispatch/` has the rest of each method. */
 export interface MethodCodes {
   readonly kv: typeof kvMethods
@@ -96,6 +112,7 @@ export interface MethodCodes {
   readonly streams: typeof streamMethods
   readonly draws: typeof drawMethods
   readonly modules: typeof moduleMethods
+  readonly cluster: typeof clusterMethods
 }
 
 const methodCodes: MethodCodes = {
@@ -110,6 +127,7 @@ const methodCodes: MethodCodes = {
   streams: streamMethods,
   draws: drawMethods,
   modules: moduleMethods,
+  cluster: clusterMethods,
 }
 
 /** Builds an array indexed by program code, with the result of `make` for each program and 0 for unused codes. */

@@ -45,6 +45,7 @@ const featureNames: ReadonlyMap<string, string> = new Map([
   ['auth', 'users or roles'],
   ['trust', 'invites or certificates'],
   ['modules', 'deployed programs'],
+  ['cluster', 'cluster settings'],
 ])
 
 /** What the manual calls the feature of a built-in program, in the plural. */
@@ -84,6 +85,7 @@ type Describe = (details: ErrorDetails) => string | undefined
 
 const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
   LimitExceeded: exceededLimit,
+  NoSpace: lackOfSpace,
   InvalidArgument: exceededLimit,
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
   ValueTooLarge: (details) => tooLarge('value', details),
@@ -128,6 +130,17 @@ function exceededLimit({ name, limit }: ErrorDetails): string | undefined {
   return counted === undefined
     ? `the limit ${formatDetail(name)} of ${limit} is exceeded`
     : `too many ${counted}: the limit ${name} is ${limit}`
+}
+
+function lackOfSpace({ resource, member, limit, used, needed }: ErrorDetails): string | undefined {
+  if (resource === 'disk' || resource === 'memory') {
+    const what = resource === 'disk' ? 'disk space' : 'memory'
+    return `the member ${formatDetail(member)} is short of ${what}, so the cluster takes no new data: delete data, or give the members more ${what}`
+  }
+  if (resource !== 'quotaBytes' && resource !== 'quotaKeys') return undefined
+  const unit = resource === 'quotaBytes' ? 'bytes' : 'keys'
+  const cause = `the quota of ${formatDetail(limit)} ${unit} is reached (${formatDetail(used)} in use, ${formatDetail(needed)} more needed)`
+  return `${cause}: delete data, or raise it with "nitrostate config cluster set quota-${unit}"`
 }
 
 function tooLarge(what: string, { name, bytes, limit }: ErrorDetails): string | undefined {

@@ -37,6 +37,9 @@ export const drawsFlag = flagNumbers.draws
 /** Programs that are deployed as WebAssembly. */
 export const wasmFlag = flagNumbers.wasm
 
+/** Settings of the cluster, quotas, and shortages of disk or memory. */
+export const settingsFlag = flagNumbers.settings
+
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
@@ -52,6 +55,10 @@ export const knownFlags: readonly Flag[] = [
   {
     number: flagNumbers.programOptions,
     summary: 'Programs in code are refused a misspelt or unsupported option of a put or a range.',
+  },
+  {
+    number: settingsFlag,
+    summary: 'The log takes the settings of the cluster, and reports of members that run short.',
   },
 ]
 

@@ -15,6 +15,9 @@ export const maxEntryCommands = 1024
 /** One encoded command, in bytes: a value of the largest size with its key, names and session header. Beyond: `RequestTooLarge`. */
 export const maxCommandBytes: number = 1536 * 1024
 
+/** The highest value of the setting `valueBytes`. It leaves room in a command for the key and the headers. */
+export const maxValueBytes: number = maxCommandBytes - 8 * 1024
+
 /** The size and count limits of the state machine. "Beyond" names the error for exceeding a limit. */
 export interface MachineLimits {
   /** A key, in bytes; at least one, and 65,535 at most. Beyond: `KeyTooLarge`. */

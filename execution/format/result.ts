@@ -57,14 +57,16 @@ export function explainedResult(error: NitroError, message: string = error.messa
 }
 
 /**
- * Strips the message from a result, for a receiver that does not support messages. Throws as {@link decodeResult} does.
+ * Converts a result for a receiver of a release before 0.3.0, which reads no message. It does not know `NoSpace` either, and
+ * would discard the edits of a document for an unknown code, so it gets `DiskFull`. Throws as {@link decodeResult} does.
  */
 export function withoutMessage(result: Uint8Array): Uint8Array {
   if (result[0] === okStatus) return result
   const reader = new ByteReader(result)
   reader.u8()
-  reader.string()
-  decodeValueFrom(reader)
+  const code = reader.string()
+  const details = decodeValueFrom(reader) as ErrorDetails
+  if (code === 'NoSpace') return errorResult(new NitroError('DiskFull', '', { executed: 'no', details }))
   return result.subarray(0, reader.at)
 }
 

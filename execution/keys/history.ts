@@ -32,6 +32,11 @@ export class History {
   /** Records kept that are not current. */
   count = 0
   /**
+   * The length of the records that a compaction of all history would make obsolete. It follows `compactRevision` and not
+   * the freeing of records, so it is equal on all nodes.
+   */
+  bytes = 0
+  /**
    * Whether this key space is unversioned: records do not link to their predecessors, and past revisions cannot be
    * read. A record is then retained only while it is current or its revision is c or later.
    */
@@ -61,23 +66,46 @@ export class History {
   add(record: RecordId): void {
     this.events.push(record)
     this.added++
+    this.bytes += this.bytesKeptFor(record)
+  }
+
+  /** A record of an unversioned key space is no longer current, and is kept as an event. */
+  retired(record: RecordId): void {
+    this.count++
+    if (this.records.mod(record) > this.compactRevision) this.bytes += this.records.length(record)
   }
 
   /** Visits the records that are not sealed yet, in the order of their changes, and marks them as sealed. */
   seal(visit: (record: RecordId) => void): void {
     const { events } = this
     for (let index = this.sealed - events.dropped; index < events.length; index++) visit(events.at(index))
-    this.loaded()
+    this.sealed = events.dropped + events.length
   }
 
-  /** Marks all events as sealed, as they are after loading from disk. */
+  /** Call it when all events have been loaded from disk. They count as sealed. */
   loaded(): void {
     this.sealed = this.events.dropped + this.events.length
+    this.bytes = this.bytesUpTo(Infinity)
+  }
+
+  /** Compacts as little as is needed to keep at most `bytesMax`, but not beyond `revisionMax`. */
+  compactToSize(bytesMax: number, revisionMax: number): void {
+    const { events, records } = this
+    let revision = this.compactRevision
+    let { bytes } = this
+    for (let at = events.placeOf(revision + 1); bytes > bytesMax && revision < revisionMax; at++) {
+      bytes -= this.bytesKeptFor(events.at(at))
+      revision = records.mod(events.at(at))
+    }
+    this.compact(Math.min(revision, revisionMax))
   }
 
   /** Raises the compact revision to `revision`, if that is higher, and frees a slice of the records that are no longer needed. */
   compact(revision: number): void {
-    if (revision > this.compactRevision) this.compactRevision = revision
+    if (revision > this.compactRevision) {
+      this.bytes -= this.bytesUpTo(revision)
+      this.compactRevision = revision
+    }
     const budget = Math.max(this.sliceEvents, 2 * this.added)
     this.added = 0
     if (this.freedRevision === this.compactRevision) return
@@ -93,6 +121,27 @@ export class History {
     }
     events.drop(below)
     this.freedRevision = upTo
+  }
+
+  /** The part of {@link bytes} that is kept for the events up to this revision. */
+  private bytesUpTo(revision: number): number {
+    const { events, records } = this
+    let bytes = 0
+    for (let at = events.placeOf(this.compactRevision + 1); at < events.length; at++) {
+      const event = events.at(at)
+      if (records.mod(event) > revision) break
+      bytes += this.bytesKeptFor(event)
+    }
+    return bytes
+  }
+
+  /** An event keeps the value that it replaced, and its own record if that is nothing but an event. */
+  private bytesKeptFor(event: RecordId): number {
+    const { records } = this
+    const isRetired = this.isFlat && records.until(event) !== 0 && !records.isDropped(event)
+    const own = isRetired || records.kind(event) !== recordKinds.put ? records.length(event) : 0
+    const older = records.older(event)
+    return older !== 0 && records.kind(older) === recordKinds.put ? own + records.length(older) : own
   }
 
   /** The highest compact revision that costs no more than `budget` events, but at least one revision above the last. */

@@ -24,9 +24,9 @@ const start: CountMark = { count: 0, revision: 0 }
  */
 export class RevisionWindow {
   marks: CountMark[] = []
-  private readonly keep: number
+  /** How many counted revisions are kept. */
+  keep: number
 
-  /** `keep` counted revisions are kept. */
   constructor(keep: number) {
     this.keep = keep
   }

@@ -51,6 +51,8 @@ export class State {
   readonly leaseKeys: LeaseKeys = new LeaseKeys()
   /** The revision of the last transaction that changed a key. */
   revision = 0
+  /** The total length of all current records. */
+  bytes = 0
   /** The sum of the hashes of all current records. */
   readonly sum: Hash128 = new Uint32Array(4)
   /** The chain over every change and every entry ever applied. */
@@ -115,7 +117,13 @@ export class State {
   private makeCurrent(record: RecordId, source: Uint8Array, at: number, valueLength: number, revision: number): void {
     this.records.setMod(record, revision)
     this.write(record, source, at, valueLength)
-    this.records.sum(record, this.sum, 1)
+    this.countCurrent(record, 1)
+  }
+
+  /** Adds a record to the hash sum and the size of the current records, or takes it out. */
+  countCurrent(record: RecordId, sign: 1 | -1): void {
+    this.records.sum(record, this.sum, sign)
+    this.bytes += sign * this.records.length(record)
   }
 
   /** Deletes a key that is there. */
@@ -217,7 +225,7 @@ export class State {
 
   /**
    * Adds a record to an unversioned key space (`history.isFlat`). The caller decides whether the record is current, and
-   * adds its hash to `sum` if so.
+   * calls {@link countCurrent} if so.
    */
   append(entry: KeyEntry, value: Uint8Array, fields: RecordFields): RecordId {
     const { records } = this
@@ -241,7 +249,7 @@ export class State {
    */
   retire(record: RecordId, revision: number, isWatchable: boolean): void {
     const { records, history, blocks } = this
-    records.sum(record, this.sum, -1)
+    this.countCurrent(record, -1)
     if (records.mod(record) < history.freedRevision) {
       blocks.dropHistory(record)
       records.drop(record)
@@ -249,7 +257,7 @@ export class State {
     }
     records.retire(record, revision, isWatchable)
     if (isWatchable) {
-      history.count++
+      history.retired(record)
       blocks.becomesHistory(record)
     } else blocks.dropHistory(record)
   }
@@ -271,7 +279,7 @@ export class State {
   private changeKey(entry: KeyEntry, revision: number): RecordId {
     const { records } = this
     const before = entry.record
-    records.sum(before, this.sum, -1)
+    this.countCurrent(before, -1)
     const lease = records.lease(before)
     if (lease !== 0) this.leaseKeys.move(entry.key, lease, 0)
     this.history.count++

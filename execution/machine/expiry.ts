@@ -1,4 +1,4 @@
-/** Expires leases and time-limited lock grants at the start of each log entry. */
+/** Expires leases, time-limited lock grants, reports of shortages and old stream events at the start of each log entry. */
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { Sync } from '../sync/sync.ts'
@@ -21,12 +21,27 @@ export function expire(leases: Leases, sync: Sync, limits: MachineLimits): void 
   sync.settle()
 }
 
-/** The earliest log time at which a lease or grant expires or a deployed module becomes active. */
-export function nextDeadline({ leases, sync, modules }: MachineParts): number | undefined {
+const streamSweepMs = 1000
+
+/**
+ * Drops lapsed reports of shortages, and once a second the expired events of all streams while growth is limited. Otherwise
+ * only an append drops a stream's old events, and the append could be refused because of them.
+ */
+export function expireForSpace({ space, streams }: MachineParts, previousLogTime: number, logTime: number): void {
+  space.shortages.expire(logTime)
+  if (space.isLimited && Math.floor(logTime / streamSweepMs) > Math.floor(previousLogTime / streamSweepMs)) {
+    streams.expire(logTime)
+  }
+}
+
+/** The earliest log time at which something expires, history is trimmed, or a deployed module becomes active. */
+export function nextDeadline({ leases, sync, modules, space, trimmer }: MachineParts): number | undefined {
   const next = Math.min(
     leases.nextDeadline ?? Infinity,
     sync.nextDeadline ?? Infinity,
     modules.nextSwitch(leases.logTime),
+    space.shortages.nextDeadline,
+    trimmer.pending?.dueMs ?? Infinity,
   )
   return next === Infinity ? undefined : next
 }

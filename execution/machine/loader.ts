@@ -227,7 +227,7 @@ export class Loader {
     for (const record of events) history.events.push(record)
     history.loaded()
     for (const { key, record } of live) {
-      records.sum(record, state.sum, 1)
+      state.countCurrent(record, 1)
       state.leaseKeys.move(key, 0, records.lease(record))
     }
     state.index.fill(live)

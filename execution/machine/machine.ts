@@ -21,7 +21,7 @@ import { CommandHeader, builtins, decodeCommandHeader } from '../format/command.
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
-import { expire, nextDeadline } from './expiry.ts'
+import { expire, expireForSpace, nextDeadline } from './expiry.ts'
 import type { StateFlush } from '../keys/flush.ts'
 import type { Leases } from '../leases/leases.ts'
 import { limitsWith } from '../format/limits.ts'
@@ -44,6 +44,7 @@ import {
 } from './parts.ts'
 import type { MachineParts } from './parts.ts'
 import type { Sessions } from '../sessions/sessions.ts'
+import { loadSpaceMetadata } from '../space/metadata.ts'
 import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
 import { NamedPrograms } from './named-programs.ts'
@@ -100,6 +101,10 @@ export class Machine {
   readonly streams: MachineParts['streams']
   readonly draws: MachineParts['draws']
   readonly modules: MachineParts['modules']
+  /** The settings of the cluster. */
+  readonly settings: MachineParts['settings']
+  /** The size of the state, and the members' shortages. */
+  readonly space: MachineParts['space']
   private readonly parts: MachineParts
   private readonly garbageBytes: number
   private loader: Loader | undefined
@@ -127,6 +132,8 @@ export class Machine {
     this.streams = parts.streams
     this.draws = parts.draws
     this.modules = parts.modules
+    this.settings = parts.settings
+    this.space = parts.space
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
@@ -168,6 +175,7 @@ export class Machine {
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
+    if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
   }
 
   /** The revision of the last change. */
@@ -250,12 +258,14 @@ export class Machine {
     this.count = count
     this.position = 0
     this.at = entryHeaderBytes
+    const previousLogTime = this.logTime
     this.logTime = Math.max(this.logTime, logTime)
     this.wallTime = wallTime
     this.leases.logTime = this.logTime
     const { leases, sync, limits } = this.parts
     sync.wallTime = wallTime
     expire(leases, sync, limits)
+    expireForSpace(this.parts, previousLogTime, this.logTime)
   }
 
   /**
@@ -434,6 +444,7 @@ export class Machine {
     state.mixChain(index, term, what, kind)
     state.history.compact(this.retention.compactable(state.revision, this.logTime))
     if (this.documents.revisions > 0) this.documents.compact(state.revision)
+    this.parts.trimmer.trim(this.logTime)
     this.appliedIndex = index
     this.appliedTerm = term
     this.changed = true

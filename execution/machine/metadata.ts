@@ -23,7 +23,11 @@ import type { TimeMark } from './retention.ts'
 /** The key of the metadata record. */
 export const metadataKey: Uint8Array = Uint8Array.of(0x6d)
 
-const metadataFormat = 1
+/**
+ * The second format begins with the section `space`. It has a number of its own so that older releases refuse the state,
+ * where they would take an appended section for damage.
+ */
+const formats = { plain: 1, withSpace: 2 } as const
 const seed = 0x6d
 
 /** The part of the metadata that is identical on every node that has applied the same log. */
@@ -53,6 +57,8 @@ export interface ReplicatedMetadata {
   readonly documents: DocumentsMetadata | undefined
   /** Undefined, and not written, as long as there never was a stream. */
   readonly streams: StreamsMetadata | undefined
+  /** Settings and shortages (`space/metadata.ts`). Undefined, and not written, while there are none. */
+  readonly space: Uint8Array | undefined
   readonly configuration: Uint8Array
 }
 
@@ -94,6 +100,7 @@ export const emptyMetadata: Metadata = {
   documents: undefined,
   documentsLayout: undefined,
   streams: undefined,
+  space: undefined,
   configuration: emptyBytes,
   oldestBlock: 1,
   nextBlock: 1,
@@ -108,6 +115,11 @@ export function hashReplicatedMetadata(replicated: ReplicatedMetadata): Hash128 
 
 export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8Array {
   const writer = new ByteWriter(256)
+  if (replicated.space !== undefined) {
+    // No applied index has these bytes, so two different states never have the same encoding.
+    writer.raw(new Uint8Array(8).fill(0xff))
+    writer.blob(replicated.space)
+  }
   writeReplicatedMetadata(writer, replicated)
   if (replicated.streams !== undefined) writeStreamsMetadata(writer, replicated.streams)
   return writer.view()
@@ -115,7 +127,8 @@ export function encodeReplicatedMetadata(replicated: ReplicatedMetadata): Uint8A
 
 export function encodeMetadata(metadata: Metadata): Uint8Array {
   const writer = new ByteWriter(256)
-  writer.u8(metadataFormat)
+  writer.u8(metadata.space === undefined ? formats.plain : formats.withSpace)
+  if (metadata.space !== undefined) writer.blob(metadata.space)
   writer.u64(metadata.oldestBlock)
   writer.u64(metadata.nextBlock)
   writer.u64(metadata.freedRevision)
@@ -216,10 +229,13 @@ function writeAuth(writer: ByteWriter, { enabled, revision, signingKey, recordCo
 
 function read(reader: ByteReader): Metadata {
   const format = reader.u8()
-  if (format !== metadataFormat) throw new NitroError('UnsupportedFormat', `metadata of format ${format}`)
+  if (format !== formats.plain && format !== formats.withSpace)
+    throw new NitroError('UnsupportedFormat', `metadata of format ${format}`)
+  const space = format === formats.withSpace ? reader.blob().slice() : undefined
   const oldestBlock = reader.u64()
   const nextBlock = reader.u64()
   const metadata = {
+    space,
     oldestBlock,
     nextBlock,
     freedRevision: reader.u64(),

@@ -15,6 +15,10 @@ import { Leases } from '../leases/leases.ts'
 import { Modules } from '../modules/modules.ts'
 import type { Activation } from '../programs/activation.ts'
 import { Sessions } from '../sessions/sessions.ts'
+import { HistoryTrimmer } from '../space/history-trimmer.ts'
+import { encodeSpaceMetadata } from '../space/metadata.ts'
+import { Settings } from '../space/settings.ts'
+import { Space } from '../space/space.ts'
 import { Streams } from '../streams/streams.ts'
 import { Sync } from '../sync/sync.ts'
 import type { Trust } from '../trust/trust.ts'
@@ -36,10 +40,15 @@ export interface MachineParts {
   readonly retention: Retention
   readonly sync: Sync
   readonly limits: MachineLimits
+  readonly settings: Settings
+  readonly space: Space
+  readonly trimmer: HistoryTrimmer
 }
 
 /** Makes the parts of an empty state. Throws `InvalidArgument` for a bad capacity. */
-export function createParts(options: MachineOptions, limits: MachineLimits, readBlock: BlockReader): MachineParts {
+export function createParts(options: MachineOptions, given: MachineLimits, readBlock: BlockReader): MachineParts {
+  const settings = new Settings(given)
+  const { limits } = settings
   const capacity = checkedCapacity(options.capacity)
   const cacheBytes = options.cacheBytes ?? 16 * 1024 * 1024
   const state = new State(readBlock, cacheBytes, capacity)
@@ -48,13 +57,29 @@ export function createParts(options: MachineOptions, limits: MachineLimits, read
   leases.graceMs = options.leaseGraceMs ?? 0
   leases.documents = documents
   const sync = new Sync(state, leases)
-  const retention = new Retention(limits, documents)
+  const retention = new Retention(settings, documents)
   const sessions = new Sessions(limits, capacity)
   sessions.opensOnce = options.opensOnce ?? false
   const streams = new Streams(readBlock, cacheBytes / 8, options.streamSizes)
   const draws = new Draws(state, options.drawNamesMax)
-  const modules = new Modules({ state, leases, sync, limits }, options)
-  return { state, documents, streams, draws, modules, sessions, leases, retention, sync, limits }
+  const space = new Space({ state, documents, streams, leases }, settings)
+  const trimmer = new HistoryTrimmer({ state, documents, settings, shortages: space.shortages })
+  const modules = new Modules({ state, leases, sync, limits, space }, options)
+  return {
+    state,
+    documents,
+    streams,
+    draws,
+    modules,
+    sessions,
+    leases,
+    retention,
+    sync,
+    limits,
+    settings,
+    space,
+    trimmer,
+  }
 }
 
 interface ControlState {
@@ -108,10 +133,8 @@ export function releaseSpareMemory({ state, documents }: MachineParts): void {
   documents.state?.rest()
 }
 
-export function replicatedMetadataOf(
-  machine: Progress & ControlState,
-  { state, documents, streams, sessions, leases, retention }: MachineParts,
-): ReplicatedMetadata {
+export function replicatedMetadataOf(machine: Progress & ControlState, parts: MachineParts): ReplicatedMetadata {
+  const { state, documents, streams, sessions, leases, retention } = parts
   const { appliedIndex, appliedTerm, logTime, wallTime, configuration, activation, auth, trust } = machine
   return {
     appliedIndex,
@@ -136,5 +159,6 @@ export function replicatedMetadataOf(
     trust: trust.standing,
     documents: documents.standing(retention.strong.marks),
     streams: streams.standing,
+    space: encodeSpaceMetadata(parts),
   }
 }

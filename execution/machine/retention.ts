@@ -3,9 +3,9 @@
  * each entry from replicated state only, so every node compacts to the same revision at the same entry.
  */
 import type { Documents } from '../documents/documents.ts'
-import type { MachineLimits } from '../format/limits.ts'
 import { RevisionWindow } from '../keys/revision-window.ts'
 import type { CountMark } from '../keys/revision-window.ts'
+import type { Settings } from '../space/settings.ts'
 
 /** The revision that the state had at a log time. */
 export interface TimeMark {
@@ -21,14 +21,14 @@ export class Retention {
   marks: TimeMark[] = []
   /** Counts the revisions that changed ordinary (strong) keys. */
   readonly strong: RevisionWindow
-  private readonly limits: MachineLimits
+  private readonly settings: Settings
   private readonly documents: Pick<Documents, 'revisions'>
 
   /** Documents have a history of their own, so revisions that changed them do not count. */
-  constructor(limits: MachineLimits, documents: Pick<Documents, 'revisions'>) {
+  constructor(settings: Settings, documents: Pick<Documents, 'revisions'>) {
     this.documents = documents
-    this.limits = limits
-    this.strong = new RevisionWindow(limits.historyRevisions)
+    this.settings = settings
+    this.strong = new RevisionWindow(settings.values.historyRevisions)
   }
 
   /** Restores the marks of a loaded state. */
@@ -39,7 +39,8 @@ export class Retention {
 
   /** The compact revision for the end of an entry that leaves this revision at this log time; 0 for none. */
   compactable(revision: number, logTime: number): number {
-    const { historyMs } = this.limits
+    const { historyMs, historyRevisions } = this.settings.values
+    this.strong.keep = historyRevisions || Infinity
     const byCount = this.strong.compactable(revision - this.documents.revisions, revision)
     const byTime = historyMs === 0 ? 0 : this.before(revision, logTime, historyMs)
     return Math.max(0, byCount, byTime)

@@ -22,6 +22,7 @@ import { isReserved, reservedKey } from '../format/reserved.ts'
 import { okStatus } from '../format/result.ts'
 import { decodeUpdateArgs } from '../format/update-codec.ts'
 import type { State } from '../keys/state.ts'
+import type { Space } from '../space/space.ts'
 import type { TxnContext } from './txn.ts'
 
 /** The name of a document as latin1. Throws `KeyTooLarge`, and `InvalidArgument` for a reserved one. */
@@ -53,6 +54,7 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   if (judged.unknown === 0) return answer(head?.changed ?? state.revision, head?.created ?? 0)
   checkMerge(context, args, judged, head)
   if (head === undefined && args.lease !== 0) leases.checkAttach(args.lease, 1)
+  checkRoom(context.space, name, head, args.update)
   const revision = state.revision + 1
   if (head === undefined) documents.begin(name, documentKinds.nitro, args.lease, revision)
   const key = head?.base.key ?? baseKey(name)
@@ -114,6 +116,13 @@ function checkSize(documents: Documents, { base, kind, tail }: DocumentHead, byt
   throw tail === undefined ? tooLarge('wholeBytes', whole) : overloaded('tail')
 }
 
+/** Throws `NoSpace` unless the update fits, together with the base of a new document. */
+function checkRoom(space: Space, name: string, head: DocumentHead | undefined, update: Uint8Array): void {
+  const growth = space.growth()
+  if (head === undefined) growth?.record(name.length, 1)
+  growth?.record(name.length + update.length, 0).check()
+}
+
 export function fold({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
   const args = decodeFoldArgs(reader)
   const head = documents.find(documentName(args.key, limits))
@@ -161,13 +170,14 @@ function ledgerWith(state: State, { tail }: DocumentHead, { document, upTo }: Fo
 }
 
 /** Stores a Yjs update (kind 2). The engine cannot split it, so it may be as large as a base. */
-export function append({ state, documents, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function append({ state, documents, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
   const { key, created, update } = decodeUpdateArgs(reader)
   const name = documentName(key, limits)
   const head = documents.find(name)
   if (created !== 0 && created !== head?.created) throw documentGone(head)
   checkKind(head, documentKinds.yjs)
   checkLength('baseBytes', update.length)
+  checkRoom(space, name, head, update)
   const revision = state.revision + 1
   if (head === undefined) documents.begin(name, documentKinds.yjs, 0, revision)
   else checkSize(documents, head, update.length)

@@ -9,13 +9,17 @@ import type { Draws } from '../draws/draws.ts'
 import { startRound, endPhase, recordMessage, requestRound } from '../draws/rounds.ts'
 import { drawnKey, statementFields, statements } from '../format/draw-codec.ts'
 import { okResult } from '../format/result.ts'
+import type { Space } from '../space/space.ts'
 
 interface DrawContext {
   readonly draws: Draws
+  readonly space: Space
 }
 
-export function draw({ draws }: DrawContext, args: ByteReader): Uint8Array {
-  draws.add(drawnKey(args.rest()))
+export function draw({ draws, space }: DrawContext, args: ByteReader): Uint8Array {
+  const name = drawnKey(args.rest())
+  if (!draws.has(name)) space.growth()?.record(name.length, 1).check()
+  draws.add(name)
   return okResult(emptyBytes)
 }
 

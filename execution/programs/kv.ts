@@ -17,14 +17,16 @@ import type { RecordId } from '../keys/records.ts'
 import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { isProductAt, reservedKey } from '../format/reserved.ts'
+import type { Space } from '../space/space.ts'
 
 interface KvContext {
   readonly state: State
   readonly limits: MachineLimits
+  readonly space: Space
 }
 
 /** Applies kv.put and returns its answer. */
-export function kvPut({ state, limits }: KvContext, { bytes, at, end }: ByteReader): Answer {
+export function kvPut({ state, limits, space }: KvContext, { bytes, at, end }: ByteReader): Answer {
   let keyLength = bytes[at] as number
   let keyAt = at + 1
   if (at >= end || keyLength >= 0x80) {
@@ -38,6 +40,10 @@ export function kvPut({ state, limits }: KvContext, { bytes, at, end }: ByteRead
     throw reservedKey()
   const valueLength = end - keyAt - keyLength
   if (valueLength > limits.valueBytes) throw tooLarge('ValueTooLarge', valueLength, limits.valueBytes)
+  space
+    .growth()
+    ?.put(latin1(bytes, keyAt, keyAt + keyLength), valueLength)
+    .check()
   const revision = state.revision + 1
   state.putAt(bytes, keyAt, keyLength, valueLength, revision)
   state.revision = revision

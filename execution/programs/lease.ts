@@ -3,10 +3,11 @@ import { ByteReader, ByteWriter, NitroError, fromLatin1 } from '../../base/index
 import { okStatus } from '../format/result.ts'
 import type { TxnContext } from './txn.ts'
 
-export function grantLease({ leases }: TxnContext, args: ByteReader): Uint8Array {
+export function grantLease({ leases, space }: TxnContext, args: ByteReader): Uint8Array {
   const id = args.uint()
   const ttlMs = args.uint()
   args.finish()
+  space.growth()?.items(1).check()
   const lease = leases.grant(id, ttlMs)
   return ok([lease.id, lease.ttlMs])
 }

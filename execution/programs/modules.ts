@@ -15,7 +15,7 @@ interface ModuleContext extends TxnContext {
   readonly modules: Modules
 }
 
-export function deploy({ leases, modules }: ModuleContext, args: ByteReader): Uint8Array {
+export function deploy({ leases, modules, space }: ModuleContext, args: ByteReader): Uint8Array {
   const fields = moduleFields(args.rest())
   const name = deployedName(fields.text('name'))
   if (modules.isInCode(name)) throw inCode(name)
@@ -27,6 +27,7 @@ export function deploy({ leases, modules }: ModuleContext, args: ByteReader): Ui
   if (!isFit || !methods.every(isMethodName) || inMs < 1 || inMs > moduleLimits.delayMs) {
     throw new NitroError('InvalidModule', '', { details: { program: name } })
   }
+  space.growth()?.record(module.length, 1).check()
   return okResult(
     encodeValue({ ...toDeployment(modules.versions.deploy(name, module, methods, leases.logTime, inMs)), inMs }),
   )

@@ -12,6 +12,8 @@ import { partitionOf } from '../format/stream-record-codec.ts'
 import { decodeBuryArgs, decodeStreamRemove, decodeStreamSet, writeStreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamOperation } from '../format/txn.ts'
 import type { Leases } from '../leases/leases.ts'
+import type { Growth } from '../space/growth.ts'
+import type { Space } from '../space/space.ts'
 import { checkEvents, checkGroupName, checkStreamName, deadLettersOf, tooMany } from '../streams/checks.ts'
 import type { Stream } from '../streams/stream.ts'
 import { isAhead } from '../streams/streams.ts'
@@ -23,13 +25,17 @@ export interface StreamContext {
   readonly streams: Streams
   readonly leases: Leases
   readonly sync: Sync
+  readonly space: Space
 }
 
 /** Executes a validated operation and returns the payload of its result. */
 export type PreparedOperation = () => Uint8Array
 
 export function appendEvents(context: StreamContext, args: ByteReader): Uint8Array {
-  return okResult(new StreamCommands(context).append(args)())
+  const growth = context.space.growth()
+  const append = new StreamCommands(context, growth).append(args)
+  growth?.check()
+  return okResult(append())
 }
 
 export function moveGroup(context: StreamContext, args: ByteReader): Uint8Array {
@@ -54,8 +60,11 @@ export class StreamCommands {
   private readonly streams: Streams
   /** The streams that the validated operations will create. */
   private readonly streamsToCreate = new Set<string>()
+  private readonly growth: Growth | undefined
 
-  constructor(context: StreamContext) {
+  /** Prepared operations add to `growth`, which the caller checks before it runs them. */
+  constructor(context: StreamContext, growth: Growth | undefined = context.space.growth()) {
+    this.growth = growth
     this.context = context
     this.streams = context.streams
   }
@@ -82,6 +91,7 @@ export class StreamCommands {
     const events = { count, bytes: reader.raw(reader.remaining) }
     checkEvents(events, false)
     this.checkStreamLimit(name)
+    this.growth?.add(events.bytes.length)
     return () => encodeAppendResult(this.appendTo(name, events))
   }
 
@@ -105,6 +115,7 @@ export class StreamCommands {
     checkEvents(events, true)
     const dead = deadLettersOf(stream.name, group)
     this.checkStreamLimit(dead)
+    this.growth?.add(events.bytes.length).check()
     this.appendTo(dead, events)
     return encodeChanged(this.streams.move(stream, group, [move]))
   }
@@ -124,6 +135,7 @@ export class StreamCommands {
       retainMs: retainMs || before.retainMs,
     }
     this.checkStreamLimit(name)
+    this.growth?.check()
     if (stream === undefined) this.streams.make(name, settings)
     else this.streams.set(stream, settings, this.times)
     const writer = new ByteWriter(32)
@@ -152,7 +164,8 @@ export class StreamCommands {
 
   private checkStreamLimit(name: string): void {
     const { streamsToCreate, streams } = this
-    if (streams.find(name) !== undefined) return
+    if (streams.find(name) !== undefined || streamsToCreate.has(name)) return
+    this.growth?.items(1)
     if (streams.count + streamsToCreate.add(name).size > streams.sizes.streams)
       throw tooMany('streams', streams.sizes.streams)
   }
@@ -163,6 +176,8 @@ export class StreamCommands {
     const group = checkGroupName(stream.name, args.group)
     if (stream.groups.has(group)) return false
     if (stream.groups.size >= streams.sizes.groups) throw tooMany('groups', streams.sizes.groups)
+    // Groups count against no quota, but they take memory.
+    this.growth?.add(0).check()
     streams.begin(stream, group, args.begin || stream.next)
     return true
   }

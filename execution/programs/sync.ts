@@ -48,6 +48,10 @@ export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   }
   leases.checkAttach(request.lease, 1)
   const { capacity, lease, mode, maxHoldMs, label, value } = request
+  context.space
+    .growth()
+    ?.record(name.length + label.length + value.length, 1)
+    .check()
   const content = { acquireId: request.acquireId, mode, maxHoldMs, label, value }
   return answerOf(context, sync.add({ resource: name, capacity, lease, content }))
 }
@@ -80,14 +84,19 @@ export function cancel(context: TxnContext, reader: ByteReader): Uint8Array {
   return cancelled(state.revision, 'remembered')
 }
 
-export function proclaim({ sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function proclaim({ sync, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeProclaimArgs(reader)
   checkResource(request, limits)
   checkValue(request.value, limits)
-  return okRevision(sync.proclaim(holderOf({ sync }, request), request.value))
+  const holder = holderOf({ sync }, request)
+  space
+    .growth()
+    ?.add(request.value.length - sync.contentOf(holder).value.length)
+    .check()
+  return okRevision(sync.proclaim(holder, request.value))
 }
 
-export function set({ state, sync, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function set({ state, sync, limits, space }: TxnContext, reader: ByteReader): Uint8Array {
   const request = decodeSetArgs(reader)
   const { token, ifRevision, value } = request
   checkResource(request, limits)
@@ -100,6 +109,7 @@ export function set({ state, sync, limits }: TxnContext, reader: ByteReader): Ui
     if (known === undefined && state.index.count(...cellBounds) >= limits.syncCells) {
       throw tooMany('syncCells', limits.syncCells)
     }
+    space.growth()?.put(key, value.length).check()
     state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, state.revision + 1, 0)
     state.revision++
   } else if (isDone && known !== undefined) {

@@ -4,9 +4,24 @@
  */
 import { ByteReader, emptyBytes } from '../../base/index.ts'
 import type { Activation } from './activation.ts'
+import { settingsFlag } from '../format/flags.ts'
 import { readProgramSet } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { okResult } from '../format/result.ts'
+import type { State } from '../keys/state.ts'
+import type { Settings } from '../space/settings.ts'
+
+interface SystemContext {
+  readonly activation: Activation
+  readonly settings: Settings
+  readonly state: State
+}
+
+/**
+ * A new cluster activates its flags at once, though a few writes may come first. One that has more revisions and no flags
+ * was held back by `flagsUpTo: 0`, and is being upgraded.
+ */
+const newRevisionsMax = 1000
 
 /** The arguments of `activate`. Throws `MalformedFrame`. */
 export function readActivateArgs(bytes: Uint8Array, at: number, end: number): ProgramSet {
@@ -17,11 +32,10 @@ export function readActivateArgs(bytes: Uint8Array, at: number, end: number): Pr
 }
 
 /** Activates programs and flags from the next command on. Versions older than the active ones are ignored. */
-export function activate(
-  { activation }: { readonly activation: Activation },
-  { bytes, at, end }: ByteReader,
-): Uint8Array {
+export function activate({ activation, settings, state }: SystemContext, { bytes, at, end }: ByteReader): Uint8Array {
   const changes = readActivateArgs(bytes, at, end)
+  const isNew = activation.active.flags.length === 0 && state.revision <= newRevisionsMax
   activation.activate(changes)
+  if (isNew && activation.flagOn(settingsFlag)) settings.useDefaultsOfNewCluster()
   return okResult(emptyBytes)
 }

@@ -6,6 +6,7 @@
 import { ByteWriter, NitroError, assert, compareBytes, concatBytes, latin1 } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
+import { valueBytes } from '../documents/documents.ts'
 import type { Documents } from '../documents/documents.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
 import type { KeyRange } from '../format/kv-codec.ts'
@@ -16,6 +17,7 @@ import type { State } from '../keys/state.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs, operationKinds } from '../format/txn-codec.ts'
 import { checkDelete, checkPut, checkTxn, pathOf, relationHolds } from '../format/txn.ts'
 import type { Condition, DeleteOperation, Path, PutOperation, RangeOperation, StreamOperation } from '../format/txn.ts'
+import type { Growth } from '../space/growth.ts'
 import { rangePayload, writeEntry } from './kv.ts'
 import { StreamCommands } from './streams.ts'
 import type { PreparedOperation, StreamContext } from './streams.ts'
@@ -109,6 +111,7 @@ class TxnRun {
   private keys = 0
   private bytes = 0
   private previousBytes = 0
+  private readonly growth: Growth | undefined
   private attached: Map<number, number> | undefined
   /** The operations on streams that have been checked and not run, the next one first. */
   private streams: { readonly commands: StreamCommands; readonly checked: PreparedOperation[] } | undefined
@@ -118,6 +121,7 @@ class TxnRun {
   constructor(context: TxnContext) {
     this.context = context
     this.revision = context.state.revision + 1
+    this.growth = context.space.growth()
   }
 
   single(op: PutOperation | DeleteOperation): Uint8Array {
@@ -159,7 +163,7 @@ class TxnRun {
 
   private check(op: PutOperation | DeleteOperation | RangeOperation | StreamOperation): void {
     if (op.kind === 'stream') {
-      this.streams ??= { commands: new StreamCommands(this.context), checked: [] }
+      this.streams ??= { commands: new StreamCommands(this.context, this.growth), checked: [] }
       this.streams.checked.push(this.streams.commands.operation(op))
     } else if (op.kind === 'range') checkRangeRequest(this.context.state, this.context.limits, op.request)
     else if (op.kind === 'delete') this.checkDelete(op)
@@ -178,6 +182,7 @@ class TxnRun {
     const known = entry === undefined ? 0 : state.records.length(entry.record)
     if (op.prevKv) this.previousBytes += known
     if (op.ignoreValue) this.bytes += known
+    this.growth?.put(key, op.ignoreValue && entry !== undefined ? valueBytes(state.records, entry) : op.value.length)
     if (op.lease === 0) return
     this.attached ??= new Map()
     const more =
@@ -191,9 +196,10 @@ class TxnRun {
     const { state, limits } = this.context
     const [start, stop] = boundsOf(range)
     this.keys += state.index.count(start, stop)
-    if (!prevKv || this.keys > limits.transactionKeys) return
+    if ((!prevKv && this.growth === undefined) || this.keys > limits.transactionKeys) return
     state.index.ascend(start, stop, (entry) => {
-      this.previousBytes += state.records.length(entry.record)
+      if (prevKv) this.previousBytes += state.records.length(entry.record)
+      this.growth?.remove(entry)
       return true
     })
   }
@@ -203,6 +209,7 @@ class TxnRun {
     if (this.keys > limits.transactionKeys) throw tooMany('transactionKeys', limits.transactionKeys)
     if (this.bytes > limits.transactionBytes) throw tooLong(this.bytes, limits.transactionBytes)
     if (this.previousBytes > limits.rangeBytes) throw tooLong(this.previousBytes, limits.rangeBytes)
+    this.growth?.check()
     this.readBudget = limits.rangeBytes - this.previousBytes
   }
 

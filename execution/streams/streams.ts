@@ -165,6 +165,11 @@ export class Streams {
     return sequences
   }
 
+  /** Applies the retention of all streams. */
+  expire(logTime: number): void {
+    for (const stream of this.all()) this.retain(stream, logTime)
+  }
+
   /** Makes a group that begins with this sequence. */
   begin(stream: Stream, group: string, next: number): void {
     stream.groups.set(

@@ -34,6 +34,11 @@ export class TransactionLeases implements LeaseTransaction {
     this.counter = leases.counter
   }
 
+  /** How many more leases there are after the commit. */
+  get added(): number {
+    return this.granted.size - this.ended.size
+  }
+
   get(id: number): LeaseInfo | undefined {
     this.owner.mustBeOpen()
     const ttlMs = this.granted.get(id)
@@ -50,8 +55,7 @@ export class TransactionLeases implements LeaseTransaction {
     if (id !== 0 && this.get(id) !== undefined) throw leaseExists(id)
     this.owner.mustBeOpen()
     if (id !== 0 && this.leases.has(id) && !this.ended.has(id)) this.end(id)
-    if (this.leases.count + this.granted.size - this.ended.size >= this.limits.leases)
-      throw tooManyLeases(this.limits.leases)
+    if (this.leases.count + this.added >= this.limits.leases) throw tooManyLeases(this.limits.leases)
     const chosen = id === 0 ? this.choose() : id
     this.granted.set(chosen, granted)
     return chosen

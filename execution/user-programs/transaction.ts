@@ -14,6 +14,7 @@ import type { GrantInput, KeyInput, PutOptions, RangeInput, Transaction } from '
 import { SeededRandom } from './seeded-random.ts'
 import type { State } from '../keys/state.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
+import type { Space } from '../space/space.ts'
 import type { Sync } from '../sync/sync.ts'
 import { TransactionLeases } from './transaction-leases.ts'
 
@@ -32,6 +33,7 @@ export interface ViewBase {
   readonly leases: Leases
   readonly sync: Sync
   readonly limits: MachineLimits
+  readonly space: Space
 }
 
 /** A key and its value in one piece, and the lease of the key. */
@@ -57,6 +59,7 @@ export class StateTransaction implements Transaction {
   private readonly state: State
   private readonly sync: Sync
   private readonly limits: MachineLimits
+  private readonly space: Space
   private readonly position: number
   private readonly pending = new Map<string, PendingChange>()
   private readonly emitted: BufferedWrite[] = []
@@ -72,6 +75,7 @@ export class StateTransaction implements Transaction {
     this.state = base.state
     this.sync = base.sync
     this.limits = base.limits
+    this.space = base.space
     this.leases = new TransactionLeases(base.leases, base.limits, {
       mustBeOpen: () => this.mustBeOpen(),
       deleteKeysOf: (lease) => this.deleteKeysOf(lease),
@@ -166,10 +170,11 @@ export class StateTransaction implements Transaction {
     if (this.damage !== undefined) throw this.damage
   }
 
-  /** Applies the changes as one revision, if they change a key or emit anything. */
+  /** Applies the changes as one revision, if they change a key or emit anything. Throws `NoSpace`, with nothing applied. */
   commit(): void {
     assert(!this.isOpen, 'a transaction is closed before it is committed')
     const { state, revision } = this
+    this.checkRoom()
     this.leases.commit()
     let position = 0
     for (const [name, pending] of this.pending) {
@@ -202,6 +207,19 @@ export class StateTransaction implements Transaction {
       writer.latin1(text)
     this.leases.describe(writer)
     return writer.take()
+  }
+
+  private checkRoom(): void {
+    const growth = this.space.growth()
+    if (growth === undefined) return
+    for (const [name, pending] of this.pending) {
+      if (pending === undefined) growth.remove(this.state.index.get(name))
+      else growth.put(name, pending.bytes.length - name.length)
+    }
+    // Emitted events are only history, which no quota counts.
+    if (this.emitted.length > 0) growth.add(0)
+    if (this.leases.added > 0) growth.items(this.leases.added)
+    growth.check()
   }
 
   private written(key: KeyInput, value: string | Uint8Array, lease: number): BufferedWrite {

@@ -86,8 +86,7 @@ export class UserPrograms {
       const what = difference(first, second)
       if (what !== undefined) return nonDeterministic(name, method, what)
     }
-    if (first.outcome[0] === okStatus) first.tx.commit()
-    return first.outcome
+    return first.outcome[0] === okStatus ? committed(first.tx, first.outcome) : first.outcome
   }
 
   /** Answers a query. Throws `StateDamaged` only. */
@@ -174,6 +173,17 @@ export class UserPrograms {
   private tooLarge(bytes: number): Uint8Array {
     const details = { bytes, limit: this.limits.resultBytes }
     return errorResult(new NitroError('RequestTooLarge', '', { details }))
+  }
+}
+
+/** Commits the transaction of a method and returns its result, or the result `NoSpace` if its changes do not fit. */
+export function committed(tx: StateTransaction, result: Uint8Array): Uint8Array {
+  try {
+    tx.commit()
+    return result
+  } catch (error) {
+    if (isNitroError(error, 'NoSpace')) return errorResult(error)
+    throw error
   }
 }
 

@@ -6,7 +6,7 @@ import { ByteWriter, NitroError, encodeValueTo, isNitroError } from '../../base/
 import type { Wasm } from '../../base/index.ts'
 import { errorResult, okStatus } from '../format/result.ts'
 import type { Runnable, RunContext } from '../modules/runnable.ts'
-import { programError } from '../user-programs/user-programs.ts'
+import { committed, programError } from '../user-programs/user-programs.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
 import { ScopedState, ProgramScope } from './scoped-state.ts'
 import { Call, Host } from './host.ts'
@@ -65,8 +65,7 @@ export class ModuleProgram implements Runnable {
       this.spent = instance.spent
     }
     state.view.close()
-    if (this.failure === undefined && state.changes > 0) state.view.commit()
-    return result
+    return this.failure === undefined && state.changes > 0 ? committed(state.view, result) : result
   }
 
   private resultOf({ result }: Call, limit: number): Uint8Array {

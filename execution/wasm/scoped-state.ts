@@ -29,10 +29,18 @@ export class ProgramScope {
   readonly end: Uint8Array
   readonly prefixText: string
 
-  constructor(name: string, { state, leases, sync, limits }: ViewBase) {
-    const transactionKeys = Math.min(limits.transactionKeys, moduleLimits.changes)
-    // The other half of the leases stays for locks and sessions.
-    this.base = { state, leases, sync, limits: { ...limits, transactionKeys, leases: Math.ceil(limits.leases / 2) } }
+  constructor(name: string, { state, leases, sync, limits, space }: ViewBase) {
+    const ownLimits = {
+      ...limits,
+      transactionKeys: Math.min(limits.transactionKeys, moduleLimits.changes),
+      // The other half of the leases stays for locks and sessions.
+      leases: Math.ceil(limits.leases / 2),
+      // This one is a setting, which may change while the scope lives.
+      get valueBytes(): number {
+        return limits.valueBytes
+      },
+    }
+    this.base = { state, leases, sync, limits: ownLimits, space }
     this.prefixText = `${name}/`
     this.prefix = utf8(this.prefixText)
     this.end = utf8(prefixEnd(this.prefixText) as string)

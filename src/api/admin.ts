@@ -1,6 +1,7 @@
 /** The public API for administering a cluster: status, membership, leadership and snapshots. */
 import type { Deployments } from './deployments.ts'
 import type { RequestOptions } from './engine.ts'
+import type { SettingsAdmin } from './settings.ts'
 
 /** The role of a node at this moment. */
 export type Role = 'leader' | 'follower' | 'candidate' | 'learner' | 'bootstrapping' | 'joining' | 'stopped'
@@ -172,7 +173,7 @@ export interface NodeCard {
 }
 
 /** Cluster administration. Any node accepts a change and forwards it to the leader. */
-export interface Admin extends Deployments {
+export interface Admin extends Deployments, SettingsAdmin {
   /** Returns the status of the answering node. */
   status(options?: RequestOptions): Promise<NodeStatus>
   members(options?: RequestOptions): Promise<readonly MemberInfo[]>

@@ -15,6 +15,7 @@ import type {
   WatchList,
 } from '../api/index.ts'
 import { createDeployments } from '../store/deployments.ts'
+import { createSettingsAdmin } from '../store/index.ts'
 import type { UpdatePorts } from '../store/index.ts'
 import type { CallParams, CallValue } from '../wire/index.ts'
 import type { Calls } from './calls.ts'
@@ -33,6 +34,7 @@ export interface AdminParts extends UpdatePorts {
 export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts): Admin {
   return {
     ...createDeployments(engine, ports),
+    ...createSettingsAdmin(engine),
     async status(options) {
       return checked<NodeStatus>(await calls.read('status', {}, options), statusFields)
     },

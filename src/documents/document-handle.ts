@@ -173,7 +173,7 @@ export class DocumentHandle extends ProxiedValues implements LiveDocument {
         'there are 64 MiB of changes that the log does not have yet; wait until it can be reached',
       )
     }
-    const receipt = new ChangeReceipt(this.parts.ports.scheduler, () => this.pipeline.sender.skipBatchDelay())
+    const receipt = new ChangeReceipt(this.parts.ports.scheduler, this.pipeline.sender)
     const made = copy.change(run)
     if (made === undefined) receipt.settle(this.reached)
     else this.pipeline.add(made, receipt)

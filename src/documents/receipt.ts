@@ -2,10 +2,12 @@
  * The receipt that a document's `change()` returns. It reports whether the change is still local, anchored (committed)
  * or refused.
  */
+import { NitroError, isNitroError } from '../../base/index.ts'
 import type { Scheduler } from '../../base/index.ts'
 import { waitRules } from '../api/codec.ts'
 import type { Receipt, ReceiptState, WaitOptions } from '../api/index.ts'
 import { withinLimits } from '../waiting/index.ts'
+import type { Sender } from './sender.ts'
 
 export class ChangeReceipt implements Receipt {
   state: ReceiptState = 'local'
@@ -13,12 +15,12 @@ export class ChangeReceipt implements Receipt {
   private error: Error | undefined
   private waiting: (() => void)[] = []
   private readonly scheduler: Scheduler
-  private readonly awaited: (() => void) | undefined
+  private readonly sender: Sender | undefined
 
-  /** `awaited` is called when a caller starts waiting for the commit. */
-  constructor(scheduler: Scheduler, awaited?: () => void) {
+  /** `sender` sends the change, and hurries when a caller waits for the commit. */
+  constructor(scheduler: Scheduler, sender?: Sender) {
     this.scheduler = scheduler
-    this.awaited = awaited
+    this.sender = sender
   }
 
   settle(revision: number): void {
@@ -41,13 +43,20 @@ export class ChangeReceipt implements Receipt {
 
   async anchored(options: WaitOptions = {}): Promise<{ readonly revision: number }> {
     waitRules.check(options, 'anchored')
-    return withinLimits(this.scheduler, options, (signal) => this.settled(signal))
+    try {
+      return await withinLimits(this.scheduler, options, (signal) => this.settled(signal))
+    } catch (error) {
+      const cause = this.sender?.noSpace
+      if (cause === undefined || !isNitroError(error, 'Timeout')) throw error
+      const message = `the change is kept, and waits for room: ${cause.message}`
+      throw new NitroError('Timeout', message, { details: { last: cause.code }, cause })
+    }
   }
 
   private async settled(signal: AbortSignal | undefined): Promise<{ readonly revision: number }> {
     signal?.throwIfAborted()
     if (this.state === 'local' && this.error === undefined) {
-      this.awaited?.()
+      this.sender?.skipBatchDelay()
       await new Promise<void>((resolve, reject) => {
         const wake = (): void => {
           signal?.removeEventListener('abort', abort)

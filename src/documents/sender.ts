@@ -7,7 +7,7 @@
  * go into the same command.
  */
 import { fraction, isNitroError } from '../../base/index.ts'
-import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
+import type { Clock, NitroError, Random, Scheduler, Timer } from '../../base/index.ts'
 
 export interface DocumentPorts {
   readonly clock: Clock
@@ -52,7 +52,7 @@ const pauseMaxMs = 5_000
 
 /**
  * Errors that refuse the change itself. All others are transient: lost connections, full queues, an expired login, a
- * cluster that is being upgraded.
+ * cluster that is being upgraded or has no room.
  */
 const refusals: ReadonlySet<string> = new Set([
   'Conflict',
@@ -72,6 +72,8 @@ const refusals: ReadonlySet<string> = new Set([
 ])
 
 export class Sender {
+  /** The error of the last attempt, if the cluster had no room for it. */
+  noSpace: NitroError | undefined
   private readonly ports: DocumentPorts
   private readonly open: RequestSource
   private timer: Timer | undefined
@@ -179,9 +181,11 @@ export class Sender {
   private async settle(attempt: SendAttempt): Promise<boolean> {
     try {
       await attempt.run()
+      this.noSpace = undefined
       this.askedMs = undefined
       return true
     } catch (error) {
+      this.noSpace = isNitroError(error, 'NoSpace') ? error : undefined
       if (isNitroError(error, 'Closed')) return this.stop(error)
       // The log is not late, and is about to compact the history that these changes build on. Do not share them.
       if (isNitroError(error, 'Overloaded') && error.details['reason'] === 'folding') this.askedMs = undefined

@@ -60,7 +60,7 @@ export function reopen(pipeline: CommitPipeline, old: Doc, change: PendingChange
   const { copy, changes, parts, sender, ended } = pipeline
   const kept = ended === undefined ? keepShared(old, [change], copy.doc.fork(0)).get(change) : undefined
   if (kept === undefined) return undefined
-  const receipt = new ChangeReceipt(parts.ports.scheduler, () => sender.skipBatchDelay())
+  const receipt = new ChangeReceipt(parts.ports.scheduler, sender)
   const writer = changes.writers().find(({ replica }) => replica === kept.writer.replica) ?? kept.writer
   copy.apply([kept.update], 'local', () => {
     markShared(writer, kept.upTo)

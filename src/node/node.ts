@@ -3,6 +3,7 @@
  * and the user-facing interfaces (store, leases, admin and so on).
  */
 import { NitroError, OptionRules, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
+import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
 import { requestRules } from '../api/codec.ts'
 import type {
@@ -34,6 +35,7 @@ import {
   createDraws,
   createLeases,
   createPrograms,
+  createSettingsAdmin,
   createStore,
   createStreams,
   holderMs,
@@ -53,6 +55,7 @@ import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { Clients } from './clients.ts'
+import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
 import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
@@ -208,6 +211,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   private readonly timing: UpdatePorts
   private readonly syncs = new Set<EngineSync>()
   private readonly nodeTrust: NodeTrust
+  private readonly initialSettings: InitialSettings
   private readonly auditRecorder: AuditRecorder
   private readonly audit: AuditStream
   private leaderAddress = ''
@@ -262,7 +266,12 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       wallMs: () => clock.wallMs(),
       appliedIndex,
     })
-    this.admin = createNodeAdmin(this.service, createDeployments(engine, timing), this.auditRecorder.ofProcess)
+    this.admin = createNodeAdmin(
+      this.service,
+      createDeployments(engine, timing),
+      createSettingsAdmin(engine),
+      this.auditRecorder.ofProcess,
+    )
     this.list = programs
     const asOwner: Engine = {
       ...engine,
@@ -320,7 +329,8 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       certificates: ports.certificates ?? nodeCertificates,
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
     })
-    this.service.trustWaitingFor = () => this.nodeTrust.waitingFor
+    this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
+    this.service.trustWaitingFor = () => this.nodeTrust.waitingFor || this.initialSettings.waitingFor
     this.trust = localTrust(this.nodeTrust.service, trustEngine, this.auditRecorder.ofProcess)
     this.service.admitted = async (invite, taker, check) => {
       const shown = { number: invite.count('number'), secret: invite.bytes('secret') }
@@ -418,7 +428,12 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
       const leftMs = untilMs - clock.monotonicMs()
       if (leftMs <= 0)
         throw new NitroError('Timeout', `the node is not ready: ${this.service.waitingFor}`, { executed: 'no' })
-      await atMost(scheduler, Math.min(leftMs, 1_000), this.nodeTrust.nextChange(), signal)
+      await atMost(
+        scheduler,
+        Math.min(leftMs, 1_000),
+        this.initialSettings.firstAttempt ?? this.nodeTrust.nextChange(),
+        signal,
+      )
     }
   }
 

@@ -3,7 +3,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { NitroError, OptionRules, checkList, checkObject, checkOverrides } from '../../base/index.ts'
 import type { Logger, Metrics } from '../../base/index.ts'
-import type { MachineLimits, Program } from '../../execution/index.ts'
+import { checkedChanges } from '../../execution/index.ts'
+import type { MachineLimits, Program, SettingChanges } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
 import type { OidcProvider } from '../identity/index.ts'
 import { defaultSizes, protocols } from '../replica/index.ts'
@@ -73,6 +74,11 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly operator?: string | undefined
   /** Limits of the state machine that differ from the defaults. Members with different limits refuse each other. */
   readonly limits?: Partial<MachineLimits> | undefined
+  /**
+   * The first values of the cluster's settings, such as `quotaBytes`. A setting that has been set before keeps its value, which
+   * only `admin.configure` changes.
+   */
+  readonly initialSettings?: SettingChanges | undefined
   /**
    * Offer no flag (feature gate) above this number. A flag becomes active when all members offer it, and after that no
    * member can be downgraded to a release that lacks it. Setting this on one member therefore keeps a downgrade
@@ -145,6 +151,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     sizes: 'any',
     ports: 'any',
     limits: 'any',
+    initialSettings: 'object',
     authTokenTtlMs: 'any',
     flagsUpTo: 'any',
   },
@@ -171,6 +178,7 @@ export function checkOptions(options: NodeOptions): void {
   }
   if (options.allowOrigin !== undefined) checkList(options.allowOrigin, 'allowOrigin', "['https://app.example']")
   if (programs !== undefined) checkList(programs, 'programs', '[defineProgram(...)]')
+  checkedChanges(options.initialSettings ?? {})
   checkTokenTtl(options.authTokenTtlMs)
   checkFlagsUpTo(options.flagsUpTo)
 }

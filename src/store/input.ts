@@ -3,7 +3,7 @@
  * them again, but errors from here are earlier and clearer.
  */
 import { NitroError, equalBytes, fromLatin1, latin1, prefixEnd, utf8 } from '../../base/index.ts'
-import { defaultLimits } from '../../execution/codec.ts'
+import { defaultLimits, maxValueBytes } from '../../execution/codec.ts'
 import type { KeyRange as CodedRange, PutOperation, RangeRequest } from '../../execution/codec.ts'
 import type { BytesLike, KeyRange, RangeQuery, WriteOptions } from '../api/index.ts'
 import { deleteRangeRules, keyRangeRules } from './options.ts'
@@ -27,6 +27,12 @@ export function valueBytes(value: BytesLike): Uint8Array {
   throw new NitroError('ValueTooLarge', `the value has ${bytes.length} bytes; at most ${limit} are allowed`, {
     details: { bytes: bytes.length, limit },
   })
+}
+
+/** As {@link valueBytes}, for a single put. The cluster decides on a value that its setting `valueBytes` may allow. */
+export function sentValueBytes(value: BytesLike): Uint8Array {
+  const bytes = toBytes(value, 'value')
+  return bytes.length <= maxValueBytes ? bytes : valueBytes(bytes)
 }
 
 /** A range in the form that the state machine takes. Throws `InvalidArgument` for contradictions, `KeyTooLarge`. */
@@ -125,12 +131,12 @@ export function rangeRequest(query: RangeQuery): RangeRequest {
   }
 }
 
-/** A put with options in the form that the state machine takes. The bytes are not copied. Throws as `keyBytes` and `valueBytes`. */
+/** A put with options in the form that the state machine takes. The bytes are not copied. Throws as `keyBytes` and `sentValueBytes`. */
 export function putOperation(key: BytesLike, value: BytesLike, options: Omit<WriteOptions, 'signal'>): PutOperation {
   return {
     kind: 'put',
     key: keyBytes(key),
-    value: valueBytes(value),
+    value: sentValueBytes(value),
     lease: checkNumber(options.lease, 'lease'),
     prevKv: options.prev === true,
     ignoreValue: options.ignoreValue === true,

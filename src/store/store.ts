@@ -72,6 +72,7 @@ import {
   putOperation,
   rangeRequest,
   rangeToDelete,
+  sentValueBytes,
   valueBytes,
 } from './input.ts'
 import { conditionalRules, deleteRules, getRules, historyRules, putRules, rangeRules } from './options.ts'
@@ -121,7 +122,7 @@ export class EngineStore implements Store {
         if (ttlMs !== undefined) return this.putFor(key, value, ttlMs, options)
         if (hasWriteOptions(options)) return this.write(key, value, options)
       }
-      args = this.putArgs(keyBytes(key), valueBytes(value))
+      args = this.putArgs(keyBytes(key), sentValueBytes(value))
     } catch (error) {
       return Promise.reject(error)
     }
@@ -143,7 +144,7 @@ export class EngineStore implements Store {
     if (options.ignoreLease === true) throw new NitroError('InvalidArgument', 'give either ttlMs or ignoreLease')
     // Checked first, so that a key or value that can't be written costs no lease.
     const ownKey = new Uint8Array(keyBytes(key))
-    const ownValue = new Uint8Array(valueBytes(value))
+    const ownValue = new Uint8Array(sentValueBytes(value))
     return writeWithTtl(this.engine, this.ports, ttlMs, options, (leased) => this.write(ownKey, ownValue, leased))
   }
 

@@ -16,7 +16,18 @@ import { builtins, knownFlags } from '../../execution/index.ts'
 import { firstFreeKind } from '../../net/index.ts'
 
 const frozen = {
-  flagNumbers: { auth: 1, ground: 2, trust: 3, documents: 4, streams: 5, draws: 6, bft: 7, wasm: 8, programOptions: 9 },
+  flagNumbers: {
+    auth: 1,
+    ground: 2,
+    trust: 3,
+    documents: 4,
+    streams: 5,
+    draws: 6,
+    bft: 7,
+    wasm: 8,
+    programOptions: 9,
+    settings: 10,
+  },
   programNumbers: {
     kv: 1,
     session: 2,
@@ -29,6 +40,7 @@ const frozen = {
     streams: 9,
     draws: 10,
     modules: 11,
+    cluster: 12,
   },
   programFlags: {
     kv: 0,

@@ -174,3 +174,14 @@ test.each(['deploy', 'rollback', 'remove'])('%s does not decode a megabyte of an
   const args = { name: 'p', module: counterModule(), methods: [], delayMs: 1, padding }
   expect(harness.call('nitro modules', method, args)).toBe('!MalformedFrame')
 })
+
+test('a module that has run already follows later settings, and counts against the quota', () => {
+  const harness = new ModulesHarness()
+  const configure = (changes) => harness.call('nitro cluster', 'configure', changes)
+  const add = () => harness.call('counter', 'add', { key: 'k', by: 1000 })
+  harness.install('counter', first)
+  configure({ quotaBytes: harness.machine.space.bytes })
+  expect([add(), harness.install('other', second)]).toEqual(['!NoSpace', '!NoSpace'])
+  configure({ quotaBytes: null, valueBytes: 1 })
+  expect(add()).toBe('!ValueTooLarge')
+})

@@ -138,6 +138,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
       removeProgram: ['p'],
       listPrograms: [],
     }),
+    ...methods('SettingsAdmin', admin, { settings: [], configure: [{}], usage: [] }),
     ...methods('UserManagement', auth, {
       enable: [],
       disable: [],

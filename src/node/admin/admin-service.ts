@@ -59,7 +59,7 @@ export class AdminService {
   /** Returns the earliest expiry of the node's certificates. Set by the node. */
   certificateEndMs: () => number | undefined = () => undefined
 
-  /** Returns why TLS and logins are not ready yet, or an empty string. Set by the node. */
+  /** Returns why TLS, logins or the initial settings are not ready yet, or an empty string. Set by the node. */
   trustWaitingFor: () => string = () => ''
 
   /** `memberToken` gives the token that proves to another member that this member has checked the caller. */

@@ -1,12 +1,14 @@
 /**
- * Records acts (audit events): who changed users, permissions, invites, members, programs or encryption, and whose
+ * Records acts (audit events): who changed users, permissions, invites, members, programs, settings or encryption, and whose
  * attempt was refused. Each event goes to the logger and to the audit stream.
  */
-import { text } from '../../../base/index.ts'
+import { decodeValue, text } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import {
   authMethods,
   builtins,
+  checkedChanges,
+  clusterMethods,
   deployedName,
   moduleFields,
   moduleMethods,
@@ -66,16 +68,29 @@ const commands: ReadonlyMap<number, ReadonlyMap<number, string>> = new Map([
   [builtins.auth, named('auth', authMethods)],
   [builtins.trust, named('trust', trustMethods)],
   [builtins.modules, named('modules', moduleMethods)],
+  [builtins.cluster, named('cluster', clusterMethods)],
 ])
 
 /**
  * Describes a raw client command for the audit log, if it is audited. Its arguments may hold secrets, so only a
- * program's name is recorded.
+ * program's name and the values of settings are recorded.
  */
 export function auditedCommand(command: Uint8Array, { program, method, argsAt }: CommandHeader): Deed | undefined {
   const act = commands.get(program)?.get(method)
   if (act === undefined) return undefined
+  if (program === builtins.cluster) return { act, object: changesNamed(() => decodeValue(command.subarray(argsAt))) }
   return { act, object: program === builtins.modules ? programNamed(command.subarray(argsAt)) : '' }
+}
+
+/** Describes changes of settings, such as `quotaKeys=1000`. Returns an empty text for invalid ones, which are refused. */
+export function changesNamed(read: () => unknown): string {
+  try {
+    return Object.entries(checkedChanges(read()))
+      .map(([name, value]) => `${name}=${value ?? 'default'}`)
+      .join(' ')
+  } catch {
+    return ''
+  }
 }
 
 function programNamed(args: Uint8Array): string {

@@ -1,22 +1,32 @@
 /** Implements `node.admin` for a node in this process, by calling its admin service directly. */
 import { NitroError } from '../../../base/index.ts'
 import { addMemberRules, checkLocalRequest } from '../../api/codec.ts'
-import type { Admin, Deployments, RequestOptions } from '../../api/index.ts'
+import type { Admin, Deployments, RequestOptions, SettingsAdmin } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { auditedCall, runUnaudited } from './audit-recorder.ts'
+import { auditedCall, changesNamed, runUnaudited } from './audit-recorder.ts'
 import type { RunAudited } from './audit-recorder.ts'
 import type { AdminService } from './admin-service.ts'
 
 /** The part of `Admin` that is served by control calls rather than by log commands. */
-export type ClusterAdmin = Omit<Admin, keyof Deployments>
+export type ClusterAdmin = Omit<Admin, keyof Deployments | keyof SettingsAdmin>
 
 /** The {@link Admin} of a node's own process. */
-export function createNodeAdmin(service: AdminService, deployments: Deployments, runAudited: RunAudited): Admin {
+export function createNodeAdmin(
+  service: AdminService,
+  deployments: Deployments,
+  settings: SettingsAdmin,
+  runAudited: RunAudited,
+): Admin {
   const audited = <T>(method: string, name: string, work: () => Promise<T>): Promise<T> =>
     runAudited({ act: `modules.${method}`, object: typeof name === 'string' ? name : '' }, work)
   return {
     ...localAdmin(service, runAudited),
     ...deployments,
+    ...settings,
+    configure: (changes, options) =>
+      runAudited({ act: 'cluster.configure', object: changesNamed(() => changes) }, () =>
+        settings.configure(changes, options),
+      ),
     deployProgram: (name, ...rest) => audited('deploy', name, () => deployments.deployProgram(name, ...rest)),
     rollbackProgram: (name, options) => audited('rollback', name, () => deployments.rollbackProgram(name, options)),
     removeProgram: (name, options) => audited('remove', name, () => deployments.removeProgram(name, options)),

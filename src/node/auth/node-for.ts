@@ -19,7 +19,14 @@ import type {
   Store,
   Sync,
 } from '../../api/index.ts'
-import { createDraws, createLeases, createPrograms, createStore, createStreams } from '../../store/index.ts'
+import {
+  createDraws,
+  createLeases,
+  createPrograms,
+  createSettingsAdmin,
+  createStore,
+  createStreams,
+} from '../../store/index.ts'
 import type { DocumentsPorts } from '../../store/index.ts'
 import { createDeployments } from '../../store/deployments.ts'
 import type { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
@@ -96,6 +103,7 @@ export class ActingNode<List extends readonly Program[]> implements NodeFor<List
     return this.part('admin', () => ({
       ...guardedAdmin(admin, (needed) => auth.require(needed, principal)),
       ...createDeployments(this.engine, timing),
+      ...createSettingsAdmin(this.engine),
     }))
   }
 

@@ -59,6 +59,13 @@ export function setGauges(parts: MeasuredParts, metrics: Metrics, reported: Repo
   metrics.set('nitrostate_store_leases', machine.leaseCount)
   metrics.set('nitrostate_store_streams', machine.streams.count)
   metrics.set('nitrostate_store_stream_bytes', machine.streams.bytes)
+  const { space, settings } = machine
+  metrics.set('nitrostate_store_size_bytes', space.bytes)
+  metrics.set('nitrostate_store_history_bytes', space.historyBytes)
+  metrics.set('nitrostate_store_quota_bytes', settings.values.quotaBytes)
+  metrics.set('nitrostate_store_quota_keys', settings.values.quotaKeys)
+  metrics.set('nitrostate_store_quota_keys_used', space.keys)
+  metrics.set('nitrostate_store_growth_blocked', space.shortages.blocking === undefined ? 0 : 1)
 }
 
 /** Sets the gauges of role, leader and term, when one of them changed. */

@@ -132,7 +132,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
  * withheld.
  */
 function bftFlags(given: readonly number[] | undefined): readonly number[] {
-  const optional = [flagNumbers.streams, flagNumbers.programOptions]
+  const optional = [flagNumbers.streams, flagNumbers.programOptions, flagNumbers.settings]
   return [flagNumbers.ground, ...optional.filter((flag) => given?.includes(flag) !== false)]
 }
 

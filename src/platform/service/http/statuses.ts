@@ -49,6 +49,7 @@ export const errorStatuses: Readonly<Partial<Record<ErrorCode, Row>>> = {
   RequestTooLarge: ['resourceExhausted', 413],
   FrameTooLarge: ['resourceExhausted', 413],
   LimitExceeded: ['resourceExhausted'],
+  NoSpace: ['resourceExhausted'],
   Overloaded: ['resourceExhausted'],
   Conflict: ['aborted'],
   UserEmpty: ['unauthenticated'],

@@ -13,6 +13,7 @@ const exposedCodes: ReadonlySet<ErrorCode> = new Set([
   'Conflict',
   'PermissionDenied',
   'LimitExceeded',
+  'NoSpace',
   'RequestTooLarge',
 ])
 

@@ -1,0 +1,139 @@
+/**
+ * The arguments and answers of the built-in cluster program, which stores the settings of a cluster and its members'
+ * reports of shortages. All of them are canonical values.
+ */
+import {
+  Fields,
+  NitroError,
+  decodeValue,
+  encodeValue,
+  isRecord,
+  nearestName,
+  quotedIfNeeded,
+} from '../../base/index.ts'
+import { maxValueBytes } from './limits.ts'
+
+/** The settings of a cluster. They are stored in the log, and override the option `limits`. */
+export type ClusterSettings = {
+  /** The greatest size of the state without its history, in bytes; 0 for no limit. Beyond: `NoSpace`. */
+  readonly quotaBytes: number
+  /** The greatest number of keys, documents, streams and leases together; 0 for no limit. Beyond: `NoSpace`. */
+  readonly quotaKeys: number
+  /** How many past revisions of keys can be read and watched; 0 for no limit. */
+  readonly historyRevisions: number
+  /** How long past revisions of keys are kept, in milliseconds of log time; 0 for no limit. */
+  readonly historyMs: number
+  /** How many bytes of replaced and deleted records are kept, for keys and for documents each; 0 for no limit. */
+  readonly historyBytes: number
+  /** The greatest size of a key's value, in bytes. Beyond: `ValueTooLarge`. */
+  readonly valueBytes: number
+}
+
+/** Changes of settings. `null` restores the default, and a setting that is not named stays as it is. */
+export type SettingChanges = { readonly [Name in keyof ClusterSettings]?: number | null | undefined }
+
+/** Changes that {@link checkedChanges} has accepted. */
+export type CheckedChanges = { readonly [Name in keyof ClusterSettings]?: number | null }
+
+export const settingNames: readonly (keyof ClusterSettings)[] = [
+  'quotaBytes',
+  'quotaKeys',
+  'historyRevisions',
+  'historyMs',
+  'historyBytes',
+  'valueBytes',
+]
+
+/** A member's report that it is running out of disk or memory. */
+export type Shortage = {
+  /** The member's name. */
+  readonly member: string
+  readonly resource: 'disk' | 'memory'
+  /** Whether the cluster refuses growth, because the other members are no quorum without this one. */
+  readonly blocksGrowth: boolean
+}
+
+/** The size of the state as quotas count it, and the members that are running short. */
+export type Usage = {
+  /** The size that counts against `quotaBytes`. */
+  readonly bytes: number
+  /** The number that counts against `quotaKeys`. */
+  readonly keys: number
+  /** The size of the histories of keys and documents together. */
+  readonly historyBytes: number
+  readonly shortages: readonly Shortage[]
+}
+
+/** A member's present shortage. Without `resource`, its shortage has ended. */
+export type ShortageReport = Shortage | { readonly member: string; readonly resource?: undefined }
+
+/** A report lapses after this much log time unless it is renewed, so a member that is gone cannot block the cluster. */
+export const shortageTtlMs = 15_000
+
+/** Returns the changes without undefined ones. Throws `InvalidArgument` for an unknown name or a bad value. */
+export function checkedChanges(changes: unknown): CheckedChanges {
+  if (!isRecord(changes)) throw invalid('settings are an object such as { quotaBytes: 1_000_000_000 }')
+  const checked: { -readonly [Name in keyof ClusterSettings]?: number | null } = {}
+  for (const [given, value] of Object.entries(changes)) {
+    const name = settingNames.find((known) => known === given)
+    if (name === undefined) throw unknownSetting(given)
+    if (value !== undefined) checked[name] = value === null ? null : checkedValue(name, value)
+  }
+  return checked
+}
+
+function checkedValue(name: keyof ClusterSettings, value: unknown): number {
+  const isCount = typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
+  if (name === 'valueBytes' && !(isCount && value >= 1 && value <= maxValueBytes)) {
+    throw invalid(`valueBytes must be a whole number from 1 to ${maxValueBytes}`)
+  }
+  if (!isCount) throw invalid(`${name} must be a whole number, or 0 for no limit`)
+  return value
+}
+
+function unknownSetting(name: string): NitroError {
+  const shown = name.slice(0, 64)
+  const nearest = nearestName(shown, settingNames)
+  const advice = nearest === undefined ? `known are ${settingNames.join(', ')}` : `did you mean ${nearest}?`
+  return invalid(`the cluster has no setting ${quotedIfNeeded(shown)}; ${advice}`)
+}
+
+function invalid(message: string): NitroError {
+  return new NitroError('InvalidArgument', message)
+}
+
+/** Throws `MalformedFrame`. */
+export function decodeSettings(payload: Uint8Array): ClusterSettings {
+  const fields = new Fields(decodeValue(payload), 'the settings')
+  return Object.fromEntries(settingNames.map((name) => [name, fields.count(name)])) as ClusterSettings
+}
+
+/** Throws `MalformedFrame`. */
+export function decodeUsage(payload: Uint8Array): Usage {
+  const fields = new Fields(decodeValue(payload), 'the usage')
+  return {
+    bytes: fields.count('bytes'),
+    keys: fields.count('keys'),
+    historyBytes: fields.count('historyBytes'),
+    shortages: fields.list('shortages', (one) => shortageOf(new Fields(one, 'a shortage'))),
+  }
+}
+
+/** The arguments of the command `report`. */
+export function encodeShortageReport(report: ShortageReport): Uint8Array {
+  return encodeValue(report.resource === undefined ? { member: report.member } : report)
+}
+
+/** Throws `MalformedFrame`. */
+export function decodeShortageReport(args: Uint8Array): ShortageReport {
+  const fields = new Fields(decodeValue(args), 'a report')
+  return fields.has('resource') ? shortageOf(fields) : { member: fields.text('member') }
+}
+
+function shortageOf(fields: Fields): Shortage {
+  return {
+    member: fields.text('member'),
+    resource: fields.oneOf('resource', ['disk', 'memory']),
+    blocksGrowth: fields.isTrue('blocksGrowth'),
+  }
+}

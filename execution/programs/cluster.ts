@@ -1,0 +1,38 @@
+/** The handlers of the built-in cluster program, for settings and reports of shortages. None of them takes a revision. */
+import { decodeValue, emptyBytes, encodeValue } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
+import { checkedChanges, decodeShortageReport } from '../format/cluster-codec.ts'
+import { okResult } from '../format/result.ts'
+import type { Leases } from '../leases/leases.ts'
+import type { Settings } from '../space/settings.ts'
+import type { Space } from '../space/space.ts'
+
+interface ClusterContext {
+  readonly leases: Leases
+  readonly settings: Settings
+  readonly space: Space
+}
+
+export function configure(context: ClusterContext, args: ByteReader): Uint8Array {
+  context.settings.change(checkedChanges(decodeValue(args.rest())))
+  return readSettings(context)
+}
+
+/** Sets only those settings that have never been set or reset. */
+export function initialize(context: ClusterContext, args: ByteReader): Uint8Array {
+  context.settings.change({ ...checkedChanges(decodeValue(args.rest())), ...context.settings.chosen })
+  return readSettings(context)
+}
+
+export function report({ space, leases }: ClusterContext, args: ByteReader): Uint8Array {
+  space.shortages.report(decodeShortageReport(args.rest()), leases.logTime)
+  return okResult(emptyBytes)
+}
+
+export function readSettings({ settings }: ClusterContext): Uint8Array {
+  return okResult(encodeValue(settings.values))
+}
+
+export function readUsage({ space }: ClusterContext): Uint8Array {
+  return okResult(encodeValue(space.usage))
+}

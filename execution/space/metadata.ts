@@ -1,0 +1,33 @@
+/** The section of the state machine's metadata that holds settings, shortages and the pending trim, as a canonical value. */
+import { decodeValue, encodeValue } from '../../base/index.ts'
+import type { HistoryTrimmer, PendingTrim } from './history-trimmer.ts'
+import type { Settings, StoredSettings } from './settings.ts'
+import type { StoredShortage } from './shortages.ts'
+import type { Space } from './space.ts'
+
+interface StoredParts {
+  readonly settings: Settings
+  readonly space: Space
+  readonly trimmer: HistoryTrimmer
+}
+
+type Section = {
+  readonly settings: StoredSettings | null
+  readonly shortages: readonly StoredShortage[]
+  readonly trim: PendingTrim | null
+}
+
+/** Returns undefined if there is nothing to store, so that the state is stored and hashed as in earlier releases. */
+export function encodeSpaceMetadata({ settings, space, trimmer }: StoredParts): Uint8Array | undefined {
+  const shortages = space.shortages.stored
+  if (settings.stored === undefined && shortages.length === 0 && trimmer.pending === undefined) return undefined
+  return encodeValue({ settings: settings.stored ?? null, shortages, trim: trimmer.pending ?? null } satisfies Section)
+}
+
+/** Restores the parts from a section whose checksum has been verified. */
+export function loadSpaceMetadata({ settings, space, trimmer }: StoredParts, bytes: Uint8Array): void {
+  const section = decodeValue(bytes) as Section
+  if (section.settings !== null) settings.load(section.settings)
+  space.shortages.load(section.shortages)
+  trimmer.pending = section.trim ?? undefined
+}

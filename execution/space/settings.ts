@@ -1,0 +1,55 @@
+/** The replicated settings of a cluster: the values that were chosen in the log, over the defaults from `limits`. */
+import { settingNames } from '../format/cluster-codec.ts'
+import type { CheckedChanges, ClusterSettings } from '../format/cluster-codec.ts'
+import { defaultLimits } from '../format/limits.ts'
+import type { MachineLimits } from '../format/limits.ts'
+
+/** The default bound of a new cluster's history. */
+const newHistoryBytes = 256 * 1024 * 1024
+
+export type StoredSettings = {
+  /** `null` marks a setting that was reset, which a member's initial settings must not set again. */
+  readonly chosen: CheckedChanges
+  /** 0 in a cluster that is older than its settings, so that an upgrade discards no history. */
+  readonly defaultHistoryBytes: number
+}
+
+export class Settings {
+  /** The values in force. */
+  values: ClusterSettings
+  /** Undefined as long as nothing differs from `limits`. */
+  stored: StoredSettings | undefined
+  /** The limits that handlers check. `valueBytes` follows its setting. */
+  readonly limits: Omit<MachineLimits, 'valueBytes'> & { valueBytes: number }
+  private readonly defaults: ClusterSettings
+
+  constructor(limits: MachineLimits) {
+    const { historyRevisions, historyMs, valueBytes } = limits
+    this.limits = { ...limits }
+    this.defaults = { quotaBytes: 0, quotaKeys: 0, historyRevisions, historyMs, historyBytes: 0, valueBytes }
+    this.values = this.defaults
+  }
+
+  /** The settings that have ever been set or reset. */
+  get chosen(): CheckedChanges {
+    return this.stored?.chosen ?? {}
+  }
+
+  /** Bounds the history of a new cluster by bytes, unless `limits` asks for more history than usual. */
+  useDefaultsOfNewCluster(): void {
+    if (this.defaults.historyRevisions > defaultLimits.historyRevisions) return
+    this.load({ chosen: this.chosen, defaultHistoryBytes: newHistoryBytes })
+  }
+
+  change(changes: CheckedChanges): void {
+    this.load({ chosen: { ...this.chosen, ...changes }, defaultHistoryBytes: this.stored?.defaultHistoryBytes ?? 0 })
+  }
+
+  load(stored: StoredSettings): void {
+    const values = { ...this.defaults, historyBytes: stored.defaultHistoryBytes }
+    for (const name of settingNames) values[name] = stored.chosen[name] ?? values[name]
+    this.stored = stored
+    this.values = values
+    this.limits.valueBytes = values.valueBytes
+  }
+}

@@ -1,0 +1,44 @@
+/** The replicated list of members that are running out of disk or memory. A report lapses unless it is renewed. */
+import { NitroError } from '../../base/index.ts'
+import { shortageTtlMs } from '../format/cluster-codec.ts'
+import type { Shortage, ShortageReport } from '../format/cluster-codec.ts'
+
+/** The machine does not know the members, so these bounds keep false reports from inflating its metadata. */
+const reportsMax = 256
+const nameCharsMax = 63
+
+export type StoredShortage = { readonly shortage: Shortage; readonly untilMs: number }
+
+export class Shortages {
+  /** In the order in which they lapse. */
+  stored: readonly StoredShortage[] = []
+  /** A shortage for which growth is refused, if there is one. */
+  blocking: Shortage | undefined
+
+  /** In the order of the members' names. */
+  get all(): readonly Shortage[] {
+    return this.stored.map(({ shortage }) => shortage).sort((a, b) => (a.member < b.member ? -1 : 1))
+  }
+
+  /** The log time at which the next report lapses. */
+  get nextDeadline(): number {
+    return this.stored[0]?.untilMs ?? Infinity
+  }
+
+  /** Replaces a member's report. Throws `InvalidArgument`. */
+  report(report: ShortageReport, logTime: number): void {
+    if (report.member.length > nameCharsMax) throw new NitroError('InvalidArgument', 'no member has such a long name')
+    const reports = this.stored.filter(({ shortage }) => shortage.member !== report.member)
+    if (report.resource !== undefined) reports.push({ shortage: report, untilMs: logTime + shortageTtlMs })
+    this.load(reports.slice(-reportsMax))
+  }
+
+  expire(logTime: number): void {
+    if (this.nextDeadline <= logTime) this.load(this.stored.filter(({ untilMs }) => untilMs > logTime))
+  }
+
+  load(stored: readonly StoredShortage[]): void {
+    this.stored = stored
+    this.blocking = this.all.find(({ blocksGrowth }) => blocksGrowth)
+  }
+}

@@ -1,0 +1,93 @@
+/** Settings, quotas and shortages as the users of nodes and clients meet them. */
+import { describe, expect, test } from 'vitest'
+import { utf8 } from '../../base/index.ts'
+import { encodeShortageReport } from '../../execution/index.ts'
+import { connect } from '../../src/client/index.ts'
+import { UsersWorld, codeOf } from './auth/users.ts'
+
+const users = new UsersWorld()
+const clientOf = (name, options = {}) =>
+  connect({ endpoints: [`${name}:1`], ports: users.world.clientPorts, ...options })
+const report = ({ engine }, fields) =>
+  engine.command('nitro cluster', 'report', encodeShortageReport({ member: 'other', ...fields }))
+
+async function form(options, names = ['a']) {
+  users.world.usual = options
+  users.nodes = await users.world.form(...names)
+  return users.nodes[0]
+}
+
+describe.each(['raft', 'bft'])('on %s', (consensus) => {
+  test('a new cluster has its initial settings when it is ready, and a change reaches all members', async () => {
+    await form({ consensus, initialSettings: { quotaKeys: 1 } }, ['a', 'b', 'c', 'd'])
+    await using client = await clientOf('b')
+    expect(await client.admin.settings()).toMatchObject({ quotaKeys: 1, historyBytes: 256 << 20 })
+    expect(await client.store.put('k', '')).toMatchObject({ revision: 1 })
+    for (const { store } of users.nodes)
+      await expect(store.put('l', '')).rejects.toThrow(/the quota of 1 keys is reached/)
+    await client.admin.configure({ quotaKeys: null, valueBytes: 1_564_672 })
+    await client.store.put('l', new Uint8Array(1_564_672))
+    for (const { admin } of users.nodes)
+      expect(await admin.usage()).toMatchObject({ keys: 2, bytes: 1_564_672 + 2 * 57 })
+  })
+})
+
+test('during a shortage nothing is added, and everything can be kept alive, released and deleted', async () => {
+  const methods = {
+    add: (tx) => tx.put('p', 'long value'),
+    emit: (tx) => tx.emit('e', ''),
+    shrink: (tx) => tx.put('p', ''),
+  }
+  const node = await form({ programs: [{ name: 'p', version: 1, methods }] })
+  const { store, leases, sync, streams, programs } = node
+  await programs.call('p', 'add', null)
+  await streams.append('shop/s', [{ value: utf8('1') }])
+  const lease = await leases.grant({ ttlMs: 60_000 })
+  const lock = await sync.lock('held')
+  await report(node, { resource: 'memory', blocksGrowth: true })
+  const refused = [
+    store.put('k', ''),
+    store.put('k', '', { lease: lease.id }),
+    leases.grant({ ttlMs: 60_000 }),
+    sync.lock('other'),
+    streams.append('shop/s', [{ value: utf8('2') }]),
+    streams.set('shop/new', {}),
+    node.draws.draw('name'),
+    programs.call('p', 'add', null),
+    programs.call('p', 'emit', null),
+  ]
+  expect(await Promise.all(refused.map(codeOf))).toEqual(refused.map(() => 'NoSpace'))
+  await leases.keepAlive(lease.id)
+  await leases.revoke(lease.id)
+  await lock.release()
+  await programs.call('p', 'shrink', null)
+  await streams.set('shop/s', { retainBytes: 1 })
+  await using client = await clientOf('a')
+  await client.store.compact((await client.store.delete('p')).revision)
+  expect((await client.store.range({})).count).toBe(0)
+})
+
+test('an edit of a document waits in its client until there is room', async () => {
+  const { admin, store } = await form({ initialSettings: { quotaBytes: 1 } })
+  const doc = await store.doc('notes')
+  const receipt = doc.change((draft) => draft.text('body').insert(0, 'kept'))
+  await expect(receipt.anchored({ timeoutMs: 300 })).rejects.toThrow(/quota of 1 bytes/)
+  await admin.configure({ quotaBytes: 0 })
+  await receipt.anchored()
+  await using client = await clientOf('a')
+  expect(String((await client.store.doc('notes')).text('body'))).toBe('kept')
+})
+
+test('a member that holds the flag back does not keep initial settings from letting a node become ready', async () => {
+  const { admin } = await form({ flagsUpTo: 9, initialSettings: { quotaKeys: 1 } })
+  expect(await admin.settings()).toMatchObject({ quotaKeys: 0, historyBytes: 0 })
+  await expect(admin.configure({ quotaKeys: 1 })).rejects.toThrow(/need flag 10, which a member lacks/)
+})
+
+test('a user may read settings, but only root may change them or report a shortage', async () => {
+  await users.cluster('a')
+  await using client = await clientOf('a', { user: 'ada', password: 'lovelace' })
+  const requests = [client.admin.settings(), client.admin.usage(), client.admin.configure({}), report(client, {})]
+  expect(await Promise.all(requests.map(codeOf))).toEqual(['ok', 'ok', 'PermissionDenied', 'PermissionDenied'])
+  await expect(client.admin.configure({ quotabytes: 1 })).rejects.toThrow(/did you mean quotaBytes/)
+})
