@@ -283,8 +283,9 @@ export class CommandSession extends MachineRequests<Command> {
     else if (error.code === 'SessionEvicted' && !this.closed) this.evicted(command)
     else if (error.code === 'UserEmpty' && this.canBeNamed(command)) this.name(command)
     else if (lacksRoom(error) && !command.uncertain) this.makeRoom(command, error)
-    // Only the machine gives this error, and its answer to a number is final: nothing else ever happened under that number.
-    else if (error.code === 'AuthOldRevision' && command.seq > 0) this.fail(command, error)
+    // Only the machine gives these errors, and its answer to a number is final: nothing else ever happened under that number.
+    else if ((error.code === 'AuthOldRevision' || error.code === 'NoSpace') && command.seq > 0)
+      this.fail(command, error)
     else super.refused(command, error)
   }
 
