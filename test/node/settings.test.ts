@@ -59,7 +59,7 @@ test('during a shortage nothing is added, and everything can be kept alive, rele
   expect(await Promise.all(refused.map(codeOf))).toEqual(refused.map(() => 'NoSpace'))
   await leases.keepAlive(lease.id)
   await leases.revoke(lease.id)
-  await lock.release()
+  await lock.unlock()
   await programs.call('p', 'shrink', null)
   await streams.set('shop/s', { retainBytes: 1 })
   await using client = await clientOf('a')
