@@ -9,6 +9,7 @@ import type { State } from '../keys/state.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { Streams } from '../streams/streams.ts'
 import { Growth, itemBytes } from './growth.ts'
+import { QuotaAlarm } from './quota-alarm.ts'
 import type { Settings } from './settings.ts'
 import { Shortages } from './shortages.ts'
 
@@ -21,6 +22,10 @@ interface MeasuredParts {
 
 export class Space {
   readonly shortages: Shortages = new Shortages()
+  readonly alarms: Readonly<Record<'quotaBytes' | 'quotaKeys', QuotaAlarm>> = {
+    quotaBytes: new QuotaAlarm(),
+    quotaKeys: new QuotaAlarm(),
+  }
   private readonly parts: MeasuredParts
   private readonly settings: Settings
 
@@ -71,6 +76,7 @@ export class Space {
 
   private checkQuota(resource: 'quotaBytes' | 'quotaKeys', used: number, needed: number): void {
     const limit = this.settings.values[resource]
+    if (needed > 0) this.alarms[resource].attempted(used, needed, limit)
     if (limit === 0 || needed <= 0 || used + needed <= limit) return
     throw new NitroError('NoSpace', '', { details: { resource, limit, used, needed } })
   }

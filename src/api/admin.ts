@@ -1,7 +1,7 @@
 /** The public API for administering a cluster: status, membership, leadership and snapshots. */
 import type { Deployments } from './deployments.ts'
 import type { RequestOptions } from './engine.ts'
-import type { SettingsAdmin } from './settings.ts'
+import type { SettingsAdmin, Shortage, Usage } from './settings.ts'
 
 /** The role of a node at this moment. */
 export type Role = 'leader' | 'follower' | 'candidate' | 'learner' | 'bootstrapping' | 'joining' | 'stopped'

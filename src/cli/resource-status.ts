@@ -62,5 +62,7 @@ export function shortageNote({ member, resource, blocksGrowth }: Shortage): stri
 
 function memberNotes({ name, ready, waiting, pendingWriteMs = 0 }: NodeStatus): readonly string[] {
   if (!ready && waiting !== '') return [`${name} is not ready: ${waiting}`]
-  return pendingWriteMs < hungWriteMs ? [] : [`${name} has waited ${shortTime(pendingWriteMs)} for a write to its disk.`]
+  return pendingWriteMs < hungWriteMs
+    ? []
+    : [`${name} has waited ${shortTime(pendingWriteMs)} for a write to its disk.`]
 }

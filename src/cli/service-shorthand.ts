@@ -68,7 +68,8 @@ export function callWordsOf(args: Words, root: Command): CallWords | undefined {
   const service = isExplicit ? nextWord() : first
   if (service === undefined) return undefined
   const words = { isExplicit, service, endpoint: nextWord(), cliOptions, inputFlags: left }
-  if (first === sharedWord && (words.endpoint === 'cluster' || words.endpoint === 'help' || wantsList(words))) return undefined
+  if (first === sharedWord && (words.endpoint === 'cluster' || words.endpoint === 'help' || wantsList(words)))
+    return undefined
   const place = splitService(service)
   // If `--namespace` is given as well, `call` checks that the two agree.
   if (place === undefined || cliOptions.some((word) => /^--namespace(?:=|$)/.test(word))) return words
@@ -103,7 +104,9 @@ export async function expandServiceShorthand(
   // Let `call` report the problem: the service does not exist, or the user may not see it.
   if (found === 'refused') return call
   if (found === 'absent')
-    return looksLikeCall && service !== sharedWord ? call : { ...call, remark: unknownCommandHint(service, root, context.invocation) }
+    return looksLikeCall && service !== sharedWord
+      ? call
+      : { ...call, remark: unknownCommandHint(service, root, context.invocation) }
   const longer = `"${context.invocation} call ${service} ..." says more`
   return { args, remark: `hint: if ${service} is a service: no cluster has answered in time; ${longer}\n` }
 }

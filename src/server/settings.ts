@@ -180,9 +180,24 @@ export const settings = {
     'NITROSTATE_DASHBOARD_READ_ONLY',
     'with --services: nothing can be changed through the dashboard',
   ),
-  quotaBytes: setting('size', '--quota-bytes <bytes>', 'NITROSTATE_QUOTA_BYTES', "first value of the cluster's quota, such as 2G (default: none)"),
-  historyRevisions: setting('count', '--history-revisions <n>', 'NITROSTATE_HISTORY_REVISIONS', "first value of how many past revisions the cluster keeps (default: 100000)"),
-  historyBytes: setting('size', '--history-bytes <bytes>', 'NITROSTATE_HISTORY_BYTES', "first value of how much history the cluster keeps (default: 256M in a new cluster)"),
+  quotaBytes: setting(
+    'size',
+    '--quota-bytes <bytes>',
+    'NITROSTATE_QUOTA_BYTES',
+    "first value of the cluster's quota, such as 2G (default: none)",
+  ),
+  historyRevisions: setting(
+    'count',
+    '--history-revisions <n>',
+    'NITROSTATE_HISTORY_REVISIONS',
+    'first value of how many past revisions the cluster keeps (default: 100000)',
+  ),
+  historyBytes: setting(
+    'size',
+    '--history-bytes <bytes>',
+    'NITROSTATE_HISTORY_BYTES',
+    'first value of how much history the cluster keeps (default: 256M in a new cluster)',
+  ),
   flagsUpTo: setting(
     'count',
     '--flags-up-to <n>',

@@ -81,7 +81,9 @@ test('a service with the name config is still called by that name', () => {
 })
 
 test('without such a service, config set names the commands that may be meant', async () => {
-  expect((await run('config set quota-bytes 1G')).err).toMatch(/"nitrostate config cluster".*"nitrostate service config"/)
+  expect((await run('config set quota-bytes 1G')).err).toMatch(
+    /"nitrostate config cluster".*"nitrostate service config"/,
+  )
 })
 
 test('set and unset say which environment they change', () => {
@@ -98,7 +100,13 @@ test('status --resources shows what each member reports, and takes shortages fro
   const size = { bytes: 1 << 20, keys: 3, historyBytes: 2048, quotaBytes: 4 << 20, quotaKeys: 0, reachedQuotas: [] }
   const short = (member: string) => [{ member, memberId: 1, resource: 'disk', blocksGrowth: true } as const]
   const statuses = [
-    nodeStatus({ appliedIndex: 3, lagEntries: 7, ready: false, waiting: 'catching up', space: { ...size, shortages: short('n1') } }),
+    nodeStatus({
+      appliedIndex: 3,
+      lagEntries: 7,
+      ready: false,
+      waiting: 'catching up',
+      space: { ...size, shortages: short('n1') },
+    }),
     nodeStatus({
       name: 'n2',
       space: { ...size, shortages: short('n2') },

@@ -248,18 +248,34 @@ describe('since when', () => {
 })
 
 describe('quotas, disks and memory', () => {
-  const space = { bytes: 800, keys: 5, historyBytes: 0, quotaBytes: 1000, quotaKeys: 0, reachedQuotas: [], shortages: [] }
+  const space = {
+    bytes: 800,
+    keys: 5,
+    historyBytes: 0,
+    quotaBytes: 1000,
+    quotaKeys: 0,
+    reachedQuotas: [],
+    shortages: [],
+  }
   const disk = { freeBytes: 2 ** 30, totalBytes: 2 ** 34 }
 
   test('a quota is a problem before it is reached, also beside members that report no size', () => {
     expect(whats({}, { space })).toEqual([])
     expect(whats({}, { space: { ...space, bytes: 801 } })).toEqual(['The state is near its quota of bytes'])
-    expect(whats({ space: { ...space, reachedQuotas: ['quotaBytes'] } })).toEqual(['The state is at its quota of bytes'])
+    expect(whats({ space: { ...space, reachedQuotas: ['quotaBytes'] } })).toEqual([
+      'The state is at its quota of bytes',
+    ])
   })
 
   test('a shortage replaces the warning about that disk, and only the newest state counts', () => {
-    const short = { ...space, shortages: [{ member: 'n1', memberId: 1, resource: 'disk', blocksGrowth: true } as const] }
-    expect(whats({ disk, space: short }, { disk })).toEqual(['n1 is short of disk space', 'The disk of n2 is nearly full'])
+    const short = {
+      ...space,
+      shortages: [{ member: 'n1', memberId: 1, resource: 'disk', blocksGrowth: true } as const],
+    }
+    expect(whats({ disk, space: short }, { disk })).toEqual([
+      'n1 is short of disk space',
+      'The disk of n2 is nearly full',
+    ])
     expect(whats({ space: short, appliedIndex: 199_999 }, { space })).toEqual([])
   })
 

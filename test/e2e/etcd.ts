@@ -16,4 +16,15 @@ import { start } from './etcd/start.ts'
 import { users } from './etcd/users.ts'
 import { runParts } from './harness/index.ts'
 
-await runParts('etcd', { etcdctl, operators, space, etcd3, python: pythonEtcd3, patroni, users, crowd, failover, start })
+await runParts('etcd', {
+  etcdctl,
+  operators,
+  space,
+  etcd3,
+  python: pythonEtcd3,
+  patroni,
+  users,
+  crowd,
+  failover,
+  start,
+})

@@ -219,7 +219,11 @@ test('a configuration file that is missing or no JSON is refused by name', async
 test('sizes are bytes or have a unit, in flags, the environment and the file', () => {
   const file = { path: 'c.json', content: { historyBytes: 5000 } }
   const environment = { NITROSTATE_HISTORY_REVISIONS: '0' }
-  expect(resolveServerOptions({ flags: { dataDir, quotaBytes: '2GiB' }, environment, file })).toMatchObject({ quotaBytes: 2 ** 31, historyRevisions: 0, historyBytes: 5000 })
+  expect(resolveServerOptions({ flags: { dataDir, quotaBytes: '2GiB' }, environment, file })).toMatchObject({
+    quotaBytes: 2 ** 31,
+    historyRevisions: 0,
+    historyBytes: 5000,
+  })
   for (const quotaBytes of ['much', '-1', '0.1B', 1.5, [5], null])
     expect(() => resolveServerOptions({ flags: { dataDir, quotaBytes } })).toThrow('--quota-bytes: expected a size')
 })

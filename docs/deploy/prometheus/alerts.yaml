@@ -107,12 +107,54 @@ groups:
         annotations:
           summary: 'Ticks of {{ $labels.instance }} are more than 100 ms late.'
       - alert: NitroStateMemory
-        # Four fifths of 2 GiB. Put in what your nodes may take.
-        expr: process_resident_memory_bytes{job="nitrostate-node"} > 0.8 * 2 * 1024 ^ 3
+        # A server is short at 55 % of its heap or 75 % of its memory. The lowest reading has the least garbage.
+        expr: |
+          min_over_time(nitrostate_memory_heap_used_bytes{job="nitrostate-node"}[10m])
+          / (nitrostate_memory_heap_limit_bytes{job="nitrostate-node"} > 0) > 0.45
+          or min_over_time(nitrostate_memory_used_bytes{job="nitrostate-node"}[10m])
+          / (nitrostate_memory_limit_bytes{job="nitrostate-node"} > 0) > 0.65
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} will soon be short of memory.'
+      - alert: NitroStateNearQuota
+        expr: |
+          max by (cluster) (
+            nitrostate_store_size_bytes{job="nitrostate-node"}
+            / (nitrostate_store_quota_bytes{job="nitrostate-node"} > 0) > 0.8
+            or nitrostate_store_quota_keys_used{job="nitrostate-node"}
+            / (nitrostate_store_quota_keys{job="nitrostate-node"} > 0) > 0.8
+          )
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The state of the cluster {{ $labels.cluster }} takes more than 80 % of a quota.'
+      - alert: NitroStateDiskFills
+        expr: |
+          nitrostate_disk_free_bytes{job="nitrostate-node"} < 5 * 1024 ^ 3
+          and nitrostate_disk_free_bytes{job="nitrostate-node"} < 0.25 * nitrostate_disk_total_bytes{job="nitrostate-node"}
+          or predict_linear(nitrostate_disk_free_bytes{job="nitrostate-node"}[30m], 4 * 3600) < 0
+          and nitrostate_disk_free_bytes{job="nitrostate-node"} < 0.5 * nitrostate_disk_total_bytes{job="nitrostate-node"}
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is near the limit of its memory.'
+          summary: 'The disk of {{ $labels.instance }} is nearly full, or will be within four hours.'
+      - alert: NitroStateNoSpace
+        expr: max by (cluster) (max_over_time(nitrostate_store_growth_blocked{job="nitrostate-node"}[2m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'The cluster {{ $labels.cluster }} refuses new data, because members are short of disk or memory.'
+      - alert: NitroStateWriteHangs
+        expr: max_over_time(nitrostate_disk_pending_write_seconds{job="nitrostate-node"}[2m]) > 2
+        labels: { severity: critical }
+        annotations:
+          summary: 'A write of {{ $labels.instance }} has waited more than 2 s for its disk.'
+      - alert: NitroStateMemberLags
+        expr: nitrostate_server_lag_entries{job="nitrostate-node"} > 1000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is more than 1,000 entries behind its cluster.'
       - alert: NitroStateSnapshotsAgain
         expr: increase(nitrostate_snapshots_sent_total{job="nitrostate-node"}[1h]) > 5
         labels: { severity: warning }

@@ -48,7 +48,8 @@ export function clusterConfigCommand(context: CliContext): Command {
  */
 export function withDefaultVerb(args: readonly string[], root: Command): readonly string[] {
   if (wordsOf(commandOf(args, root)).join(' ') !== 'config cluster') return args
-  const afterWord = (words: readonly string[]): readonly string[] => words.slice(leadingOptions(words).flat().length + 1)
+  const afterWord = (words: readonly string[]): readonly string[] =>
+    words.slice(leadingOptions(words).flat().length + 1)
   const rest = afterWord(afterWord(args))
   const isBare = leadingOptions(rest).flat().length === rest.length && !rest.includes('--help') && !rest.includes('-h')
   return isBare ? args.toSpliced(args.length - rest.length, 0, 'get') : args
@@ -107,7 +108,12 @@ const usageFields: Partial<Record<SettingName, 'bytes' | 'keys' | 'historyBytes'
   historyBytes: 'historyBytes',
 }
 
-async function printSettings(context: CliContext, output: OutputFormat, names: readonly SettingName[], { settings, usage }: Answers): Promise<void> {
+async function printSettings(
+  context: CliContext,
+  output: OutputFormat,
+  names: readonly SettingName[],
+  { settings, usage }: Answers,
+): Promise<void> {
   const entries = names.map((name) => {
     const field = usageFields[name]
     return { name, value: settings[name], used: field === undefined ? undefined : usage[field] }

@@ -59,7 +59,8 @@ export function statusCommand(context: CliContext): Command {
       for (const { endpoint, error } of probes) {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
-      for (const line of resourceNotes(probes.flatMap(({ answer }) => answer ?? []))) await note(context, asTyped(line, context.invocation))
+      for (const line of resourceNotes(probes.flatMap(({ answer }) => answer ?? [])))
+        await note(context, asTyped(line, context.invocation))
       for (const line of evidenceLines(probes)) await note(context, line)
       for (const line of drawNotes(probes, members)) await note(context, asTyped(escapeText(line), context.invocation))
       const others = members.filter(({ address }) => !probes.some(({ endpoint }) => endpoint === address))
@@ -74,7 +75,12 @@ export function statusCommand(context: CliContext): Command {
 }
 
 /** Scripts count on one line for each node, so only a terminal gets both tables. */
-async function printTables(context: CliContext, probes: readonly Probe<NodeStatus>[], members: readonly MemberInfo[], onlyResources: boolean): Promise<void> {
+async function printTables(
+  context: CliContext,
+  probes: readonly Probe<NodeStatus>[],
+  members: readonly MemberInfo[],
+  onlyResources: boolean,
+): Promise<void> {
   if (!onlyResources) {
     await printRows(context, 'table', tableRows(probes, members), 'role')
     if (!context.stdout.isTerminal || probes.every(({ answer }) => answer?.space === undefined)) return

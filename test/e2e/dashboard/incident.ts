@@ -51,7 +51,10 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
 
   await report.check('it shows disks and memory, and a full quota is a sentence', async () => {
     await tab.shows(/(?:n[123](?:\s+[\d.,]+ \w+ of [\d.,]+ \w+){3}\s+[\d,]+ ms\s*){3}/)
-    const took = await sentence(() => client.admin.configure({ quotaKeys: 1 }), /The state is at its quota of keys since/)
+    const took = await sentence(
+      () => client.admin.configure({ quotaKeys: 1 }),
+      /The state is at its quota of keys since/,
+    )
     await audit('overview with a full quota')
     await client.admin.configure({ quotaKeys: null })
     return took

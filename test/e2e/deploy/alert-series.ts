@@ -8,7 +8,7 @@ export type HourOfMetrics = Readonly<Record<string, string>>
 const of =
   (job: string, instance: string) =>
   (name: string, more = ''): string =>
-    `${/^(?:up|process_)/.test(name) ? '' : 'nitrostate_'}${name}{job="nitrostate-${job}",instance="${instance}",cluster="main"${more}}`
+    `${name === 'up' ? '' : 'nitrostate_'}${name}{job="nitrostate-${job}",instance="${instance}",cluster="main"${more}}`
 const [n1, n2, gateway] = [of('node', 'n1'), of('node', 'n2'), of('gateway', 'g1')]
 const [m1, m2] = [of('runner', 'm1'), of('runner', 'm2')]
 
@@ -66,7 +66,24 @@ export const healthy: HourOfMetrics = {
   [n1('trust_certificate_expiry_seconds')]: '1300000-60x60',
   // A node without TLS.
   [n2('trust_certificate_expiry_seconds')]: '0x60',
-  [n1('process_resident_memory_bytes')]: '1600000000x60',
+  // A container of 2 GiB, in which garbage fills the heap between collections.
+  [n1('memory_heap_used_bytes')]: '400000000+50000000x5 '.repeat(10).trim(),
+  [n1('memory_heap_limit_bytes')]: '1070000000x60',
+  [n1('memory_used_bytes')]: dips(1_300_000_000, 1_500_000_000, 4),
+  [n1('memory_limit_bytes')]: '2147483648x60',
+  // A quota of bytes, and none of keys.
+  [n1('store_size_bytes')]: '790000x60',
+  [n1('store_quota_bytes')]: '1000000x60',
+  [n1('store_quota_keys_used')]: '900x60',
+  [n1('store_quota_keys')]: '0x60',
+  [n1('store_growth_blocked')]: '0x60',
+  // A small disk with a good share free, and a large one with many bytes free.
+  [n1('disk_free_bytes')]: '3000000000-1000000x60',
+  [n1('disk_total_bytes')]: '10000000000x60',
+  [n2('disk_free_bytes')]: '100000000000x60',
+  [n2('disk_total_bytes')]: '1000000000000x60',
+  [n1('disk_pending_write_seconds')]: dips(0.002, 1),
+  [n2('server_lag_entries')]: dips(20, 50_000, 4),
   [n1('snapshots_sent_total')]: '7x19 9x40',
   [n1('store_sessions')]: '8900x60',
   [n1('store_leases')]: '89000x60',
@@ -83,8 +100,13 @@ export const healthy: HourOfMetrics = {
   [requests(503)]: '0+30x60',
 }
 
-/** One of two voters has lost its share. */
-export const lostKey: HourOfMetrics = { [of('node', 'n4')('draws_holders')]: stepChange(2, 1) }
+/** The second cause of each alert that has two. */
+export const otherCauses: readonly (readonly [alert: string, cause: string, series: HourOfMetrics])[] = [
+  ['FewHolders', 'a key that is lost', { [of('node', 'n4')('draws_holders')]: stepChange(2, 1) }],
+  ['Memory', 'memory outside the heap', { [n1('memory_used_bytes')]: stepChange(1_300_000_000, 1_500_000_000) }],
+  ['NearQuota', 'the quota of keys', { [n1('store_quota_keys')]: stepChange(0, 1000) }],
+  ['DiskFills', 'a large disk that fills fast', { [n2('disk_free_bytes')]: '100000000000-500000000x60' }],
+]
 
 /** For each alert, the series that must trigger it. They replace those of the healthy hour. */
 export const faultsByAlert: Readonly<Partial<Record<string, HourOfMetrics>>> = {
@@ -103,7 +125,12 @@ export const faultsByAlert: Readonly<Partial<Record<string, HourOfMetrics>>> = {
   FewHolders: { [n1('draws_holders')]: stepChange(5, 3) },
   CertificateEnds: { [n1('trust_certificate_expiry_seconds')]: '88000-60x60' },
   BlockedLoop: histogram('event_loop_lateness', 20),
-  Memory: { [n1('process_resident_memory_bytes')]: stepChange(1_600_000_000, 1_800_000_000) },
+  Memory: { [n1('memory_heap_used_bytes')]: stepChange(400_000_000, 500_000_000) },
+  NearQuota: { [n1('store_size_bytes')]: '790000+500x60' },
+  DiskFills: { [n1('disk_free_bytes')]: '2400000000x60' },
+  NoSpace: { [n1('store_growth_blocked')]: dips(0, 1) },
+  WriteHangs: { [n1('disk_pending_write_seconds')]: dips(0.002, 30) },
+  MemberLags: { [n2('server_lag_entries')]: stepChange(20, 1500) },
   SnapshotsAgain: { [n1('snapshots_sent_total')]: stepChange(7, 13) },
   SessionsNearLimit: { [n1('store_sessions')]: '8900+5x60' },
   LeasesNearLimit: { [n1('store_leases')]: '89000+50x60' },

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { parse, stringify } from 'yaml'
 import { expect, root } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
-import { healthy, lostKey, faultsByAlert } from './alert-series.ts'
+import { healthy, otherCauses, faultsByAlert } from './alert-series.ts'
 import type { HourOfMetrics } from './alert-series.ts'
 import type { Image } from './image.ts'
 import { deployFile, output } from './processes.ts'
@@ -48,9 +48,10 @@ export async function alerts(report: Report, { directory }: Image): Promise<void
   await report.check('none fires in a healthy hour, with an update of a node and of a service', () =>
     test('healthy', healthy, []),
   )
-  await report.check('NitroStateFewHolders also fires for a key that is lost', () =>
-    test('lost', { ...healthy, ...lostKey }, ['NitroStateFewHolders']),
-  )
+  for (const [name, cause, series] of otherCauses) {
+    const alert = `NitroState${name}`
+    await report.check(`${alert} also fires for ${cause}`, () => test(name, { ...healthy, ...series }, [alert]))
+  }
   for (const { alert } of rules) {
     await report.check(`${alert} fires, and no other`, () => {
       const trouble = faultsByAlert[alert.replace('NitroState', '')]

@@ -46,7 +46,8 @@ export async function space(report: Report, cluster: Cluster): Promise<void> {
   await report.check('del, compact, defrag and alarm disarm bring writes back', async () => {
     const [, revision] = /"revision":(\d+)/.exec(await ctl.ok('del --prefix full/ -w json')) ?? []
     for (const command of [`compact ${revision}`, 'defrag', 'alarm disarm']) await ctl.ok(command)
-    for (const endpoint of endpoints) expect((await ctl.at(endpoint).ok('alarm list')) === '', `${endpoint} has an alarm`)
+    for (const endpoint of endpoints)
+      expect((await ctl.at(endpoint).ok('alarm list')) === '', `${endpoint} has an alarm`)
     expect((await statusOf('/health')) === 200, '/health still fails')
     await ctl.ok('endpoint health')
     await ctl.ok(['put', 'full/3'], value)

@@ -65,7 +65,7 @@ export function OverviewPage(): VNode {
             <Chart title="Calls through this gateway" unit="per second" least={10} points={calls} />
           </div>
           <Members cluster={cluster} />
-<Resources cluster={cluster} />
+          <Resources cluster={cluster} />
         </>
       )}
     </>

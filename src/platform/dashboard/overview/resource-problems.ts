@@ -57,7 +57,8 @@ function shortageProblem({ member, resource, blocksGrowth }: Shortage): Finding 
 }
 
 function fillingDisk({ name, disk }: NodeStatus): readonly Finding[] {
-  if (disk === undefined || disk.freeBytes >= Math.min(thresholds.diskBytes, thresholds.diskShare * disk.totalBytes)) return []
+  if (disk === undefined || disk.freeBytes >= Math.min(thresholds.diskBytes, thresholds.diskShare * disk.totalBytes))
+    return []
   const follows = `It has ${bytesText(disk.freeBytes)} of ${bytesText(disk.totalBytes)} free.`
   return [{ id: `disk/${name}`, tone: 'warn', what: `The disk of ${name} is nearly full`, follows, helps: diskRemedy }]
 }

@@ -22,7 +22,11 @@ export function noSpaceMembers({ id, space }: NodeStatus): readonly number[] {
 }
 
 /** Lists alarms, or answers a request to disarm one with that alarm if it has ended meanwhile. Throws RpcError. */
-export async function answerAlarm(backend: Backend, { action, memberID, alarm }: Decoded<'AlarmRequest'>, call: CallContext): Promise<Encodable<'AlarmResponse'>> {
+export async function answerAlarm(
+  backend: Backend,
+  { action, memberID, alarm }: Decoded<'AlarmRequest'>,
+  call: CallContext,
+): Promise<Encodable<'AlarmResponse'>> {
   if (action === actions.activate) throw new RpcError('unimplemented', 'etcdserver: alarms can not be raised')
   // A follower may not have applied the refused write or the delete yet. Without a quorum it answers from its own state.
   if (backend.hasLeader) await backend.barrier(Math.min(barrierMs, call.timeoutMs / 4)).catch(() => undefined)
@@ -44,5 +48,6 @@ export async function waitForRoom(backend: Backend, { timeoutMs, signal }: CallC
   const { clock, scheduler } = backend
   const untilMs = clock.monotonicMs() + timeoutMs / 2 - checkIntervalMs
   const isBlocked = (): boolean => backend.status().space?.shortages.some(({ blocksGrowth }) => blocksGrowth) === true
-  while (isBlocked() && !signal.aborted && clock.monotonicMs() < untilMs) await pause(scheduler, checkIntervalMs, signal)
+  while (isBlocked() && !signal.aborted && clock.monotonicMs() < untilMs)
+    await pause(scheduler, checkIntervalMs, signal)
 }

@@ -22,7 +22,8 @@ const neverCompacted = -1
 export function maintenanceService(backend: Backend): readonly Method[] {
   const maintenance = new MaintenanceService(backend)
   return service('etcdserverpb.Maintenance', [
-    unary('Alarm', ['AlarmRequest', 'AlarmResponse'], ['/v3/maintenance/alarm'], (request, call) => answerAlarm(backend, request, call),
+    unary('Alarm', ['AlarmRequest', 'AlarmResponse'], ['/v3/maintenance/alarm'], (request, call) =>
+      answerAlarm(backend, request, call),
     ),
     unary('Status', ['StatusRequest', 'StatusResponse'], ['/v3/maintenance/status'], () => maintenance.status()),
     unary('Defragment', ['DefragmentRequest', 'DefragmentResponse'], ['/v3/maintenance/defragment'], (_request, call) =>

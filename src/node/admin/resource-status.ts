@@ -1,0 +1,32 @@
+/** Gathers the part of a node's status that shows trouble coming: the state's size, disk, memory and lag. */
+import type { Machine } from '../../../execution/index.ts'
+import type { NodeStatus, SpaceStatus } from '../../api/index.ts'
+import { memberByName } from '../../replica/index.ts'
+import type { Group, Replica } from '../../replica/index.ts'
+
+type ResourceStatus = Pick<NodeStatus, 'space' | 'disk' | 'memory' | 'pendingWriteMs' | 'lagEntries'>
+
+export function resourceStatus({ group, dataDirectory }: Replica): ResourceStatus {
+  const { freeBytes, totalBytes } = dataDirectory.space
+  const disk = totalBytes === Infinity ? {} : { disk: { freeBytes, totalBytes } }
+  if (group === undefined) return disk
+  const { machine } = group.applier
+  return {
+    ...(machine === undefined ? {} : { space: spaceStatus(machine, group) }),
+    ...disk,
+  }
+}
+
+function spaceStatus({ space, settings }: Machine, { configuration }: Group): SpaceStatus {
+  const { quotaBytes, quotaKeys } = settings.values
+  const { usage, alarms } = space
+  const used = { quotaBytes: usage.bytes, quotaKeys: usage.keys }
+  const reachedQuotas = (['quotaBytes', 'quotaKeys'] as const).filter((name) =>
+    alarms[name].isRaised(used[name], settings.values[name]),
+  )
+  const shortages = usage.shortages.map((one) => ({
+    ...one,
+    memberId: memberByName(configuration, one.member)?.id ?? 0,
+  }))
+  return { ...usage, quotaBytes, quotaKeys, reachedQuotas, shortages }
+}
