@@ -1,7 +1,7 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { isNitroError } from '../../base/index.ts'
 import type { DocumentChanges, LiveDocument } from '../../src/api/index.ts'
-import { MemoryDisk } from '../../src/documents/offline/memory.ts'
+import { MemoryDisk, MemoryStorage } from '../../src/documents/offline/memory.ts'
 import { Fixture } from './fixture.ts'
 
 const type = (note: LiveDocument, text: string): void =>
@@ -34,6 +34,34 @@ describe('a device', () => {
     expect(log.value('n')).toEqual({ body: 'one two three!' })
     expect([again.open, fixture.disk.lists.size]).toEqual([0, 0])
   })
+
+  test.each(['its first record', 'a later record', 'a change'])(
+    'keeps all offline edits after its disk was too full for %s',
+    async (what) => {
+      const fixture = new Fixture()
+      const { time, log } = fixture
+      const whileFullFor = async (step, work) => {
+        const full = step === what && vi.spyOn(MemoryStorage.prototype, what === 'a change' ? 'run' : 'write')
+        if (full) full.mockRejectedValue(new Error('the disk is full'))
+        const result = await work()
+        await time.pass(3_000)
+        if (full) full.mockRestore()
+        return result
+      }
+      const other = await fixture.open(fixture.process(new MemoryDisk()).documents)
+      type(other, 'one ')
+      await time.pass(3_000)
+      const first = fixture.process()
+      const note = await whileFullFor('its first record', () => fixture.open(first.documents))
+      if (what === 'a later record') await whileFullFor(what, () => type(other, 'more '))
+      log.network = 'down'
+      if (what === 'a change') await whileFullFor(what, () => type(note, 'two '))
+      type(note, 'three')
+      await time.pass(100)
+      await first.crash()
+      expect(textOf(await fixture.open(fixture.process().documents))).toBe(textOf(note))
+    },
+  )
 
   test('sends what was left although nobody opens the document', async () => {
     const fixture = new Fixture()

@@ -38,6 +38,8 @@ export class Journal {
   readonly list: ChangeList
   /** How many changes were ever added. */
   added = 0
+  /** Whether a write has failed, and has not been repeated with success. */
+  isBehind = false
   /** Returns the document's create revision; 0 for none. */
   created: () => number = () => 0
   private writer = 0
@@ -55,6 +57,11 @@ export class Journal {
   /** Received updates that are being written to the record right now. */
   private recording: Uint8Array[] = []
   private work: Promise<void> = Promise.resolve()
+  /**
+   * The writes that have not succeeded yet, oldest first. A failed one is repeated before any later one, because changes
+   * after a gap could never be loaded.
+   */
+  private backlog: (() => Promise<void>)[] = []
   /** The write that has not started yet. It will include everything that is added until it does. */
   private queued: Promise<void> | undefined
   /** Undefined until the changes are shared with peers, and again after the journal is reset. */
@@ -81,7 +88,7 @@ export class Journal {
   /** Appends a change, preceded by the received updates that the record lacks. */
   add(update: Uint8Array): void {
     this.added++
-    this.updates.push(...this.recording, ...this.received, update)
+    for (const one of [...this.recording, ...this.received, update]) this.updates.push(one)
     this.recording = []
     this.received = []
     void this.flush()
@@ -100,7 +107,7 @@ export class Journal {
     out.u8(pastKind)
     out.blob(document)
     void this.flush()
-    void this.run(() => this.list.append(out.view()))
+    void this.run(() => this.write(() => this.list.append(out.view())))
   }
 
   /** Buffers committed updates until the record contains them or a local change depends on them. */
@@ -141,6 +148,8 @@ export class Journal {
     this.updates = []
     this.instead.clear()
     this.sharing = undefined
+    // These writes are obsolete, and must not keep a full disk from getting the journal's space back.
+    this.backlog = []
     return this.replace([])
   }
 
@@ -167,26 +176,27 @@ export class Journal {
   /** Later additions must not join a write that is already queued, because this replacement would erase them. */
   private replace(items: readonly Uint8Array[]): Promise<void> {
     this.queued = undefined
-    return this.run(() => this.list.replace(items))
+    return this.run(() => this.write(() => this.list.replace(items)))
   }
 
-  /** Delays further writes until `written` has resolved, because they depend on it. */
-  after(written: Promise<void>): void {
-    void this.run(() => written)
+  /** Delays further writes until `write` has succeeded, because they depend on it. */
+  after(write: () => Promise<void>): void {
+    void this.run(() => this.write(write))
   }
 
-  /** Resolves when everything is on the device. */
+  /** Resolves when everything is on the device, or a write has failed. */
   flush(): Promise<void> {
     if (this.queued !== undefined) return this.work
     const queued = this.run(async () => {
       if (this.queued !== queued) return
       this.queued = undefined
       const { updates, sent, sharing } = this
-      if (updates.length === 0 && sent === this.noted && sharing?.isNoted !== false) return
+      if (updates.length === 0 && sent === this.noted && sharing?.isNoted !== false) return this.write()
       this.updates = []
       this.noted = sent
+      const item = this.item(updates)
       try {
-        await this.list.append(this.item(updates))
+        await this.write(() => this.list.append(item))
       } finally {
         // A failed write does not block sharing, just as it does not block sending.
         if (sharing !== undefined) sharing.isNoted = true
@@ -194,6 +204,20 @@ export class Journal {
     })
     this.queued = queued
     return queued
+  }
+
+  /** Works off the backlog, and then `next`. Throws at the first failure. */
+  private async write(next?: () => Promise<void>): Promise<void> {
+    const { backlog } = this
+    if (next !== undefined) backlog.push(next)
+    for (let first = backlog[0]; first !== undefined; first = backlog[0]) {
+      await first().catch((error: unknown) => {
+        this.isBehind = true
+        throw error
+      })
+      backlog.shift()
+    }
+    this.isBehind = false
   }
 
   private item(updates: readonly Uint8Array[]): Uint8Array {

@@ -273,7 +273,6 @@ export class DocumentPersistence {
     this.isRewritten = false
     journal.record()
     await this.stored.save(record, rewrittenAt, done, () => isClean && journal.added === added)
-    journal.recorded()
   }
 
   /** Removes a deleted document from the device. */

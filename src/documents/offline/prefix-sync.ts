@@ -2,7 +2,7 @@
  * Implements `keepDocs`: downloads all documents under a key prefix to the device, and watches the prefix to keep them
  * current.
  */
-import { fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
+import { fromLatin1, isNitroError, latin1, messageOf } from '../../../base/index.ts'
 import { documentEventOf, documentsBounds } from '../../../execution/format/document-codec.ts'
 import type { KeptDocuments, WatchHandle } from '../../api/index.ts'
 import { pause } from '../../waiting/index.ts'
@@ -96,7 +96,16 @@ export class PrefixSync implements KeptDocuments {
         ended: (error) => {
           this.watch = undefined
           // The watch has ended, so we may miss changes. Compare everything again.
-          if (!isNitroError(error, 'Closed')) void pause(this.parts.ports.scheduler, gatherMs).then(() => this.begin())
+          if (isNitroError(error, 'Closed')) return
+          pause(this.parts.ports.scheduler, gatherMs)
+            .then(() => this.begin())
+            .catch((cause: unknown) => {
+              if (!isNitroError(cause, 'Closed'))
+                this.parts.device.logger.error(
+                  { reason: messageOf(cause) },
+                  'documents are no longer kept current on this device',
+                )
+            })
         },
       },
     )

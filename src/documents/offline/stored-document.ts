@@ -45,7 +45,7 @@ export interface OrphanedJournal {
 
 export class Device {
   readonly storage: DocumentStorage
-  private readonly logger: Logger
+  readonly logger: Logger
 
   constructor(storage: DocumentStorage, logger: Logger) {
     this.storage = storage
@@ -179,18 +179,24 @@ export class StoredDocument {
     writers: ReadonlySet<number>,
     isClean: () => boolean,
   ): Promise<void> {
-    const written = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
-    this.writing = written.catch(() => undefined)
+    const write = (): Promise<void> => {
+      const attempt = this.writing.then(() => this.device.write(this.name, kept, rewrittenAt))
+      this.writing = attempt.catch(() => undefined)
+      return attempt
+    }
+    const written = write()
     // Changes that build on the new history could not be loaded without this record.
-    if (rewrittenAt !== undefined) this.journal.after(this.writing)
+    if (rewrittenAt !== undefined) this.journal.after(() => written.catch(write))
     return this.run(async () => {
       await written
       // Rebased changes must be in their new journal before the old one is cleared.
       await this.journal.flush()
+      if (this.journal.isBehind && !isClean()) return
       const done = this.orphans.filter(({ content }) => writers.has(content.writer))
       this.orphans = this.orphans.filter((one) => !done.includes(one))
       await Promise.all(done.map(({ journal }) => journal.clear()))
       if (isClean()) await this.journal.clear()
+      this.journal.recorded()
     })
   }
 
