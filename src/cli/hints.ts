@@ -42,7 +42,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   KeyTooLarge: seeHelp,
   ValueTooLarge: `spread the value over several keys; ${seeHelp}`,
   RequestTooLarge: tooLarge,
-  NoSpace: '"nitrostate config cluster" shows the quotas and what is in use',
+  NoSpace: 'see what is short with "nitrostate status --cluster --resources"; deletes still work',
   LimitExceeded: `ask for less at a time, or end what is no longer needed; ${seeHelp}`,
   InvalidModule:
     'build the module as the message says; "nitrostate program deploy FILE --check" tries it without deploying',

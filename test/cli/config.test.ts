@@ -7,7 +7,7 @@ import { nodeStatus, runInHarness } from './harness.ts'
 
 let node: Node
 beforeEach(async () => {
-  node = await openNode({ sizes: { logSegmentBytes: 1 << 20 } })
+  node = await openNode({ initialSettings: { quotaBytes: 4096 }, sizes: { logSegmentBytes: 1 << 20 } })
   await node.ready()
 })
 afterEach(() => node.close())
@@ -16,7 +16,6 @@ const run = (line: string, terminal = false) =>
   runInHarness(line.split(' '), { node, admin: node.admin, terminal, environment: { NITROSTATE_ENDPOINTS: 'a:1' } })
 
 test('config cluster shows each setting, with the usage beside the quotas', async () => {
-  await node.admin.configure({ quotaBytes: 4096 })
   await node.store.put('k', 'v'.repeat(967))
   expect((await run('config cluster')).out.split('\n')).toEqual([
     'SETTING            VALUE      IN USE',

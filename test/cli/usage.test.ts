@@ -143,7 +143,7 @@ test('endpoints that cannot be reached for one reason are named together', () =>
 })
 
 test('retryable errors say "try later" by exit code 5, except those only waiting for an operator', () => {
-  const operator: ErrorCode[] = ['MembershipChangePending', 'LearnerNotReady']
+  const operator: ErrorCode[] = ['MembershipChangePending', 'LearnerNotReady', 'NoSpace']
   for (const [code, { retryable }] of Object.entries(errorCodes)) {
     const name = code as ErrorCode
     if (operator.includes(name)) continue

@@ -3,8 +3,7 @@ import { bytes, openWorld, type World } from './world.ts'
 
 let world: World
 beforeEach(async () => {
-  world = await openWorld()
-  await world.time.until(world.node.admin.configure({ quotaBytes: 10_000 }))
+  world = await openWorld({ initialSettings: { quotaBytes: 10_000 } })
 })
 afterEach(() => world.close())
 
