@@ -13,6 +13,7 @@ export const metricTable = {
   nitrostate_server_leader_changes_total: ['counter', 'Leader changes seen.'],
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],
+  nitrostate_server_lag_entries: ['gauge', 'Committed entries that this member is known not to have applied yet.'],
   nitrostate_server_proposals_pending: ['gauge', 'Commands waiting for their outcome.'],
   nitrostate_server_proposals_failed_total: [
     'counter',
@@ -27,6 +28,10 @@ export const metricTable = {
   nitrostate_disk_flush_duration_seconds: ['histogram', 'Time of one state flush.'],
   nitrostate_disk_free_bytes: ['gauge', 'Free bytes on the disk of the data directory, without the reserve.'],
   nitrostate_disk_total_bytes: ['gauge', 'Size of the disk of the data directory.'],
+  nitrostate_disk_pending_write_seconds: [
+    'gauge',
+    'How long the oldest write to the disk that has not ended has been running.',
+  ],
   nitrostate_disk_durable_applied_index: ['gauge', 'Highest index whose effects are on disk.'],
   nitrostate_store_keys: ['gauge', 'Keys in the store.'],
   nitrostate_store_revision: ['gauge', 'Current revision.'],

@@ -85,6 +85,10 @@ export interface NodeStatus {
   /** Event loop lag: how late the last tick ran, in milliseconds. `worstLateMs` is the maximum over the last minute. */
   readonly lateMs: number
   readonly worstLateMs: number
+  /** How long the oldest write to the disk that has not ended has been running. Absent up to release 0.2.0. */
+  readonly pendingWriteMs?: number
+  /** Committed entries that the node is known not to have applied yet. Absent up to release 0.2.0. */
+  readonly lagEntries?: number
   readonly uptimeMs: number
   readonly ready: boolean
   /** What the node waits for while it is not ready; empty when it is ready. */
@@ -102,6 +106,8 @@ export interface NodeStatus {
 
 /** The term, leader and revisions that a node knows. */
 export interface NodePosition {
+  /** True while the node's disk hangs and the cluster goes on without it. */
+  readonly isHung?: true | undefined
   readonly id: number
   /** 0 when the node knows no leader. */
   readonly leaderId: number

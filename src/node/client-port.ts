@@ -6,7 +6,7 @@
  * client does not read its responses, the node applies backpressure: above a limit of unsent bytes it stops reading
  * requests, and defers the queries that have already arrived. So no queue grows without bound.
  */
-import { NitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
+import { NitroError, isNitroError, latin1, messageOf, stackOf } from '../../base/index.ts'
 import type { Logger, Scheduler } from '../../base/index.ts'
 import { decodeResult } from '../../execution/codec.ts'
 import type { RelayHandle } from '../../net/gossip/rooms.ts'
@@ -65,6 +65,8 @@ export interface ClientPortOptions {
 }
 
 export class ClientPort {
+  /** Whether the client has sent more than calls: a command, a query or a watch. */
+  usesState = false
   private readonly session: Session
   private readonly options: ClientPortOptions
   private readonly commands: Results
@@ -113,6 +115,11 @@ export class ClientPort {
     this.sendLeaderHint(false)
   }
 
+  /** The same for all connections of one client. */
+  get clientId(): string {
+    return latin1(this.session.remote.startId)
+  }
+
   /** Ends the connection if the client's certificate was revoked. */
   review(): void {
     const { certified, trust } = this.options
@@ -148,6 +155,7 @@ export class ClientPort {
     const { replica, rooms, passed } = this.options
     const unguarded = this.login.publicAccessRefusal
     if (unguarded !== undefined) return this.close(unguarded)
+    if (kind !== frameKinds.call) this.usesState = true
     try {
       switch (kind) {
         case frameKinds.commands:

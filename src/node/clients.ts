@@ -11,6 +11,7 @@ import type { AdminService } from './admin/admin-service.ts'
 import type { LocalAuth } from './auth/node-auth.ts'
 import { proxiedPage, publicAccessRefusal } from './auth/proxied-pages.ts'
 import type { ProxiedPage } from './auth/proxied-pages.ts'
+import { drainClients } from './client-drain.ts'
 import { ClientPort } from './client-port.ts'
 import type { NodeRooms } from './rooms.ts'
 import type { CertifiedUser } from './trust/authority.ts'
@@ -40,6 +41,7 @@ export class Clients {
 
   constructor(options: ClientsOptions) {
     this.options = options
+    void drainClients(options.replica, this.all)
   }
 
   /** Takes a link that was accepted. */

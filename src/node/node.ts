@@ -109,7 +109,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   position(): NodePosition
   /**
    * Resolves when the node has state, knows a leader, and has what it needs for encrypted connections and logins. If the node stops
-   * instead, rejects with the reason.
+   * instead, rejects with the reason. It then waits up to a second more for `status().ready`, which also needs the node to be healthy and
+   * caught up.
    */
   ready(options?: RequestOptions): Promise<void>
   /** Settles when the node has ended: undefined after `close`, otherwise the reason. */
@@ -122,6 +123,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
 const memorySizes: Partial<ReplicaSizes> = { logSegmentBytes: 256 << 10 }
 const closeRules = new OptionRules<{ transfer: boolean }>({ transfer: 'boolean' })
 const defaultTickMs = 50
+/** How long `ready` waits for a node that can serve to catch up as well. */
+const catchUpMs = 1_000
 const defaultTimeoutMs = 10_000
 const defaultTokenTtlMs = 3_600_000
 
@@ -421,17 +424,22 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     const { clock, scheduler } = this.ports
     const { signal } = options
     const untilMs = options.timeoutMs === undefined ? Infinity : clock.monotonicMs() + checkTimeout(options.timeoutMs)
+    let patienceEndsMs = untilMs
     while (this.service.waitingFor !== '') {
       signal?.throwIfAborted()
       if (this.replica.ended) {
         throw (await this.stopped) ?? new NitroError('Closed', 'the node was closed')
       }
-      const leftMs = untilMs - clock.monotonicMs()
+      const nowMs = clock.monotonicMs()
+      const { canServe } = this.service
+      if (canServe) patienceEndsMs = Math.min(patienceEndsMs, nowMs + catchUpMs)
+      if (canServe && nowMs >= patienceEndsMs) return
+      const leftMs = untilMs - nowMs
       if (leftMs <= 0)
         throw new NitroError('Timeout', `the node is not ready: ${this.service.waitingFor}`, { executed: 'no' })
       await atMost(
         scheduler,
-        Math.min(leftMs, 1_000),
+        Math.min(leftMs, canServe ? defaultTickMs : 1_000),
         this.initialSettings.firstAttempt ?? this.nodeTrust.nextChange(),
         signal,
       )

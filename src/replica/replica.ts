@@ -324,7 +324,15 @@ export class Replica {
     else this.group.intake.query(program, method, args, consistency, timeoutMs, owner, tag, caller)
   }
 
-  /** What this node waits for before it is ready; empty when it is ready. */
+  /** What this node lacks before the cluster can do without another member; empty if it lacks nothing. */
+  get lacking(): string {
+    const { group } = this
+    if (group === undefined) return ''
+    if (!group.catchUp.isDone) return 'not caught up yet'
+    return group.draws.awaitsShare ? 'waiting for a share of the key of draws' : ''
+  }
+
+  /** What this node waits for before it can serve; empty when it can. */
   get waitingFor(): string {
     const { group } = this
     if (this.ready) return ''
@@ -399,7 +407,7 @@ export class Replica {
     this.handshakes.bootstrap?.fail(new NitroError('Closed', 'the node was closed while forming the cluster'))
     this.links.close()
     try {
-      await this.group?.stop(reason)
+      await this.group?.health.during(this.group.stop(reason))
     } finally {
       await this.dataDirectory.close(this.group === undefined)
     }

@@ -169,7 +169,7 @@ function checks(status: NodeStatus | undefined): readonly Check[] {
   return [
     { name: 'member', problem: member ? undefined : `the node is ${status.role}: ${status.waiting}` },
     { name: 'leader', problem: status.leader === '' ? 'no leader is known' : undefined },
-    { name: 'serving', problem: status.ready ? undefined : 'not caught up yet' },
+    { name: 'serving', problem: status.ready ? undefined : status.waiting || 'not caught up yet' },
   ]
 }
 

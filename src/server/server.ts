@@ -20,6 +20,9 @@ import { nextStop, parentGone, stopWithin, type StopSource } from './shutdown.ts
 import { type Notify, ReadinessNotifier } from './sd-notify.ts'
 import { version } from './version.ts'
 
+/** A write that has run this long when a stop is given up is taken to hang. */
+const hungWriteMs = 1_000
+
 /** Parts that {@link runServer} uses. Tests replace them. */
 export interface ServerParts {
   /** Starts the sidecars (runner and gateway) once the node is ready. Returns a function that stops them. */
@@ -89,7 +92,8 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])
     stop.cancel()
     supervisor.reportStopping()
-    if (typeof end === 'string') return await shutDown(node, end, { options, scheduler, source, logger, stopSidecars })
+    if (typeof end === 'string')
+      return await shutDown(node, end, { host, options, scheduler, source, logger, stopSidecars })
     void stopSidecars()
     return ended(end.error, options, host)
   } catch (error) {
@@ -176,12 +180,14 @@ async function shutDown(
   node: ServedNode,
   reason: string,
   {
+    host,
     options,
     scheduler,
     source,
     logger,
     stopSidecars,
   }: {
+    host: ServerHost
     options: ServerOptions
     scheduler: Scheduler
     source: StopSource
@@ -198,6 +204,12 @@ async function shutDown(
     return serverExit.ok
   }
   logger.error({ outcome, graceMs: options.shutdownGraceMs }, 'ended without a clean stop')
+  const { pendingWriteMs = 0 } = node.status()
+  if (pendingWriteMs >= hungWriteMs) {
+    // An exit joins the threads of libuv's pool, and so would wait for the write.
+    logger.error({ pendingWriteMs }, 'a write to the disk hangs, so the process kills itself')
+    host.crash()
+  }
   return serverExit.error
 }
 

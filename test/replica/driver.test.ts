@@ -48,6 +48,8 @@ function setUp() {
       restoring: (index) => void told.push(`restoring ${index}`),
       sendSnapshot: ({ to }) => void told.push(`snapshot for ${to}`),
       ticked: (lateMs) => void late.push(lateMs),
+      mayTick: () => true,
+      maySend: () => true,
       logTimeMs: () => 7,
       isBusyBeyond: () => load.isBusy,
       hasWaiting: () => load.hasWaiting,

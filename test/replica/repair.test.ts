@@ -160,6 +160,7 @@ function membersOf(configuration: Configuration) {
   }
   const ports = { clock: { monotonicMs: () => 0 }, scheduler } as unknown as ReplicaPorts
   const members = new MemberChanges({
+    slownessOf: () => 0,
     memberStatus,
     core: core as unknown as RawNode,
     peers: peers as unknown as Peers,

@@ -76,7 +76,13 @@ export class AdminService {
 
   /** What this node waits for before it is ready; empty when it is ready. */
   get waitingFor(): string {
-    return this.replica.waitingFor || this.trustWaitingFor()
+    const { replica } = this
+    return replica.group?.health.reason ?? (replica.waitingFor || this.trustWaitingFor() || replica.lacking)
+  }
+
+  /** Whether this node can take requests, even if it is unhealthy or has not caught up. */
+  get canServe(): boolean {
+    return this.replica.ready && this.trustWaitingFor() === ''
   }
 
   /** Address of the leader that this node follows; empty when the node knows no leader. */
@@ -247,6 +253,7 @@ export class AdminService {
       term: group?.ordering.term ?? 0,
       revision: machine?.revision ?? 0,
       compactRevision: machine?.compactRevision ?? 0,
+      isHung: group?.health.isHung === true || undefined,
     }
   }
 
@@ -285,6 +292,8 @@ export class AdminService {
       logBytes: group?.parts.log.retainedBytes ?? 0,
       lateMs: Math.round(group?.lateness.lastMs ?? 0),
       worstLateMs: Math.round(group?.lateness.worstMs ?? 0),
+      pendingWriteMs: group?.health.pendingWriteMs ?? 0,
+      lagEntries: group?.lagEntries ?? 0,
       uptimeMs: Math.round(replica.ports.clock.monotonicMs() - replica.startedMs),
       ready: this.waitingFor === '',
       waiting: this.waitingFor,

@@ -55,6 +55,8 @@ export interface Ordering {
   readonly forwarded: number
   /** Entries after this index must not be compacted. */
   readonly neededFrom: number
+  /** The protocol's write in flight: of the vote log on BFT, of the log or of a snapshot on Raft. */
+  readonly pendingWrite: object | undefined
   /** Verifies snapshots from peers. Undefined unless members may be Byzantine. */
   readonly states?: StateChecks
   /** Whether this node leads, or has a link to the leader. */

@@ -223,6 +223,11 @@ export class Proposals {
       executed: 'maybe',
       retryable: true,
     })
+    this.failProposed(error)
+  }
+
+  /** Stops waiting for the outcome of the proposed commands. They may still be executed. */
+  failProposed(error: NitroError): void {
     for (const batches of this.proposed.values()) for (const batch of batches) this.failBatch(batch, error)
     this.proposed.clear()
   }

@@ -77,6 +77,11 @@ export class Flusher {
     else this.timer ??= this.scheduler.after(this.sizes.flushIntervalMs, () => this.start())
   }
 
+  /** The flush in flight. */
+  get pendingWrite(): object | undefined {
+    return this.running
+  }
+
   /** Whether the database may be copied: false while it is being repaired or replaced. */
   get isIntact(): boolean {
     return this.machine !== undefined && !this.paused

@@ -7,6 +7,7 @@ import type { Sharing, ValueMap } from '../../../base/index.ts'
 import { ceremonyOf, decodeResult, drawLimits, encodeCommand, thresholdOf } from '../../../execution/index.ts'
 import type { Ceremony, Machine, Shared } from '../../../execution/index.ts'
 import { frameKinds } from '../../wire/index.ts'
+import { memberById } from '../members/configuration.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { encodeDrawFrame } from './frames.ts'
 import type { DrawFrame } from './frames.ts'
@@ -66,6 +67,13 @@ export class DrawsContext {
       .filter((id) => id !== without)
       .toSorted((a, b) => a - b)
       .slice(0, drawLimits.holders)
+  }
+
+  /** Whether this member should hold a share: now, or as a learner that the leader is going to promote. */
+  get shouldHoldShare(): boolean {
+    if (this.voters.includes(this.self)) return this.intendedHolders().includes(this.self)
+    const member = memberById(this.options.memberStatus.configuration, this.self)
+    return member?.target === 'voter' && this.voters.length < drawLimits.holders
   }
 
   /** Whether a round may give shares to these members: to the voters, or to all of them but one that is about to leave. */

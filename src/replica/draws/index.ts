@@ -131,6 +131,16 @@ export class DrawsRuntime {
     return this.coordinator.renew()
   }
 
+  /** Whether this member should have a share and has none, although it could get one. */
+  get lacksShare(): boolean {
+    const { own, context } = this
+    const shared = context.ceremony?.shared ?? null
+    if (shared === null || context.unable !== '' || context.diskFailure !== '') return false
+    const holders = context.holdersOf(shared)
+    if (holders.includes(context.self) && own.shareOf(shared.round) !== undefined) return false
+    return context.shouldHoldShare && holders.length >= thresholdOf(shared)
+  }
+
   status(): DrawsStatus | undefined {
     const { own, context } = this
     const { ceremony } = context

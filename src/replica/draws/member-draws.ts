@@ -11,10 +11,18 @@ import { DrawsRuntime } from './index.ts'
 import type { DrawsOptions } from './options.ts'
 import { checkStatement } from './statements.ts'
 
+/** How long a missing share keeps a member from being ready. Dealings that keep failing must not stop all service. */
+const shareWaitMs = 30_000
+
 export class MemberDraws implements BuiltinHooks {
   private readonly options: DrawsOptions
   private loading: Promise<DrawsRuntime> | undefined
   private runtime: DrawsRuntime | undefined
+  private hasLoadFailed = false
+  /** Whether this member was up to date before the cluster's first draw, which must not make all members unready. */
+  private hasSeenNoDraws = false
+  /** Since when this member has lacked a share that it should get. */
+  private lackingSinceMs: number | undefined
 
   constructor(options: DrawsOptions) {
     this.options = options
@@ -38,13 +46,27 @@ export class MemberDraws implements BuiltinHooks {
       runtime.tick()
       return runtime
     } catch (error) {
+      this.hasLoadFailed = true
       ports.logger.warn({ reason: messageOf(error) }, 'this node takes no part in draws')
       throw error
     }
   }
 
+  /** Whether this member is about to get its share of the key. Until then, the loss of another holder may stop draws. */
+  get awaitsShare(): boolean {
+    const nowMs = this.options.ports.clock.monotonicMs()
+    return this.lacksShare && nowMs - (this.lackingSinceMs ?? nowMs) < shareWaitMs
+  }
+
+  private get lacksShare(): boolean {
+    return this.runtime?.lacksShare ?? (this.isBegun && !this.hasLoadFailed && !this.hasSeenNoDraws)
+  }
+
   /** To be called once a tick. */
-  tick(): void {
+  tick(isCaughtUp: boolean): void {
+    if (isCaughtUp && !this.isBegun) this.hasSeenNoDraws = true
+    if (isCaughtUp && this.lacksShare) this.lackingSinceMs ??= this.options.ports.clock.monotonicMs()
+    else this.lackingSinceMs = undefined
     if (this.runtime !== undefined) this.runtime.tick()
     else if (this.loading === undefined && this.isBegun) this.loaded().catch(() => undefined)
   }

@@ -14,6 +14,9 @@ import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
 import { Folds } from '../documents/folds.ts'
 import { documentsOf } from '../documents/machine-documents.ts'
 import { MemberDraws } from '../draws/member-draws.ts'
+import { CatchUp } from '../health/catch-up.ts'
+import { Health } from '../health/health.ts'
+import type { Activity } from '../health/stalls.ts'
 import { modulesOf } from '../modules/member-modules.ts'
 import type { MemberModules } from '../modules/member-modules.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
@@ -44,6 +47,8 @@ import { Watches } from '../watch/watches.ts'
 export class Group implements MemberStatus {
   readonly ordering: Ordering
   readonly lateness: EventLoopLag
+  readonly health: Health
+  readonly catchUp: CatchUp
   readonly intake: Intake
   readonly proposals: Proposals
   readonly reads: ReadBarrier
@@ -76,6 +81,23 @@ export class Group implements MemberStatus {
     this.peers = new Peers(options.links, options.directory)
     this.lateness = new EventLoopLag(clock)
     this.leaderlessSinceMs = clock.monotonicMs()
+    this.health = new Health({
+      selfId: parts.raftId,
+      ports,
+      timing,
+      peers: this.peers,
+      configuration: () => this.configuration,
+      faultyAmong: (voters) => this.ordering.states?.faultyAmong(voters),
+      activity: () => this.activity(),
+      changed: () => this.changed(),
+    })
+    this.catchUp = new CatchUp({
+      clock,
+      tickMs: timing.tickMs,
+      health: this.health,
+      barrier: (waiter) => this.barrier(waiter),
+      changed: () => this.changed(),
+    })
     this.proposals = new Proposals(sizes.pendingMax)
     this.applier = new Applier(clock, scheduler, this.proposals, {
       configuration: (entry) => this.ordering.configure(this.applier.machine as Machine, entry),
@@ -93,6 +115,7 @@ export class Group implements MemberStatus {
       timing,
       sizes,
       keys: options.keys,
+      health: this.health,
       memberStatus: this,
       peers: this.peers,
       proposals: this.proposals,
@@ -208,6 +231,7 @@ export class Group implements MemberStatus {
   /** Begins to take part. */
   start(): void {
     this.ordering.start()
+    if (this.parts.isFounded !== true) this.catchUp.start()
     this.modules.review()
     if (this.applier.machine === undefined) this.snapshots.fetch(this.parts.position.index)
   }
@@ -253,6 +277,26 @@ export class Group implements MemberStatus {
     return this.ordering.configuration
   }
 
+  /** The number of committed entries that this member is known not to have applied yet. */
+  get lagEntries(): number {
+    const known = Math.max(this.ordering.commitIndex, this.health.appliedByPeers)
+    return Math.max(known - (this.machine?.appliedIndex ?? 0), 0)
+  }
+
+  private activity(): Activity {
+    const { machine, ordering } = this
+    const { log } = this.parts
+    // On BFT, commits wait for the vote log, and entries are written afterwards.
+    const [foreground, background] = ordering.isBft ? [ordering, log] : [log, ordering]
+    const shouldKeepUp = machine !== undefined && this.catchUp.wasDone && this.modules.areReady
+    return {
+      commitWrite: foreground.pendingWrite,
+      backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],
+      commitIndex: shouldKeepUp ? ordering.commitIndex : 0,
+      appliedIndex: machine?.appliedIndex ?? 0,
+    }
+  }
+
   /** Returns a member's name, even while a pending change removes it. */
   nameOf(id: number): string {
     return this.peers.nameOf(id)
@@ -288,10 +332,14 @@ export class Group implements MemberStatus {
     if (this.parts.log.failure !== undefined) this.fail(this.parts.log.failure)
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
+    this.health.tick(lateMs)
+    this.catchUp.tick(this.machine?.appliedIndex ?? 0)
+    ports.metrics.set('nitrostate_disk_pending_write_seconds', this.health.pendingWriteMs / 1000)
+    ports.metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.reads.tick()
     this.snapshots.tick()
     this.folds?.tick()
-    this.draws.tick()
+    this.draws.tick(this.catchUp.isDone)
     this.modules.tick()
     if (this.applier.tick()) this.parts.log.rest()
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
@@ -316,6 +364,7 @@ export class Group implements MemberStatus {
   linkChanged(name: string, up: boolean): void {
     const id = this.peers.idOf(name)
     if (id === undefined) return
+    if (!up) this.health.reports.linkLost(id)
     if (up) this.snapshots.linkUp(id)
     else this.ordering.linkLost(id)
     this.ordering.wake()

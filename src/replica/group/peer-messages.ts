@@ -1,8 +1,9 @@
-/** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds and draws. */
+/** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds, draws and health. */
 import { NitroError } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Folds } from '../documents/folds.ts'
 import type { MemberDraws } from '../draws/member-draws.ts'
+import type { Health } from '../health/health.ts'
 import type { HashExchange } from '../snapshots/hash-check.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 
@@ -11,6 +12,7 @@ export interface PeerMessageHandlers {
   readonly snapshots: Snapshots
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
+  readonly health: Health
 }
 
 /** Handles one message of member `from`. Throws `MalformedFrame`. */
@@ -30,6 +32,9 @@ export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, ki
       return
     case frameKinds.draws:
       parts.draws.message(from, payload)
+      return
+    case frameKinds.health:
+      parts.health.reports.receive(from, payload)
       return
     default:
       throw new NitroError('MalformedFrame', `message of kind ${kind} from member ${from}`)

@@ -29,6 +29,10 @@ export interface DriverEvents {
   sendSnapshot(message: Message): void
   /** A tick happened, `lateMs` late. */
   ticked(lateMs: number): void
+  /** Whether the core gets this tick. Asked once for each. */
+  mayTick(): boolean
+  /** Whether a message may leave. If not, it is dropped. */
+  maySend(message: Message): boolean
   /** The leader's log clock, in milliseconds; 0 when this node does not lead. */
   logTimeMs(): number
   /** Whether this leader has commands that will still be pending when everything up to this index is committed. */
@@ -162,7 +166,7 @@ export class Driver {
     this.tickAtMs = (lateMs <= lagTolerance * this.tickMs ? this.tickAtMs : nowMs) + this.tickMs
     this.armTick()
     this.events.ticked(lateMs)
-    this.core.tick()
+    if (this.events.mayTick()) this.core.tick()
   }
 
   /** Steps a message into the core. Throws `LogDamaged` when the message shows that acknowledged entries are gone: this node must stop. */
@@ -215,7 +219,7 @@ export class Driver {
   }
 
   private send(message: Message, logTimeMs: number): void {
-    if (!this.commitNotifier.hold(message)) this.post(message, logTimeMs)
+    if (this.events.maySend(message) && !this.commitNotifier.hold(message)) this.post(message, logTimeMs)
   }
 
   private post(message: Message, logTimeMs: number): void {

@@ -38,6 +38,16 @@ export class LogWriter {
     this.events = events
   }
 
+  /** The write in flight. */
+  get pendingWrite(): object | undefined {
+    return this.current
+  }
+
+  /** The number of Readys that wait for the next write. */
+  get queued(): number {
+    return this.jobs.length
+  }
+
   /** Queues a `MsgStorageAppend`. The messages in `held` are released together with its responses. */
   push(message: Message | undefined, held: readonly Message[]): void {
     if (message === undefined && this.jobs.length === 0 && !this.writing) {

@@ -7,6 +7,7 @@ import { asV2, confChangeOf, isLeaveJoint } from '../../../consensus/index.ts'
 import type { ConfChangeV2, Entry, RawNode } from '../../../consensus/index.ts'
 import { emptyProgramSet, namesOf } from '../../../execution/index.ts'
 import type { Machine, ProgramSet } from '../../../execution/index.ts'
+import { slownessAtLimit } from '../health/stalls.ts'
 import type { ChangeSignal } from '../ports/change-signal.ts'
 import {
   changeFits,
@@ -31,6 +32,8 @@ export interface MemberChangesOptions {
   readonly timing: ReplicaTiming
   /** The member table at the start. */
   readonly configuration: Configuration
+  /** A peer's slowness, by its health reports. */
+  readonly slownessOf: (id: number) => number
   /** The last index of this member's log. */
   readonly lastIndex: () => number
   /** Calls `run` when everything that was committed before the call is applied here. */
@@ -104,14 +107,18 @@ export class MemberChanges {
     return offersOf(this.configuration, this.options.memberStatus, this.options.peers)
   }
 
-  /** The connected voter whose log is longest, not counting this node. */
-  private furthestPeer(): number | undefined {
-    const { core, peers, memberStatus } = this.options
+  /** The connected voter that is least slow, and among equals has the longest log, not counting this node. */
+  private bestSuccessor(): number | undefined {
+    const { core, peers, memberStatus, slownessOf } = this.options
     const { progress } = core.status()
     const candidates = this.configuration.confState.voters
       .filter((id) => id !== memberStatus.selfId && peers.connected(id))
-      .map((id) => ({ id, match: progress.get(id)?.match ?? 0 }))
-      .toSorted((a, b) => b.match - a.match || a.id - b.id)
+      .map((id) => ({
+        id,
+        slowness: Math.floor(slownessOf(id) / slownessAtLimit),
+        match: progress.get(id)?.match ?? 0,
+      }))
+      .toSorted((a, b) => a.slowness - b.slowness || b.match - a.match || a.id - b.id)
     return candidates[0]?.id
   }
 
@@ -238,25 +245,26 @@ export class MemberChanges {
     })
   }
 
-  /** Hands leadership to another member, because a leader without state can't apply entries. */
+  /** Hands leadership to another member, because this one has no state or is unhealthy. */
   handOver(): void {
     // Rate-limited: if no member has a state, leadership would otherwise circulate as fast as messages travel.
+    // A leader takes no commands during an attempt, which lasts up to one election timeout.
     const { core, ports, timing } = this.options
     const nowMs = ports.clock.monotonicMs()
     if (nowMs < this.handOverAtMs) return
-    this.handOverAtMs = nowMs + timing.electionTicks * timing.tickMs
-    const best = this.furthestPeer()
+    this.handOverAtMs = nowMs + 2 * timing.electionTicks * timing.tickMs
+    const best = this.bestSuccessor()
     if (best !== undefined) core.transferLeadership(best)
   }
 
   /**
-   * Hands leadership to `name`, or to the connected voter with the longest log; resolves with the new leader's name. Throws `NotLeader`,
+   * Hands leadership to `name`, or to the best connected voter; resolves with the new leader's name. Throws `NotLeader`,
    * `MemberUnknown`, `Unavailable` when that member did not take over within two election timeouts.
    */
   async transfer(name: string | undefined): Promise<string> {
     const { core, peers, ports, signal, memberStatus, timing, wake } = this.options
     this.mustLead()
-    const to = name === undefined ? this.furthestPeer() : memberByName(this.configuration, name)?.id
+    const to = name === undefined ? this.bestSuccessor() : memberByName(this.configuration, name)?.id
     if (to === undefined) {
       if (name !== undefined) throw new NitroError('MemberUnknown', `no member is called ${name}`)
       throw new NitroError('Unavailable', 'no other voter is connected')

@@ -1,5 +1,5 @@
 /** Implements `Ordering` with Raft: connects the Raft core to the log, the peer links and membership changes. */
-import type { NitroError } from '../../../base/index.ts'
+import { NitroError } from '../../../base/index.ts'
 import type { Entry, Message, RawNode, Snapshot, SoftState } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
@@ -24,6 +24,8 @@ import type { MemberStatus } from '../members/member-status.ts'
 import type { ChangeSignal } from '../ports/change-signal.ts'
 import { LogClock } from './log-clock.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
+import type { Health } from '../health/health.ts'
+import { Participation } from './participation.ts'
 import { Proposer } from './proposer.ts'
 
 export interface RaftOptions {
@@ -33,6 +35,7 @@ export interface RaftOptions {
   readonly sizes: ReplicaSizes
   readonly memberStatus: MemberStatus
   readonly peers: Peers
+  readonly health: Health
   readonly proposals: Proposals
   /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
@@ -55,9 +58,12 @@ export class RaftOrdering implements Ordering, InboxParts {
   readonly neededFrom: number = Infinity
   private readonly options: RaftOptions
   readonly core: RawNode
-  readonly receive = (message: Message): void => this.driver.receive(message)
+  readonly receive = (message: Message): void => {
+    if (this.participation.mayReceive(message)) this.driver.receive(message)
+  }
   private readonly driver: Driver
   private readonly writer: LogWriter
+  private readonly participation: Participation
   readonly logClock: LogClock
   private readonly members: MemberChanges
   private readonly proposer: Proposer
@@ -67,7 +73,7 @@ export class RaftOrdering implements Ordering, InboxParts {
 
   constructor(options: RaftOptions) {
     this.options = options
-    const { events, parts, peers, ports, proposals, memberStatus, timing } = options
+    const { events, health, parts, peers, ports, proposals, memberStatus, timing } = options
     const { log, machine, position } = parts
     this.logClock = new LogClock(ports.clock, 2 * timing.tickMs)
     if (machine !== undefined) this.logClock.applied(machine.logTime)
@@ -87,6 +93,8 @@ export class RaftOrdering implements Ordering, InboxParts {
       apply: (message) => events.apply(message),
       sendSnapshot: (message) => events.sendSnapshot(message.to),
       ticked: (lateMs) => this.ticked(lateMs),
+      mayTick: () => this.participation.tick(),
+      maySend: (message) => this.participation.maySend(message),
       logTimeMs: () => (this.isLeader ? this.logClock.now() : 0),
       isBusyBeyond: (index) => this.isLeader && proposals.isBusyBeyond(index),
       hasWaiting: () => proposals.queued > 0,
@@ -98,11 +106,13 @@ export class RaftOrdering implements Ordering, InboxParts {
       written: (batch) => ports.observer?.written(batch),
       failed: (error) => events.failed(error),
     })
+    this.participation = new Participation({ clock: ports.clock, timing, core: this.core, health, writer: this.writer })
     const common = { memberStatus, core: this.core, peers, ports, wake: () => this.driver.wake() }
     this.members = new MemberChanges({
       ...common,
       timing,
       configuration: position.configuration,
+      slownessOf: (id) => health.reports.slownessOf(id),
       lastIndex: () => log.lastIndex(),
       barrier: options.barrier,
       configured: (index, term) => events.configured(index, term),
@@ -141,6 +151,10 @@ export class RaftOrdering implements Ordering, InboxParts {
 
   get forwarded(): number {
     return this.proposer.forwarding
+  }
+
+  get pendingWrite(): object | undefined {
+    return this.writer.pendingWrite
   }
 
   get reachesLeader(): boolean {
@@ -287,6 +301,17 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (this.term === this.options.parts.position.term) this.core.campaign()
   }
 
+  /**
+   * Gives up leadership. Afterwards this member may never apply the entries that it has proposed, so their commands
+   * are given back to their sessions, which repeat them through the new leader.
+   */
+  private drain(): void {
+    const { proposals } = this.options
+    if (this.isLeader) this.members.handOver()
+    else if (proposals.pending > proposals.queued)
+      proposals.failProposed(new NitroError('NotLeader', 'this node has given up leadership', { executed: 'maybe' }))
+  }
+
   private ticked(lateMs: number): void {
     const { events, memberStatus, timing } = this.options
     this.logClock.now()
@@ -294,6 +319,7 @@ export class RaftOrdering implements Ordering, InboxParts {
     if (lateMs >= timing.electionTicks * timing.tickMs) this.core.suspectLease()
     events.ticked(lateMs)
     if (this.firstElectionTicks > 0) this.openElection()
+    if (this.options.health.isDraining) this.drain()
     if (!this.isLeader) return
     const { machine } = memberStatus
     if (machine === undefined) return this.members.handOver()

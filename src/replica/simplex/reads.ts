@@ -13,7 +13,7 @@
  */
 import { ByteReader, ByteWriter, equalBytes } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
-import { quorumOf } from '../../../consensus/simplex/index.ts'
+import { faultyOf, quorumOf } from '../../../consensus/simplex/index.ts'
 import type { MemberId, Simplex } from '../../../consensus/simplex/index.ts'
 import type { Epochs } from './epochs.ts'
 
@@ -133,9 +133,11 @@ export class QuorumReads {
     const { request } = this
     if (request === undefined || nowMs - request.askedAtMs < afterMs) return
     this.request = undefined
-    for (const [member, view] of request.views)
-      if (view > core.chain.delivered.view && member !== this.options.selfId)
-        this.ignoredUntilMs.set(member, nowMs + ignoreMs)
+    const { epochs, selfId } = this.options
+    const ahead = [...request.views].filter(([member, view]) => view > core.chain.delivered.view && member !== selfId)
+    // If more members are ahead than can be Byzantine, it is this member that lags, as it does after a restart.
+    if (ahead.length <= faultyOf(epochs().votersOf(request.epoch).length))
+      for (const [member] of ahead) this.ignoredUntilMs.set(member, nowMs + ignoreMs)
     this.options.inLog(request.context)
   }
 }

@@ -361,7 +361,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   message(from: number, kind: number, payload: Uint8Array): boolean {
     if (kind !== frameKinds.bft) return false
-    if (this.isStopped) return true
+    if (this.isStopped || this.options.health.isHung) return true
     this.inbox.take(from, payload)
     this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
     this.wake()
@@ -397,6 +397,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   get neededFrom(): number {
     return Math.min(this.finalLog.neededFrom, this.states.neededFrom)
+  }
+
+  get pendingWrite(): object | undefined {
+    return this.writer?.writing
   }
 
   get evidence(): readonly ProvenLie[] {

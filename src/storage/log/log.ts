@@ -62,7 +62,7 @@ export class DurableLog {
   private number: number
   private chain: number
   private durable: number
-  private writing = false
+  private writing: LogBatch | undefined
   private closed = false
   private failed: unknown
   private timer: Timer | undefined
@@ -89,6 +89,16 @@ export class DurableLog {
   /** The reason why the log refuses to work, if it does. Once set, it stays: the process has to stop. */
   get failure(): unknown {
     return this.failed
+  }
+
+  /** The batch that is being written. */
+  get pendingWrite(): object | undefined {
+    return this.writing
+  }
+
+  /** The write to the witness that is in flight. */
+  get pendingWitnessWrite(): object | undefined {
+    return this.witness.pendingWrite
   }
 
   /** Sum of `entrySize` over the retained entries. */
@@ -130,16 +140,16 @@ export class DurableLog {
    */
   async write(batch: LogBatch): Promise<void> {
     this.mustBeUsable()
-    assert(!this.writing, 'one durable write at a time')
+    assert(this.writing === undefined, 'one durable write at a time')
     const snapshot = this.checkBatch(batch)
-    this.writing = true
+    this.writing = batch
     try {
       await this.perform(batch, snapshot)
     } catch (error) {
       this.poison(error)
       throw error
     } finally {
-      this.writing = false
+      this.writing = undefined
     }
   }
 
@@ -159,7 +169,7 @@ export class DurableLog {
   /** Writes the witness a last time and closes the files. After a failure, only closes the files. */
   async close(): Promise<void> {
     if (this.closed) return
-    assert(!this.writing, 'close during a write')
+    assert(this.writing === undefined, 'close during a write')
     this.closed = true
     this.timer?.cancel()
     try {

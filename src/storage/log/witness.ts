@@ -186,6 +186,11 @@ export class Witness {
     return this.running !== undefined
   }
 
+  /** The write in flight. */
+  get pendingWrite(): object | undefined {
+    return this.running
+  }
+
   /** Changes some fields for the next write. */
   update(facts: Partial<WitnessState>): void {
     this.facts = { ...this.facts, ...facts }

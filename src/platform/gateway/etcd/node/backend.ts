@@ -154,7 +154,9 @@ export class Backend {
   }
 
   get hasLeader(): boolean {
-    return (this.source()?.position().leaderId ?? 0) !== 0
+    const position = this.source()?.position()
+    // A member with a hung disk gets nothing from its leader, so its watches would be silent.
+    return position !== undefined && position.leaderId !== 0 && position.isHung !== true
   }
 
   /**

@@ -1,0 +1,71 @@
+/**
+ * Exchanges health reports between members, so that each can compare itself with the others. A report is sent once a
+ * second, and at once when the slowness changes.
+ *
+ *   u8 slowness (see `stalls.ts`), u64 applied index
+ */
+import { ByteReader, ByteWriter, capabilities } from '../../../base/index.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { Peers } from '../members/peers.ts'
+import { slownessAtLimit } from './stalls.ts'
+
+export interface HealthReport {
+  readonly slowness: number
+  readonly appliedIndex: number
+}
+
+const reportEveryMs = 1_000
+
+export class PeerReports {
+  private readonly peers: Peers
+  private readonly received = new Map<number, HealthReport>()
+  private sentSlowness = 0
+  private sendAtMs = 0
+
+  constructor(peers: Peers) {
+    this.peers = peers
+  }
+
+  /** Sends this member's report, if one is due. */
+  send(members: readonly { readonly id: number }[], { appliedIndex, slowness }: HealthReport, nowMs: number): void {
+    if (slowness === this.sentSlowness && nowMs < this.sendAtMs) return
+    this.sentSlowness = slowness
+    this.sendAtMs = nowMs + reportEveryMs
+    const writer = new ByteWriter(9)
+    writer.u8(slowness)
+    writer.u64(appliedIndex)
+    const payload = writer.take()
+    for (const { id } of members) if (this.sendsReports(id)) this.peers.send(id, 'control', frameKinds.health, payload)
+  }
+
+  /** Takes a peer's report. Throws `MalformedFrame`. */
+  receive(from: number, payload: Uint8Array): void {
+    const reader = new ByteReader(payload)
+    const report = { slowness: reader.u8(), appliedIndex: reader.u64() }
+    reader.finish()
+    this.received.set(from, report)
+  }
+
+  linkLost(id: number): void {
+    this.received.delete(id)
+  }
+
+  /**
+   * A peer's slowness; infinite while it is not connected. A member of an older release sends no reports. It is assumed
+   * to be slow, so that it takes over only from a member that is clearly stalled.
+   */
+  slownessOf(id: number): number {
+    if (!this.peers.connected(id)) return Infinity
+    return this.received.get(id)?.slowness ?? (this.sendsReports(id) ? 0 : slownessAtLimit)
+  }
+
+  /** The highest index that at least `count` peers have reported as applied; 0 if fewer have reported. */
+  appliedBy(count: number): number {
+    const indexes = Array.from(this.received.values(), ({ appliedIndex }) => appliedIndex)
+    return indexes.toSorted((a, b) => b - a)[count - 1] ?? 0
+  }
+
+  private sendsReports(id: number): boolean {
+    return this.peers.helloOf(id)?.capabilities?.includes(capabilities.healthReports) === true
+  }
+}
