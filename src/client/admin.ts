@@ -93,7 +93,9 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
 type FieldType = 'string' | 'number' | 'boolean' | 'object'
 type Fields<T> = { readonly [K in keyof T]-?: FieldType }
 
-const statusFields: Fields<Omit<NodeStatus, 'heldBack' | 'evidence' | 'certificateEndMs' | 'draws'>> = {
+const statusFields: Fields<
+  Omit<NodeStatus, 'heldBack' | 'evidence' | 'certificateEndMs' | 'draws' | 'pendingWriteMs' | 'lagEntries'>
+> = {
   name: 'string',
   id: 'number',
   role: 'string',
