@@ -12,6 +12,7 @@ import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encrypti
 import { securityOf } from '../link/encryption.ts'
 import { detectProtocol } from './detect-protocol.ts'
 import { parseReason } from '../link/close-reasons.ts'
+import { lookup } from './system-names.ts'
 import { controlWord, reasonBytesMax, TcpLink, wordBytes, wordKinds } from './tcp-link.ts'
 import type { TlsListener } from './tls.ts'
 import type { DialOptions, Link, Listener, ListenOptions, Transport } from '../link/transport.ts'
@@ -31,7 +32,7 @@ export function tcpTransport(options: WsTransportOptions): Transport {
       const bare = bareOf(address)
       const { encryption, scheduler } = options
       const plain = encryption?.dials(bare) ?? 'only'
-      const connected = (): Socket => connect({ ...parseAddress(bare), noDelay: true })
+      const connected = (): Socket => connect({ ...parseAddress(bare), lookup, noDelay: true })
       if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings, connected)
       const { TlsDialer } = await loadTls(encryption)
       const secured = await TlsDialer.of(encryption).dial(bare, dialOptions, scheduler)

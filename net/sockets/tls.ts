@@ -11,6 +11,7 @@ import { parseAddress } from '../link/address.ts'
 import { noteSecurity } from '../link/encryption.ts'
 import type { Credentials, Encryption, LinkSecurity, ListenerCredentials } from '../link/encryption.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
+import { lookup } from './system-names.ts'
 import type { DialOptions } from '../link/transport.ts'
 
 /** Versions before TLS 1.3 (RFC 8446) send certificates unencrypted. */
@@ -250,6 +251,7 @@ export class TlsDialer {
       const resumable = this.session?.own === own ? this.session : undefined
       const socket = connect({
         ...parseAddress(address),
+        lookup,
         rejectUnauthorized: false,
         secureContext: this.contextOf(own),
         ALPNProtocols: this.encryption.isMember === true ? [memberProtocol, 'http/1.1'] : ['http/1.1'],

@@ -7,6 +7,7 @@ import type { LinkSecurity } from '../link/encryption.ts'
 import { isUrl, linkPath, readEndpoint } from '../link/endpoint.ts'
 import type { DialOptions, Link } from '../link/transport.ts'
 import { closeTimeoutMs, plainRefused, type LinkSettings } from './wslink-options.ts'
+import { lookup } from './system-names.ts'
 import { WsLink } from './wslink.ts'
 
 /** Opens a link to `address`. With `over`, uses the socket that it returns instead of connecting. */
@@ -30,7 +31,7 @@ export function dial(
       followRedirects: false,
       maxPayload: settings.limits.maxFrameBytes,
       generateMask: zeroMask,
-      ...(over === undefined ? {} : { createConnection: over }),
+      ...(over === undefined ? { lookup } : { createConnection: over }),
       closeTimeout: closeTimeoutMs,
     }
     const ws = new WebSocket(urlOf(address, over !== undefined), wsOptions)

@@ -14,6 +14,7 @@ import { ownCloseCode, reasonOf } from '../link/close-reasons.ts'
 import { proxiedPath } from '../link/proxied-link.ts'
 import type { Passed } from '../link/proxied-link.ts'
 import type { DialOptions } from '../link/transport.ts'
+import { lookup } from './system-names.ts'
 import { loadTls } from './ws.ts'
 import { closeTimeoutMs, plainRefused } from './wslink-options.ts'
 
@@ -48,7 +49,7 @@ export async function dialUpstream(address: string, options: ProxyLinkOptions): 
     if (secured !== undefined) return requestUpgrade(secured.socket, address, options)
     if (plain === 'never') throw unreachable(address, 'it does not speak TLS')
   }
-  return requestUpgrade(connect({ ...parseAddress(address), noDelay: true }), address, options)
+  return requestUpgrade(connect({ ...parseAddress(address), lookup, noDelay: true }), address, options)
 }
 
 function requestUpgrade(socket: Socket, address: string, options: ProxyLinkOptions): Promise<Socket> {

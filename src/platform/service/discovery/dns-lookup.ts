@@ -4,6 +4,7 @@ import type { SrvRecord } from 'node:dns'
 import { isIP } from 'node:net'
 import { NitroError } from '../../../../base/index.ts'
 import { formatAddress, parseAddress } from '../../../../net/index.ts'
+import { systemNames } from '../../../../net/sockets/system-names.ts'
 import { candidatesOf, readSearchList } from './search-list.ts'
 import type { SearchList } from './search-list.ts'
 
@@ -39,7 +40,7 @@ function codeOf(error: unknown): string {
 
 export function systemLookup(): Lookup {
   return new Lookup(new promises.Resolver({ timeout: lookupMs, tries: 2 }), {
-    lookup: (host) => promises.lookup(host, { all: true }),
+    lookup: (host) => systemNames.resolve(host),
     searchList: readSearchList,
   })
 }

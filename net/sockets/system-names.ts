@@ -1,0 +1,38 @@
+/** Resolves host names as the operating system does, through a {@link NameResolver}. */
+import dns from 'node:dns'
+import type { LookupAddress, LookupAllOptions } from 'node:dns'
+import type { LookupFunction } from 'node:net'
+import { systemClock, systemScheduler } from '../../base/index.ts'
+import { NameResolver } from '../link/name-resolver.ts'
+import type { LookupProcess } from './lookup-process.ts'
+
+/** The options with which Node's sockets look a name up. */
+const options: LookupAllOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
+
+let isolated: Promise<LookupProcess> | undefined
+
+function lookUp(host: string): Promise<LookupAddress[]> {
+  return new Promise((resolve, reject) => {
+    dns.lookup(host, options, (error, addresses) => (error === null ? resolve(addresses) : reject(error)))
+  })
+}
+
+async function lookUpIsolated(host: string): Promise<LookupAddress[]> {
+  isolated ??= import('./lookup-process.ts').then((loaded) => new loaded.LookupProcess())
+  return (await (await isolated).lookUp(host, options)) ?? lookUp(host)
+}
+
+/** All transports share one resolver, because they share the thread pool that it protects. */
+export const systemNames = new NameResolver({ scheduler: systemScheduler, clock: systemClock, lookUp, lookUpIsolated })
+
+/** The option `lookup` for every outgoing socket. */
+export const lookup: LookupFunction = (host, { all }, done) => {
+  systemNames.resolve(host).then(
+    (addresses) => {
+      const [first] = addresses
+      if (all === true || first === undefined) done(null, addresses)
+      else done(null, first.address, first.family)
+    },
+    (error: NodeJS.ErrnoException) => done(error, []),
+  )
+}
