@@ -61,6 +61,7 @@ export const memberFrames = {
   bft: 24,
   draws: 25,
   fold: 26,
+  linkHeartbeat: 31,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -122,7 +123,7 @@ export const helloFields = {
 export const helloRoles = { peer: 0, client: 1, service: 2, device: 3 } as const
 
 /** Optional features that a peer advertises in its hello message, in addition to its protocol version. */
-export const capabilities = { ownerLogin: 1, bft: 2, rooms: 3, errorMessages: 4 } as const
+export const capabilities = { ownerLogin: 1, bft: 2, rooms: 3, errorMessages: 4, linkHeartbeats: 6 } as const
 
 /**
  * The labels under which keys are derived from the cluster secret. Changing a label invalidates everything derived with

@@ -65,6 +65,10 @@ export const metricTable = {
   nitrostate_network_peer_received_bytes_total: ['counter', 'Bytes received from peers.'],
   nitrostate_network_peers: ['gauge', 'Other members that this node knows of.'],
   nitrostate_network_peers_connected: ['gauge', 'Peers with both links up.'],
+  nitrostate_network_silent_links_total: [
+    'counter',
+    'Links to peers that were replaced or closed because they were silent.',
+  ],
   nitrostate_bft_views_total: ['counter', 'Views that have ended.'],
   nitrostate_bft_views_given_up_total: ['counter', 'Views that ended without a block.'],
   nitrostate_bft_blocks_final_total: ['counter', 'Blocks that became final.'],

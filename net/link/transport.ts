@@ -62,6 +62,8 @@ export interface Link {
   hold(): void
   /** Bytes that `send` has accepted and that have not left this process. */
   readonly bufferedBytes: number
+  /** Bytes that have arrived so far, including those of a frame that is not complete. Undefined if the link cannot tell. */
+  readonly receivedBytes?: number | undefined
   /**
    * Stops delivering frames, which applies backpressure to the other end; this end may buffer a few. A close is still
    * reported.

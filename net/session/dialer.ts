@@ -12,6 +12,7 @@ import {
 } from '../../base/index.ts'
 import { connectSession } from './handshake.ts'
 import type { Hello } from './hello.ts'
+import { dialOverlapping } from './overlapping-dials.ts'
 import type { Session } from './session.ts'
 import type { Link, Transport } from '../link/transport.ts'
 
@@ -30,6 +31,7 @@ const dialerRules = new OptionRules<DialerOptions>({
   backoffMinMs: 'numeric',
   backoffMaxMs: 'numeric',
   slowRetryMs: 'numeric',
+  overlapMs: 'numeric',
 })
 
 /** Options of a {@link Dialer}. */
@@ -62,6 +64,8 @@ export interface DialerOptions {
   readonly backoffMaxMs?: number
   /** Pause after a permanent refusal. Default 10,000. */
   readonly slowRetryMs?: number
+  /** While a dial has no answer, another one begins beside it at this interval. Default 0: one dial at a time. */
+  readonly overlapMs?: number
 }
 
 const permanentCodes: ReadonlySet<string> = new Set([
@@ -124,9 +128,19 @@ export class Dialer {
     this.currentAddress = address
     this.failures = 0
     if (this.stopped) return
+    this.cancel()
     const session = this.currentSession
     if (session !== undefined) session.close()
     else this.dialAfter(0)
+  }
+
+  /**
+   * Makes one attempt to replace the session that is up, which stays open meanwhile. `isNeeded` is asked when the new
+   * link is connected, before the other side learns who has dialed. The new session is reported by `up`, without a `down`
+   * for the old one. Does nothing without a session, or during another attempt.
+   */
+  replace(isNeeded: () => boolean): void {
+    if (!this.stopped && this.currentSession !== undefined && this.attempt === undefined) void this.dial(isNeeded)
   }
 
   /**
@@ -135,25 +149,36 @@ export class Dialer {
    */
   stop(): void {
     this.stopped = true
-    this.timer?.cancel()
-    this.attempt?.abort()
+    this.cancel()
     this.currentSession?.close()
   }
 
-  private dialAfter(delayMs: number): void {
+  private cancel(): void {
     this.timer?.cancel()
     this.attempt?.abort()
+    this.attempt = undefined
+  }
+
+  private dialAfter(delayMs: number): void {
+    this.cancel()
     this.timer = this.options.scheduler.after(delayMs, () => void this.dial())
   }
 
-  private async dial(): Promise<void> {
-    const { transport, scheduler, timeoutMs = 2_000 } = this.options
+  private async dial(isNeeded?: () => boolean): Promise<void> {
+    const { transport, scheduler, timeoutMs = 2_000, overlapMs = 0 } = this.options
+    const dial = (signal: AbortSignal): Promise<Link> => transport.dial(this.currentAddress, { timeoutMs, signal })
     const attempt = new AbortController()
     this.attempt = attempt
     let session: Session
     try {
-      const link = await transport.dial(this.currentAddress, { timeoutMs, signal: attempt.signal })
+      const link = await (overlapMs > 0
+        ? dialOverlapping(dial, scheduler, overlapMs, attempt.signal)
+        : dial(attempt.signal))
       if (attempt.signal.aborted) return link.close()
+      if (this.currentSession !== undefined && isNeeded?.() === false) {
+        this.attempt = undefined
+        return link.close()
+      }
       session = await connectSession(link, this.options.hello(link), {
         scheduler,
         timeoutMs,
@@ -173,6 +198,7 @@ export class Dialer {
 
   private connected(session: Session): void {
     this.attempt = undefined
+    this.currentSession?.close()
     this.currentSession = session
     // Only a session that lasts counts as a success, or a peer that crashes after each connection would be dialed in a tight loop.
     const settled = this.options.scheduler.after(this.options.backoffMaxMs ?? 2_000, () => {
@@ -180,16 +206,18 @@ export class Dialer {
     })
     session.onClose((error) => {
       settled.cancel()
+      if (this.currentSession !== session) return
       this.currentSession = undefined
       this.options.down(error)
-      if (!this.stopped) this.dialAfter(this.pause())
+      if (!this.stopped && this.attempt === undefined) this.dialAfter(this.pause())
     })
     this.options.up(session)
   }
 
   private failed(error: NitroError): void {
     const permanent = isPermanentRefusal(error)
-    this.dialAfter(permanent ? (this.options.slowRetryMs ?? 10_000) : this.pause())
+    if (this.currentSession === undefined)
+      this.dialAfter(permanent ? (this.options.slowRetryMs ?? 10_000) : this.pause())
     this.options.refused(error, permanent)
   }
 

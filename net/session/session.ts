@@ -34,6 +34,7 @@ export class Session {
   /** Frames that arrived between the handshake and `start`. There are few, because the link is paused meanwhile. */
   private early: Uint8Array[] = []
   private ended: { readonly error: NitroError | undefined } | undefined
+  private frameBytes = 0
   private delivering = false
   /** Whether the owner has paused the session. Before delivery begins, the link is paused in any case. */
   private paused = false
@@ -75,6 +76,11 @@ export class Session {
   /** Bytes that `send` has accepted and that have not left this process. */
   get bufferedBytes(): number {
     return this.link.bufferedBytes
+  }
+
+  /** Bytes that have arrived so far. A frame that is not complete counts only if the link can tell. */
+  get receivedBytes(): number {
+    return this.link.receivedBytes ?? this.frameBytes
   }
 
   /** Begins delivery. To be called once. */
@@ -151,6 +157,7 @@ export class Session {
       this.early.push(frame)
       return
     }
+    this.frameBytes += frame.length
     if (this.isClosing) return
     try {
       if (frame[0] !== this.version) throw malformed(`frame of version ${frame[0]} in a session of ${this.version}`)

@@ -58,6 +58,10 @@ export abstract class SocketLink implements Link {
     return this.outbox.bytes + this.socket.writableLength
   }
 
+  get receivedBytes(): number {
+    return this.socket.bytesRead
+  }
+
   start(handlers: LinkHandlers): void {
     this.inbox.start(handlers)
     this.read(true)

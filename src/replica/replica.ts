@@ -127,7 +127,7 @@ export class Replica {
       },
       logger: ports.logger,
     })
-    this.links = new Links(options.name, ports, {
+    this.links = new Links(options, ports, {
       hello: (channel, security) => this.handshakes.hello(channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
       isAuthenticRefusal: (refusal, security) => this.handshakes.isAuthenticRefusal(refusal, security),

@@ -144,8 +144,8 @@ export class DkgCoordinator {
 }
 
 /**
- * Names the members that a round waits for. A frozen member stays connected, and the round waits for it longer than a
- * request may take.
+ * Names the members that a round waits for. A frozen member stays connected for some election timeouts, which can be
+ * longer than a request may take.
  */
 function stillDealing(context: DrawsContext): string {
   const { ceremony } = context

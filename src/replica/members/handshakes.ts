@@ -112,6 +112,7 @@ export class Handshakes {
         capabilities.ownerLogin,
         settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms,
         capabilities.errorMessages,
+        capabilities.linkHeartbeats,
       ],
     }
   }

@@ -6,14 +6,19 @@
  * peer dials, learns of its removal. A session is bound to both processes by their start ids, so frames of an earlier
  * process end with that process's connection.
  *
+ * A link that has gone silent is replaced, but stays open until its successor is connected, so a short pause of the peer
+ * loses no message. Only a peer that stays silent on all its links is disconnected.
+ *
  * Peers are identified by name. `checkPeer` validates name, incarnation and cluster at every handshake, and `review`
  * repeats that when the member table changes.
  */
 import { Dialer, connectSession, isPermanentRefusal } from '../../../net/index.ts'
 import type { Hello, LinkSecurity, OtherEnd, Session } from '../../../net/index.ts'
-import { NitroError, equalBytes, isNitroError, messageOf } from '../../../base/index.ts'
+import { NitroError, equalBytes, isNitroError, memberFrames, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
+import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { LinkMonitor, linkHeartbeatMs } from './link-monitor.ts'
 
 /** The two links of a peer pair: entries and snapshots go over `bulk`, and never delay what goes over `control`. */
 export type PeerChannel = 'control' | 'bulk'
@@ -53,7 +58,9 @@ interface Peer {
   name: string
   address: string
   readonly sessions: Partial<Record<PeerChannel, Session>>
-  readonly dialers: Dialer[]
+  readonly monitors: Record<PeerChannel, LinkMonitor>
+  /** Empty if the peer is the one that dials. */
+  readonly dialers: Partial<Record<PeerChannel, Dialer>>
   startId: Uint8Array
   /** The peer as it introduced itself on the last link. */
   end: OtherEnd | undefined
@@ -62,6 +69,9 @@ interface Peer {
 
 const channels: readonly PeerChannel[] = ['control', 'bulk']
 const probeEveryMs = 3_000
+/** A peer is disconnected when it has been silent for this long, and for this many election timeouts. */
+const disconnectMsMin = 3_000
+const disconnectElectionTimeouts = 4
 
 export class Links {
   private readonly self: string
@@ -71,12 +81,15 @@ export class Links {
   private route: (MessageRoute & { readonly kind: number }) | undefined
   private closed = false
   private probing: Timer | undefined
+  private ticking: Timer | undefined
+  private readonly disconnectMs: number
   /** Payload bytes sent to and received from peers since the start. */
   sentBytes = 0
   receivedBytes = 0
 
-  constructor(self: string, ports: ReplicaPorts, events: LinkEvents) {
-    this.self = self
+  constructor({ name, timing }: Pick<ReplicaOptions, 'name' | 'timing'>, ports: ReplicaPorts, events: LinkEvents) {
+    this.self = name
+    this.disconnectMs = Math.max(disconnectMsMin, disconnectElectionTimeouts * timing.electionTicks * timing.tickMs)
     this.ports = ports
     this.events = events
     this.armProbes()
@@ -86,6 +99,31 @@ export class Links {
   setRoute(kind: number, to: MessageRoute): void {
     this.route = { ...to, kind }
     for (const name of this.peers.keys()) to.changed(name)
+  }
+
+  private armTick(): void {
+    this.ticking ??= this.ports.scheduler.after(linkHeartbeatMs, () => {
+      this.ticking = undefined
+      for (const peer of this.peers.values()) this.checkSilence(peer)
+      if (this.peers.size > 0) this.armTick()
+    })
+  }
+
+  private checkSilence(peer: Peer): void {
+    const { monitors } = peer
+    const open = channels.filter((channel) => peer.sessions[channel] !== undefined)
+    if (open.length === 0) return
+    for (const channel of open) {
+      const monitor = monitors[channel]
+      monitor.tick()
+      if (monitor.isSilent) peer.dialers[channel]?.replace(() => monitor.isSilent)
+    }
+    const silentMs = linkHeartbeatMs * Math.min(...open.map((channel) => monitors[channel].silentTicks))
+    if (silentMs < this.disconnectMs) return
+    this.ports.logger.warn({ peer: peer.name, silentMs }, 'closed the links to a silent peer')
+    this.ports.metrics.add('nitrostate_network_silent_links_total', open.length)
+    for (const channel of open) monitors[channel].reset()
+    this.discardAll(peer, new NitroError('ConnectionClosed', `${this.self} has received nothing for ${silentMs} ms`))
   }
 
   private armProbes(): void {
@@ -134,7 +172,7 @@ export class Links {
       const peer = this.peer(one.name)
       if (peer.address === one.address) continue
       peer.address = one.address
-      for (const dialer of peer.dialers.splice(0)) dialer.stop()
+      for (const dialer of Object.values(peer.dialers)) dialer.stop()
       if (this.self < one.name) for (const channel of channels) this.dial(peer, channel)
     }
   }
@@ -142,7 +180,16 @@ export class Links {
   private peer(name: string): Peer {
     let peer = this.peers.get(name)
     if (peer === undefined) {
-      peer = { name, address: '', sessions: {}, dialers: [], startId: new Uint8Array(0), end: undefined, up: false }
+      peer = {
+        name,
+        address: '',
+        sessions: {},
+        monitors: { control: new LinkMonitor(), bulk: new LinkMonitor() },
+        dialers: {},
+        startId: new Uint8Array(0),
+        end: undefined,
+        up: false,
+      }
       this.peers.set(name, peer)
     }
     return peer
@@ -160,6 +207,7 @@ export class Links {
       address: peer.address,
       backoffMaxMs: 500,
       slowRetryMs: 1_000,
+      overlapMs: 500,
       hello: ({ security }) => this.events.hello(channel, security),
       believes: (refusal, { security }) => this.events.isAuthenticRefusal(refusal, security),
       verify: (theirs, { security }) => {
@@ -185,7 +233,7 @@ export class Links {
         }
       },
     })
-    peer.dialers.push(dialer)
+    peer.dialers[channel] = dialer
     dialer.start()
   }
 
@@ -194,6 +242,13 @@ export class Links {
     const theirs = session.remote
     if (this.closed) return session.close()
     const peer = this.peer(theirs.name)
+    const monitor = peer.monitors[channel]
+    if (monitor.isSilent) {
+      this.ports.logger.warn({ peer: peer.name, channel }, 'replaced a silent link')
+      this.ports.metrics.add('nitrostate_network_silent_links_total')
+    }
+    monitor.watch(session)
+    this.armTick()
     const restarted = !equalBytes(peer.startId, theirs.startId)
     const replaced = channels.filter((one) => one === channel || restarted)
     if (replaced.map((one) => this.discard(peer, one)).includes(true)) {
@@ -206,8 +261,9 @@ export class Links {
     peer.end = session.otherEnd
     session.start({
       message: (kind, payload) => {
-        this.receivedBytes += payload.length
         if (peer.sessions[channel] !== session) return
+        if (kind === memberFrames.linkHeartbeat) return monitor.receive(payload)
+        this.receivedBytes += payload.length
         if (kind === this.route?.kind) this.route.message(peer.name, payload)
         else this.events.message(peer.name, channel, kind, payload)
       },
@@ -215,6 +271,8 @@ export class Links {
       close: (error) => {
         if (peer.sessions[channel] !== session) return
         delete peer.sessions[channel]
+        // The peer closes a link without an error when it accepts the replacement.
+        if (error !== undefined) monitor.reset()
         this.lost(peer)
         // A dialed node hears of a refusal this way: the other side did not accept the dialed node's hello.
         if (error !== undefined && isPermanentRefusal(error)) this.events.refused(peer.name, error)
@@ -313,13 +371,14 @@ export class Links {
 
   private drop(peer: Peer, error: NitroError | undefined): void {
     this.peers.delete(peer.name)
-    for (const dialer of peer.dialers.splice(0)) dialer.stop()
+    for (const dialer of Object.values(peer.dialers)) dialer.stop()
     this.discardAll(peer, error)
   }
 
   close(): void {
     this.closed = true
     this.probing?.cancel()
+    this.ticking?.cancel()
     for (const peer of [...this.peers.values()]) this.drop(peer, undefined)
   }
 }
