@@ -4,14 +4,14 @@ import { cluster } from '../../../src/testing/index.ts'
 
 // A frozen member counts as connected for four election timeouts.
 test.each([
-  [3_000, (name: string) => `the key of draws, and wait for ${name}`],
+  [10_000, (name: string) => `the key of draws, and wait for ${name}`],
   [500, (name: string) => `${name} can't be reached`],
 ])(
   'a removal that waits for a holder of the key of draws that stands still names it, and is made once it goes on (election timeout %i ms)',
   async (electionTimeoutMs, reason) => {
     const three = cluster(3, { seed: 1, electionTimeoutMs })
     three.startAll()
-    await three.until(() => three.converged(), 10_000)
+    await three.until(() => three.converged(), 20 * electionTimeoutMs)
     const { admin, draws } = three.node(three.leader()!)!
     const [frozen = '', unable = ''] = three.names.filter((name) => name !== three.leader())
     three.member(unable).habits = ['no package']
