@@ -65,5 +65,6 @@ export {
   type LinkLimits,
   type Listener,
   type ListenOptions,
+  type Provisional,
   type Transport,
 } from './link/transport.ts'

@@ -21,6 +21,10 @@ export const metricTable = {
   nitrostate_server_commands_total: ['counter', 'Commands applied by the machine.'],
   nitrostate_server_reads_total: ['counter', 'Queries answered, of every consistency.'],
   nitrostate_server_connections: ['gauge', 'Open client connections.'],
+  nitrostate_server_connections_refused_total: [
+    'counter',
+    'Connections that were refused because the node had too many, or too few file descriptors left.',
+  ],
   nitrostate_server_term: ['gauge', 'Current term.'],
   nitrostate_disk_wal_fsync_duration_seconds: ['histogram', 'Time of one durable log write.'],
   nitrostate_disk_wal_bytes_total: ['counter', 'Bytes written to the log.'],

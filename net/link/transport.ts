@@ -29,6 +29,14 @@ export interface LinkHandlers {
   close(error: NitroError | undefined): void
 }
 
+/** A connection that a full listener has accepted in case it comes from a member. It ends soon unless it is admitted. */
+export interface Provisional {
+  /** Lets the connection stay. It uses up the reserve, so only a few may be admitted. */
+  admit(): void
+  /** Counts the connection as refused, and returns the error to close it with. */
+  refuse(): NitroError
+}
+
 /** One end of a connection. */
 export interface Link {
   /** The other end's address, for logs. */
@@ -39,6 +47,8 @@ export interface Link {
   readonly page?: string | undefined
   /** Set if a gateway proxies this link for a web page. `page` is then set too. */
   readonly passed?: Passed | undefined
+  /** Set if the listener was full when it accepted this link. */
+  readonly provisional?: Provisional | undefined
   /** False if the link does not notice by itself that the other end is silent, as in web pages. Default true. */
   readonly sendsPings?: boolean
   /** Begins delivery. Until then frames are held back, up to a limit, and so is `close`. To be called once. */

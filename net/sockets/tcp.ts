@@ -7,6 +7,7 @@ import type { Socket } from 'node:net'
 import { messageOf, NitroError, type Scheduler, systemClock, text } from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../link/address.ts'
 import { dialRules, listenRules } from '../link/transport.ts'
+import { Admission } from './admission.ts'
 import { bind, mustBeSafe } from './bind.ts'
 import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
 import { securityOf } from '../link/encryption.ts'
@@ -61,7 +62,8 @@ async function listen(
   const { scheduler, encryption } = options
   mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
-  const sockets = new Set<Socket>()
+  const admission = new Admission(options)
+  const { sockets } = admission
   const plainSockets = new Set<Socket>()
   const links = new Set<Link>()
   let tls: Promise<TlsListener> | undefined
@@ -79,6 +81,8 @@ async function listen(
     firstWord(socket, scheduler, timeoutMs, (word) => {
       if (word !== wordKinds.ping)
         return refuse(socket, new NitroError('MalformedFrame', 'this port takes links alone'))
+      const tooMany = admission.provisionalOf(socket)?.refuse()
+      if (tooMany !== undefined) return refuse(socket, tooMany)
       socket.write(controlWord(wordKinds.pong))
       const remote = formatAddress(socket.remoteAddress ?? '?', socket.remotePort ?? 0)
       const link = new TcpLink(socket, { ...settings, remote, security: securityOf(socket) })
@@ -87,8 +91,7 @@ async function listen(
       accept(link)
     })
   const server = createServer({ noDelay: true }, (socket) => {
-    sockets.add(socket)
-    socket.once('close', () => sockets.delete(socket))
+    if (!admission.accept(socket)) return
     const plain = (): void => {
       if (encryption?.accepts() === 'never')
         return refuse(socket, new NitroError('EncryptionRequired', 'this port takes no plain text'))
@@ -100,7 +103,6 @@ async function listen(
     const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
     detectProtocol(socket, { scheduler, timeoutMs, http1: plain, http2: plain, tls: takesTls ? begin : undefined })
   })
-  server.maxConnections = options.maxConnections ?? 16_384
   const bound = await bind(server, target, address, listenOptions)
   encryption?.listening?.({
     plainConnections: () => plainSockets.size,

@@ -3,6 +3,7 @@ import { STATUS_CODES, createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerOptions, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Scheduler } from '../../base/index.ts'
+import type { Admission } from './admission.ts'
 
 /** Answers a plain HTTP/1 request, which is not for a link. It must limit its wait for the body itself: a body may be endless. */
 export type HttpHandler = (request: IncomingMessage, response: ServerResponse) => void
@@ -62,6 +63,21 @@ export function requestServer({ scheduler, http, timeoutMs }: RequestServerOptio
   // A server that never listens checks no timeouts and closes no connections, unless it gets this event.
   server.emit('listening')
   return server
+}
+
+/** The paths that orchestrators and Prometheus ask for. */
+const probePath = /^\/(?:livez|readyz|health|metrics)(?:\?|$)/
+
+/** Wraps a handler, so that a provisional connection gets one answer: the handler's for a probe, and otherwise 503. */
+export function withAdmission(admission: Admission, http: HttpHandler): HttpHandler {
+  return (request, response) => {
+    const provisional = admission.provisionalOf(request.socket)
+    if (provisional === undefined) return http(request, response)
+    response.setHeader('connection', 'close')
+    if (probePath.test(request.url ?? '')) return http(request, response)
+    response.writeHead(503, { 'content-type': 'text/plain; charset=utf-8', 'retry-after': '1' })
+    response.end(`${provisional.refuse().message}\n`)
+  }
 }
 
 /** Whether the protocol that a request offers to switch to is WebSocket, the only one that is accepted. */

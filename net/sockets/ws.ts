@@ -9,8 +9,9 @@ import type { IncomingMessage, Server } from 'node:http'
 import { connect, createServer as createSocketServer } from 'node:net'
 import type { Server as SocketServer, Socket } from 'node:net'
 import { type ServerOptions, WebSocketServer } from 'ws'
-import { NitroError, OptionRules, systemClock, type Clock, type Scheduler } from '../../base/index.ts'
+import { NitroError, OptionRules, systemClock, type Clock, type Logger, type Scheduler } from '../../base/index.ts'
 import { formatAddress } from '../link/address.ts'
+import { Admission } from './admission.ts'
 import { bind, mustBeSafe, socketAddressOf } from './bind.ts'
 import { noteSecurity, securityOf } from '../link/encryption.ts'
 import type { Encryption, HandshakeCounts } from '../link/encryption.ts'
@@ -28,7 +29,7 @@ import {
   type Listener,
   type Transport,
 } from '../link/transport.ts'
-import { notFound, offersWebSocket, refuse, requestServer, type HttpHandler } from './ws-requests.ts'
+import { notFound, offersWebSocket, refuse, requestServer, withAdmission, type HttpHandler } from './ws-requests.ts'
 import type { TlsDialer, TlsListener } from './tls.ts'
 import type { TextSocketHandler } from './text-socket.ts'
 import { upgradeRefusal } from '../link/cross-origin.ts'
@@ -52,6 +53,9 @@ const transportRules = new OptionRules<WsTransportOptions>({
   maxFrameBytes: 'numeric',
   maxBufferedBytes: 'numeric',
   maxConnections: 'numeric',
+  takesProvisionalLinks: 'truthy',
+  connectionRefused: 'function',
+  logger: 'any',
   keepaliveMs: 'numeric',
   headersTimeoutMs: 'numeric',
 })
@@ -102,8 +106,17 @@ export interface WsTransportOptions {
   readonly maxFrameBytes?: number
   /** Default 32 MiB. */
   readonly maxBufferedBytes?: number
-  /** The most connections of one listener, links included; further connections are closed at once. Default 16,384. */
+  /**
+   * The most connections of one listener, links included; further connections are closed at once. Without it, a listener
+   * is full at 16,384. It is also full when file descriptors run short. A full listener answers only probes.
+   */
   readonly maxConnections?: number
+  /** Whether a full listener still accepts WebSocket links. The code that accepts a link must then check `Link.provisional`. */
+  readonly takesProvisionalLinks?: boolean | undefined
+  /** Called for each connection that is refused because there are too many. */
+  readonly connectionRefused?: (() => void) | undefined
+  /** Gets a warning, at most once a minute, while connections are refused. */
+  readonly logger?: Pick<Logger, 'warn'> | undefined
   /** After this much silence a ping is sent; after three times this the link ends. Default 5,000. */
   readonly keepaliveMs?: number
   /** Time a connection has to send its whole request head. Default 10,000. */
@@ -172,9 +185,10 @@ async function listen(
   const encryption = 'path' in target ? undefined : options.encryption
   mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
-  const server = requestServer({ scheduler, http: options.http ?? notFound, timeoutMs })
+  const admission = new Admission(options)
+  const server = requestServer({ scheduler, http: withAdmission(admission, options.http ?? notFound), timeoutMs })
   const pace = new ParseBudget(scheduler)
-  const sockets = new Set<Socket>()
+  const { sockets } = admission
   /** Connections that were handed over to another protocol's code. */
   const handed = new Set<Socket>()
   const links = new Set<Link>()
@@ -214,7 +228,8 @@ async function listen(
       socket.allowHalfOpen = false
       isPlain()
       hand(socket)
-      if (isRefused) socket.destroy()
+      const tooMany = admission.provisionalOf(socket)?.refuse()
+      if (isRefused || tooMany !== undefined) socket.destroy()
       else http2(socket)
     }
     const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
@@ -222,11 +237,8 @@ async function listen(
     detectProtocol(socket, { scheduler, timeoutMs, http1, http2: other, tls: takesTls ? begin : undefined })
   }
   const socketServer = createSocketServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
-    sockets.add(socket)
-    socket.once('close', () => sockets.delete(socket))
-    take(socket, false)
+    if (admission.accept(socket)) take(socket, false)
   })
-  socketServer.maxConnections = options.maxConnections ?? 16_384
   handleUpgrades(server, settings, {
     link: (link, socket) => {
       links.add(link)
@@ -238,6 +250,8 @@ async function listen(
     allowOrigins: options.allowOrigins,
     linksPages: options.linksPages,
     handed: hand,
+    admission,
+    takesProvisionalLinks: options.takesProvisionalLinks,
   })
   try {
     const bound = await bind(socketServer, target, address, listenOptions)
@@ -263,6 +277,8 @@ export interface UpgradeHandlers {
   readonly linksPages?: boolean | undefined
   /** Gets each connection that `webSocket` takes. */
   readonly handed?: (socket: Socket) => void
+  readonly admission?: Admission
+  readonly takesProvisionalLinks?: boolean | undefined
 }
 
 function paced(socket: Socket, pace: ParseBudget): PacedSocket {
@@ -303,6 +319,10 @@ export function handleUpgrades(server: Server, settings: LinkSettings, handlers:
     // Until `ws` takes the socket over, a reset must not become an uncaught error.
     const ignore = (): void => {}
     socket.on('error', ignore)
+    const provisional = handlers.admission?.provisionalOf(socket)
+    if (provisional !== undefined && !(handlers.takesProvisionalLinks && request.url === linkPath)) {
+      return refuse(socket, 503, `${provisional.refuse().message}\n`)
+    }
     if (upgrade !== undefined) {
       handed?.(socket)
       return upgrade(request, socket, head, () => {
@@ -326,7 +346,10 @@ export function handleUpgrades(server: Server, settings: LinkSettings, handlers:
       const remote = remoteAddress === undefined ? 'this machine' : formatAddress(remoteAddress, remotePort)
       if (take === undefined) {
         const page = header('origin') ?? (passed && 'behind a gateway')
-        return link(new WsLink(ws, socket, { ...settings, masked: false, remote, security, page, passed }), socket)
+        return link(
+          new WsLink(ws, socket, { ...settings, masked: false, remote, security, page, passed, provisional }),
+          socket,
+        )
       }
       handed?.(socket)
       take(textSocket(ws, socket))

@@ -6,7 +6,7 @@ import type { Scheduler } from '../../base/index.ts'
 import type { Arena } from './outbox.ts'
 import type { LinkSecurity } from '../link/encryption.ts'
 import type { Passed } from '../link/proxied-link.ts'
-import type { LinkLimits } from '../link/transport.ts'
+import type { LinkLimits, Provisional } from '../link/transport.ts'
 
 /** The status for a plaintext request to a port that requires TLS: 426 Upgrade Required. */
 export const plainRefused = 426
@@ -27,7 +27,8 @@ export interface WsLinkOptions {
   readonly security: LinkSecurity | undefined
   readonly page?: string | undefined
   readonly passed?: Passed | undefined
+  readonly provisional?: Provisional | undefined
 }
 
 /** The settings that all links of a transport share. */
-export type LinkSettings = Omit<WsLinkOptions, 'masked' | 'remote' | 'security' | 'page' | 'passed'>
+export type LinkSettings = Omit<WsLinkOptions, 'masked' | 'remote' | 'security' | 'page' | 'passed' | 'provisional'>

@@ -8,6 +8,7 @@ import { NitroError, text } from '../../base/index.ts'
 import { closeError, ownCloseCode, reasonOf, tooLarge } from '../link/close-reasons.ts'
 import { Outbox } from './outbox.ts'
 import type { Passed } from '../link/proxied-link.ts'
+import type { Provisional } from '../link/transport.ts'
 import { PlainFrames } from './plain-frames.ts'
 import { SocketLink } from './socket-link.ts'
 import type { WsLinkOptions } from './wslink-options.ts'
@@ -15,6 +16,7 @@ import type { WsLinkOptions } from './wslink-options.ts'
 export class WsLink extends SocketLink {
   readonly page: string | undefined
   readonly passed: Passed | undefined
+  readonly provisional: Provisional | undefined
   private readonly ws: WebSocket
 
   constructor(ws: WebSocket, socket: Socket, options: WsLinkOptions) {
@@ -22,6 +24,7 @@ export class WsLink extends SocketLink {
     this.ws = ws
     this.page = options.page
     this.passed = options.passed
+    this.provisional = options.provisional
     const { maxFrameBytes: maxBytes } = options.limits
     new PlainFrames(socket, { masked: !options.masked, maxBytes, deliver: this.receive })
     ws.on('message', this.receiveOther)

@@ -5,6 +5,11 @@ import { NitroError, messageOf } from '../../base/index.ts'
 import type { Metrics } from '../../base/index.ts'
 import { parseAddress } from '../../net/index.ts'
 
+/** The file descriptors of the process are needed for its real work. */
+const connectionsMax = 64
+/** Silent connections must not keep Prometheus out. */
+const idleMs = 10_000
+
 /** Serves the metrics of one area, and those of the process, at `/metrics`. Throws `AddressInUse`. */
 export async function serveMetrics(address: string, area: 'runner' | 'mesh'): Promise<Metrics & { close(): void }> {
   const { prometheusMetrics } = await import('../server/metrics.ts')
@@ -19,6 +24,8 @@ export async function serveMetrics(address: string, area: 'runner' | 'mesh'): Pr
       () => response.writeHead(500).end(),
     )
   })
+  server.maxConnections = connectionsMax
+  server.timeout = idleMs
   try {
     await once(server.listen(parseAddress(address)), 'listening')
   } catch (error) {

@@ -5,6 +5,7 @@
 import { NitroError, asNitroError, messageOf } from '../../base/index.ts'
 import { acceptSession } from '../../net/index.ts'
 import type { Hello, Link, LinkSecurity } from '../../net/index.ts'
+import { memberCallName } from '../replica/index.ts'
 import type { Replica, ReplicaPorts } from '../replica/index.ts'
 import type { AuditRecorder } from './admin/audit-recorder.ts'
 import type { AdminService } from './admin/admin-service.ts'
@@ -51,6 +52,7 @@ export class Clients {
       if (theirs.role === 'peer') {
         return link.page === undefined ? this.answerPeer(theirs, link.security) : noMember(link.page)
       }
+      if (link.provisional !== undefined && theirs.name !== memberCallName) return link.provisional.refuse()
       try {
         certified = this.clientAt(link)
         passed = this.passedAt(link)
@@ -61,7 +63,10 @@ export class Clients {
     }
     acceptSession(link, { scheduler, timeoutMs: handshakeTimeoutMs, answer }).then(
       (session) => {
-        if (session.remote.role === 'peer') return this.options.replica.adoptPeer(session)
+        if (session.remote.role === 'peer') {
+          link.provisional?.admit()
+          return this.options.replica.adoptPeer(session)
+        }
         const closed = (one: ClientPort): void => {
           this.all.delete(one)
           this.count()

@@ -64,9 +64,11 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
   const given = options.ports ?? {}
   const { insecure, http, http2, webSocket } = options
   const allowOrigins = new Set(options.allowOrigin?.map((one) => readOrigin(one)))
-  const taken = { http, http2, webSocket, allowOrigins, linksPages: true }
+  const taken = { http, http2, webSocket, allowOrigins, linksPages: true, takesProvisionalLinks: true }
   const memoryFiles = new MemoryFiles({ mayCrash: false })
   const logger = options.logger ?? given.logger ?? silentLogger
+  const metrics = options.metrics ?? given.metrics ?? silentMetrics
+  const connectionRefused = (): void => metrics.add('nitrostate_server_connections_refused_total')
   return {
     clock,
     scheduler,
@@ -77,9 +79,9 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     transport:
       given.transport?.encrypted?.(encryption) ??
       given.transport ??
-      wsTransport({ scheduler, clock, insecure, encryption, ...taken }),
+      wsTransport({ scheduler, clock, insecure, encryption, logger, connectionRefused, ...taken }),
     logger,
-    metrics: options.metrics ?? given.metrics ?? silentMetrics,
+    metrics,
     mustEncrypt: () => encryption.accepts() === 'never',
     hooks: given.hooks,
     observer: given.observer,

@@ -1,6 +1,6 @@
 /** The exports of the replica, which runs a consensus core with a disk, a clock, peer links and the state machine. */
 export { backup } from './snapshots/backup.ts'
-export { callOnce } from './members/calls.ts'
+export { callOnce, memberCallName } from './members/calls.ts'
 export {
   decodeConfiguration,
   encodeConfiguration,

@@ -30,7 +30,7 @@ export async function openMesh(options: MeshOptions): Promise<Mesh> {
   const transport =
     (encryption && given?.encrypted?.(encryption)) ??
     given ??
-    wsTransport({ scheduler, insecure, encryption, allowOrigins, linksPages: true })
+    wsTransport({ scheduler, logger: settings.logger, insecure, encryption, allowOrigins, linksPages: true })
   return openMeshAt(
     {
       transport,

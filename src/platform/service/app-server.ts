@@ -173,6 +173,7 @@ export class AppServer {
         injectedTransport(ports, encryption) ??
         socketTransport({
           ...ports,
+          logger: settings.logger,
           ...linkLimitsOf(settings.limits),
           http,
           http2,

@@ -8,6 +8,9 @@ import { decodeReply, encodeCall, frameKinds } from '../../wire/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
+/** The client name of these calls. A node that refuses new clients still answers them, since they end at once. */
+export const memberCallName = 'nitrostate-member'
+
 /** Whom to call, and how. */
 export interface CallTarget {
   readonly ports: ReplicaPorts
@@ -23,7 +26,7 @@ export async function callOnce(target: CallTarget, method: string, params: CallP
   const { ports, startId, address, timeoutMs, verify } = target
   const { scheduler } = ports
   const link = await ports.transport.dial(address, { timeoutMs })
-  const session = await connectSession(link, clientHello('', startId), {
+  const session = await connectSession(link, clientHello(memberCallName, startId), {
     scheduler,
     timeoutMs,
     verify: (hello) => verify?.({ hello, security: link.security, hasDialed: false }),

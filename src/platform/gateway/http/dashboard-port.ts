@@ -130,6 +130,7 @@ export class DashboardPort {
       // `requireSecureAddress` has already checked the address.
       scheduler,
       clock,
+      logger,
       insecure: true,
       http: router.http,
       upgrade: router.upgrade,

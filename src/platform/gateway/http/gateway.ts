@@ -216,7 +216,7 @@ class RunningGateway implements Gateway {
     const { scheduler, clock, certificate, metricsListen, listen: address } = options
     const { ifInUse = 'fail', signal = new AbortController().signal } = options
     // `requireSecureAddress` has already checked the address for calls. A metrics address is always an explicit choice.
-    const common = { scheduler, clock, insecure: true }
+    const common = { scheduler, clock, logger: options.logger, insecure: true }
     if (metrics !== undefined && metricsListen !== undefined) {
       const transport = wsTransport({ ...common, http: metrics.http, maxConnections: 64 })
       const listener = await listenOn(options, transport, { address: metricsListen, ifInUse, signal })

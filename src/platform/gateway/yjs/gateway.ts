@@ -69,6 +69,7 @@ export async function startYjsGateway(options: YjsGatewayOptions): Promise<YjsGa
   const transport = wsTransport({
     scheduler,
     clock,
+    logger,
     http: answerPlainRequest,
     upgrade,
     insecure: true,
