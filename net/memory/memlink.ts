@@ -47,6 +47,8 @@ export class MemoryLink implements Link {
   readonly remote: string
   readonly security: LinkSecurity | undefined
   bufferedBytes = 0
+  /** Whether nothing that this end sends arrives, whatever the state of its route. */
+  isSilent = false
   private readonly options: MemoryLinkOptions
   private readonly inbox: Inbox
   private peer: MemoryLink | undefined
@@ -198,7 +200,7 @@ export class MemoryLink implements Link {
 
   private stuck(): boolean {
     const { route } = this.options
-    if (route.blocked !== undefined) return true
+    if (this.isSilent || route.blocked !== undefined) return true
     const peer = present(this.peer, 'the other end')
     return peer.inbox.closedToFrames && !peer.closed && this.queue[0]?.frame !== undefined
   }

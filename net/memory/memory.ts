@@ -65,9 +65,10 @@ interface OpenPort {
 
 /** One network; its hosts can reach each other only over it. */
 export class MemoryNetwork {
+  /** As in the options. A change applies to partitions that begin afterwards. */
+  keepaliveMs: number
   private readonly options: MemoryNetworkOptions
   private readonly limits: LinkLimits
-  private readonly keepaliveMs: number
   private readonly routes = new Map<string, Route>()
   private readonly ports = new Map<string, OpenPort>()
   /** Both ends of every link, in the order in which they were made. */
@@ -76,6 +77,7 @@ export class MemoryNetwork {
   private readonly lives = new Map<string, number>()
   /** The intercepting host of each route, by `from>to`. */
   private readonly interceptors = new Map<string, string>()
+  private readonly silentLinks: MemoryLink[] = []
   private nextPort = 40_000
 
   constructor(options: MemoryNetworkOptions) {
@@ -130,6 +132,19 @@ export class MemoryNetwork {
     else this.watchSilence(route, from, to)
   }
 
+  /**
+   * Stops traffic from one host to the other on their existing links, or on those that `choose` accepts, as a firewall
+   * does that has forgotten a connection. New links work. No keepalive ends a silent link, and only {@link healAll} heals
+   * it. Returns the number of links that fell silent.
+   */
+  silence(from: string, to: string, choose: (index: number) => boolean = () => true): number {
+    const ends = this.linksBetween(from, to).filter((link) => link.host === from)
+    const chosen = ends.filter((_, index) => choose(index))
+    for (const link of chosen) link.isSilent = true
+    this.silentLinks.push(...chosen)
+    return chosen.length
+  }
+
   /** Stops traffic between two hosts, both directions. */
   partition(a: string, b: string, mode: PartitionMode = 'cut'): void {
     this.block(a, b, mode)
@@ -143,9 +158,10 @@ export class MemoryNetwork {
     for (const link of this.linksBetween(a, b)) link.wakePair()
   }
 
-  /** Heals all partitions, and ends all packet loss and interception. Delays stay. */
+  /** Heals all partitions and silent links, and ends all packet loss and interception. Delays stay. */
   healAll(): void {
     this.interceptors.clear()
+    for (const link of this.silentLinks.splice(0)) link.isSilent = false
     for (const route of this.routes.values()) {
       this.open(route)
       route.lossRate = 0

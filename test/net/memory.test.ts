@@ -32,6 +32,19 @@ describe('memory network', () => {
 
   const codes = (recorder: Recorder) => recorder.ends.map((error) => error?.code)
 
+  test('a silent link stays open and delivers nothing in one direction, while a new link works', async () => {
+    const old = await link()
+    expect(network.silence('b', 'a')).toBe(1)
+    const fresh = await link()
+    for (const end of [old.near, old.far, fresh.near]) end.send(Uint8Array.of(1))
+    await time.pass(60_000)
+    expect([old.atFar, old.atNear, fresh.atFar].map(({ frames }) => frames.length)).toEqual([0, 1, 1])
+    expect(codes(old.atNear)).toEqual([])
+    network.healAll()
+    await time.pass(5)
+    expect(old.atFar.frames).toHaveLength(1)
+  })
+
   test('delay is per direction and exact when its range is a point', async () => {
     const { near, far, atNear, atFar } = await link()
     network.delay('b', 'a', 30)

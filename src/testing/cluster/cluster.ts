@@ -27,6 +27,7 @@ import type { StandardCheckers } from '../checkers/standard.ts'
 import { Violations } from '../checkers/violations.ts'
 import type { ClusterClient, ClusterOptions } from './cluster-options.ts'
 import type { Damage } from '../disk/damage.ts'
+import type { HangingOperations } from '../disk/disk.ts'
 import type { KvDamage } from '../disk/faulty-kv.ts'
 import { Adversary } from '../byzantine/adversary.ts'
 import { Member, addressOf } from './member.ts'
@@ -245,6 +246,16 @@ export class Cluster {
   /** Makes the next sync of a running node fail. The node must then end by itself. */
   failDisk(name: string): void {
     this.member(name).failDisk()
+  }
+
+  /** Makes the operations of a node's disk hang until {@link resumeDisk}, or only its syncs. The process goes on. */
+  hangDisk(name: string, operations: HangingOperations = 'all'): void {
+    this.member(name).disk.hang(operations)
+  }
+
+  /** Undoes {@link hangDisk}. The operations that hang are completed. */
+  resumeDisk(name: string): void {
+    this.member(name).disk.resume()
   }
 
   /** Corrupts the next record that a node reads from its state. The node must notice that and get a correct copy. */

@@ -326,10 +326,11 @@ export class Member {
     if (this.running) this.disk.failing = true
   }
 
-  /** Heals the disk: syncs succeed, and there is room again. */
+  /** Heals the disk: syncs succeed, nothing hangs, and there is room again. */
   mendDisk(): void {
     this.disk.failing = false
     this.disk.full = false
+    this.disk.resume()
   }
 
   /** Replaces the disk by an empty one. The next process with this name knows nothing of the old member or of the loss. */

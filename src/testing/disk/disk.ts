@@ -29,6 +29,9 @@ export interface DiskTiming {
 /** The timing of a decent SSD that stalls now and then. */
 export const defaultDiskTiming: DiskTiming = { plainMs: [0.01, 0.1], syncMs: [0.2, 2], stallRate: 0.005, stallMs: 150 }
 
+/** The operations that a hung disk does not complete. With `syncs`, the page cache still takes writes and answers reads. */
+export type HangingOperations = 'all' | 'syncs'
+
 export const syncError = 'input/output error'
 
 export const fullError = 'no space left on device'
@@ -48,6 +51,9 @@ export class VirtualDisk {
   private readonly kv: FaultyKvFactory
   private readonly age = new LogAge()
   private life: Life | undefined
+  private hanging: HangingOperations | undefined
+  /** Completes the operations that hang, oldest first. */
+  private readonly held: (() => void)[] = []
   /** Whether the next sync fails. */
   failing = false
   full = false
@@ -87,6 +93,17 @@ export class VirtualDisk {
     return this.files
   }
 
+  /** Makes operations hang until {@link resume}, also those that have begun and those of a later process. */
+  hang(operations: HangingOperations): void {
+    this.hanging = operations
+  }
+
+  /** Completes the operations that hang, unless their process has ended. */
+  resume(): void {
+    this.hanging = undefined
+    for (const complete of this.held.splice(0)) complete()
+  }
+
   /** The content of all files, by path. */
   image(): ReadonlyMap<string, Uint8Array> {
     return this.files.image()
@@ -115,13 +132,16 @@ export class VirtualDisk {
     if (sync && random.chance(timing.stallRate)) ms += below(random, timing.stallMs)
     const fails = sync && this.failing
     if (fails) this.failing = false
-    return new Promise((resolve, reject) =>
-      life?.enter(kind, ms, () => {
-        if (fails) reject(new NitroError('DiskFailed', `${kind}: ${syncError}`))
+    return new Promise((resolve, reject) => {
+      const complete = (): void => {
+        const hangs = this.hanging === 'all' || (this.hanging === 'syncs' && sync)
+        if (hangs) this.held.push(() => life?.enter(kind, 0, complete))
+        else if (fails) reject(new NitroError('DiskFailed', `${kind}: ${syncError}`))
         else if (this.full && growing.has(kind)) reject(new NitroError('DiskFull', `${kind}: ${fullError}`))
         else resolve()
-      }),
-    )
+      }
+      life?.enter(kind, ms, complete)
+    })
   }
 
   /** The files, wrapped so that the trace gets the bytes of every write, and the age of the log's sectors is noted. */

@@ -6,7 +6,7 @@ import { LogAge } from '../../../src/testing/disk/log-age.ts'
 import { damageFile } from '../../../src/testing/disk/damage.ts'
 import { FaultyKvFactory } from '../../../src/testing/disk/faulty-kv.ts'
 import type { KvDamage } from '../../../src/testing/disk/faulty-kv.ts'
-import { SeededRandom } from '../../../src/testing/index.ts'
+import { SeededRandom, cluster } from '../../../src/testing/index.ts'
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
@@ -15,6 +15,19 @@ async function contentOf(kv: Kv): Promise<Record<string, string>> {
   for await (const page of kv.pages()) for (const [key, value] of page) out[text(key)] = text(value)
   return out
 }
+
+test.each(['all', 'syncs'] as const)('a disk that hangs (%s) holds a write until it is resumed', async (operations) => {
+  const one = cluster(1, { seed: 1 })
+  one.startAll()
+  await one.until(() => one.converged(), 10_000)
+  const client = await one.answer(one.client('c').connect())
+  one.hangDisk('n1', operations)
+  const put = client.store.put('k', 'v', { timeoutMs: 60_000 })
+  await expect(one.answer(put, 20_000)).rejects.toThrow('no answer within 20000 ms of virtual time')
+  one.resumeDisk('n1')
+  await one.answer(put, 5_000)
+  expect(one.violations.found).toEqual([])
+})
 
 describe('a store that fails as LevelDB can', () => {
   /** Three batches: a and b; then b and c; then c again. */
