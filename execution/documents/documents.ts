@@ -22,6 +22,7 @@ import type { UnchangedCondition } from '../format/txn.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { StateFlush } from '../keys/flush.ts'
+import type { Rewrite } from '../keys/flush.ts'
 import { KeyEntry } from '../keys/key-index.ts'
 import { RevisionWindow } from '../keys/revision-window.ts'
 import type { CountMark } from '../keys/revision-window.ts'
@@ -254,8 +255,8 @@ export class Documents {
   }
 
   /** Returns the database writes for all changes since the last flush. Throws `StateDamaged`. */
-  seal(garbageBytes: number): readonly KvChange[] {
-    this.flush = this.keySpace === undefined ? undefined : new StateFlush(this.keySpace, garbageBytes)
+  seal(garbageBytes: number, rewrite?: Rewrite): readonly KvChange[] {
+    this.flush = this.keySpace === undefined ? undefined : new StateFlush(this.keySpace, garbageBytes, rewrite)
     return this.flush?.changes ?? []
   }
 

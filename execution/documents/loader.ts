@@ -39,7 +39,7 @@ export class DocumentLoader {
     if (this.lastBlock === 0) blocks.oldest = id
     else if (id !== this.lastBlock + 1) throw damaged(`block ${id} after block ${this.lastBlock}`)
     this.lastBlock = id
-    blocks.loaded(block.length)
+    blocks.loaded(block)
     readBlock(id, block, (at, header, lanes, lane) => {
       const keyAt = at + recordHeaderBytes
       const valueAt = keyAt + header.keyLength

@@ -1,11 +1,11 @@
 /**
- * Tracks the durable blocks of a key space: which blocks exist, which keys have records in them, and how many bytes are
+ * Tracks the durable blocks of a key space: which blocks exist, which records are in them, and how many bytes are
  * live. Reads blocks through a bounded cache.
  */
 import { assert } from '../../base/index.ts'
 import { BlockCache } from './block-cache.ts'
 import type { Block } from './block-cache.ts'
-import type { KeyEntry } from './key-index.ts'
+import { recordBytesOf } from './blocks.ts'
 import { damaged } from './record.ts'
 import type { RecordId, Records } from './records.ts'
 
@@ -14,10 +14,13 @@ export interface BlockInfo {
   readonly sizeBytes: number
   /** How many single records were read from the block since it was last read whole. */
   parts: number
-  /** Keys whose current record was written into this block. The record may have moved since: check which block it is in. */
-  readonly entries: KeyEntry[]
-  /** Ids of records here that were not current. Some ids may be dropped or used again since: see {@link BlockStore.historyOf}. */
-  readonly history: RecordId[]
+  /** The bytes of all its records, kept or not. */
+  readonly recordBytes: number
+  /**
+   * Ids of the records here. Some may be dropped or used again since: see {@link BlockStore.keptIn}. Unlike key entries,
+   * ids keep no deleted key in memory.
+   */
+  readonly records: RecordId[]
 }
 
 /**
@@ -39,6 +42,7 @@ export class BlockStore {
   storedBytes = 0
   /** Bytes of the records in all blocks that are kept: current records and history. */
   liveBytes = 0
+  private recordBytes = 0
   /** By id, from the oldest block on. */
   private readonly infos: BlockInfo[] = []
   /**
@@ -52,11 +56,17 @@ export class BlockStore {
   /** `partReads` single records are read from a block before it is read whole. */
   constructor(records: Records, readStored: BlockReader, cacheBytesMax: number, fullBytes = 128 * 1024, partReads = 8) {
     this.records = records
+    records.renumbered = (record) => this.list(record)
     this.readStored = readStored
     this.fullBytes = fullBytes
     this.partReads = partReads
     // Moved records add endings (`blocks.ts`), which make a block slightly longer.
     this.cache = new BlockCache(cacheBytesMax, fullBytes + (fullBytes >> 5))
+  }
+
+  /** Bytes of the records in all blocks that are no longer kept. Rewriting every block brings this to 0. */
+  get deadBytes(): number {
+    return this.recordBytes - this.liveBytes
   }
 
   /** The bytes of a block, not verified. Throws `StateDamaged` when it is missing. */
@@ -104,22 +114,27 @@ export class BlockStore {
 
   /** Adds a block that is now durable; its records follow with {@link hold}. */
   added(id: number, block: Uint8Array): void {
-    this.loaded(block.length)
+    this.loaded(block)
     this.cache.addWritten(id, block)
   }
 
-  /** Adds a block of a loaded state, without its bytes. */
-  loaded(sizeBytes: number): void {
-    this.infos.push({ sizeBytes, parts: 0, entries: [], history: [] })
-    this.storedBytes += sizeBytes
+  /** Adds a block of a loaded state, without keeping its bytes. */
+  loaded(block: Uint8Array): void {
+    const recordBytes = recordBytesOf(block)
+    this.infos.push({ sizeBytes: block.length, parts: 0, recordBytes, records: [] })
+    this.storedBytes += block.length
+    this.recordBytes += recordBytes
   }
 
   /** Registers a retained record with the block that now stores it. */
   hold(record: RecordId): void {
-    const { records } = this
-    this.liveBytes += records.length(record)
-    if (records.isCurrent(record)) this.infoOf(records.block(record)).entries.push(records.entry(record))
-    else this.becomesHistory(record)
+    this.liveBytes += this.records.length(record)
+    this.list(record)
+  }
+
+  private list(record: RecordId): void {
+    const block = this.records.block(record)
+    if (block !== 0) this.infoOf(block).records.push(record)
   }
 
   /** A record leaves its block: it moves to another one, or is dropped. */
@@ -127,25 +142,19 @@ export class BlockStore {
     this.liveBytes -= this.records.length(record)
   }
 
-  /** Registers a retained record as history of its block, because it is not current or is about to be replaced. */
-  becomesHistory(record: RecordId): void {
-    const block = this.records.block(record)
-    if (block !== 0) this.infoOf(block).history.push(record)
-  }
-
   /** A record of history is no longer kept. */
   dropHistory(record: RecordId): void {
     if (this.records.block(record) !== 0) this.leave(record)
   }
 
-  /** The kept records of a block that are not current. */
-  historyOf(id: number): RecordId[] {
+  /** The kept records of a block, in offset order. */
+  keptIn(id: number): RecordId[] {
     const { records } = this
-    const known = new Set<RecordId>()
-    for (const record of this.infoOf(id).history) {
-      if (records.block(record) === id && !records.isDropped(record) && !records.isCurrent(record)) known.add(record)
+    const kept = new Set<RecordId>()
+    for (const record of this.infoOf(id).records) {
+      if (records.block(record) === id && !records.isDropped(record)) kept.add(record)
     }
-    return [...known]
+    return [...kept].sort((a, b) => records.offset(a) - records.offset(b))
   }
 
   /** Keeps a block's bytes until it is removed. */
@@ -158,6 +167,7 @@ export class BlockStore {
   removedOldest(): void {
     const id = this.oldest
     this.storedBytes -= this.infoOf(id).sizeBytes
+    this.recordBytes -= this.infoOf(id).recordBytes
     this.infos.shift()
     this.oldest++
     this.pinned.delete(id)

@@ -37,6 +37,12 @@ const endingBytes = 12
 const blockFormat = 1
 const two32 = 0x1_0000_0000
 
+/** The length of all records of a block, which is not verified. */
+export function recordBytesOf(block: Uint8Array): number {
+  const endings = (block[2] ?? 0) | ((block[3] ?? 0) << 8)
+  return block.length - blockHeaderBytes - blockTrailerBytes - endings * endingBytes
+}
+
 /** Fills one block with records whose hashes are known. */
 export class BlockBuilder {
   readonly id: number

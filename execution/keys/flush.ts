@@ -3,7 +3,7 @@
  *
  * When the stored bytes exceed twice the retained bytes, the oldest blocks are rewritten: their retained records move
  * into the new blocks, and the old blocks are deleted in the same batch. The amount moved is proportional to the amount
- * written, so the cost of a flush is bounded.
+ * written, so the cost of a flush is bounded. The driver can ask for more with a {@link Rewrite}.
  *
  * A replaced record must never reappear as current after a restart. Every record is written, so its successor is in the
  * same block or a later one for as long as the record exists. A record that moves after it was replaced is stored with
@@ -12,6 +12,7 @@
 import { ByteWriter, assert } from '../../base/index.ts'
 import type { KvChange } from '../../base/index.ts'
 import type { Block } from './block-cache.ts'
+import type { BlockStore } from './block-store.ts'
 import { BlockBuilder } from './blocks.ts'
 import type { Moves } from './moves.ts'
 import type { RecordId } from './records.ts'
@@ -26,6 +27,25 @@ export function blockKey(id: number): Uint8Array {
   key[0] = 0x62
   new DataView(key.buffer).setBigUint64(1, BigInt(id))
   return key
+}
+
+/** Asks a flush to rewrite old blocks of keys and of documents beyond its usual share. It changes no answer and no hash. */
+export interface Rewrite {
+  /** The bytes of dead records that may stay beside so many live bytes. */
+  toleratedBytes(liveBytes: number): number
+  /** About how many bytes of live records to move. */
+  readonly stepBytes: number
+  /** The most bytes that may be moved. */
+  readonly roomBytes: number
+}
+
+/** Deleting a block costs this share of moving all its records. */
+const deletionCost = 1 / 8
+
+/** Whether a flush with this request would rewrite a block. */
+export function isRewriteDue(blocks: BlockStore, rewrite: Rewrite): boolean {
+  const hasGarbage = blocks.oldest < blocks.next && blocks.deadBytes > rewrite.toleratedBytes(blocks.liveBytes)
+  return hasGarbage && blocks.infoOf(blocks.oldest).sizeBytes <= rewrite.roomBytes
 }
 
 /** One flush of the key space, from sealing the changes until they are durable. */
@@ -49,7 +69,7 @@ export class StateFlush {
    * Collects all changes since the last seal. Up to `garbageBytes` of additional dead records are tolerated without a
    * rewrite. Throws `StateDamaged` if an old block cannot be moved.
    */
-  constructor(state: State, garbageBytes: number) {
+  constructor(state: State, garbageBytes: number, rewrite?: Rewrite) {
     this.state = state
     this.moves = state.moves
     this.moves.clear()
@@ -62,7 +82,7 @@ export class StateFlush {
     })
     overlay.bytes = 0
     this.chunk = overlay.number
-    this.oldestBlock = this.rewriteOldest(written, garbageBytes)
+    this.oldestBlock = rewrite !== undefined && isRewriteDue(state.blocks, rewrite) ? this.rewriteAsked(written, rewrite) : this.rewriteOldest(written, garbageBytes)
     this.closeBlock()
     this.nextBlock = this.next
   }
@@ -125,6 +145,24 @@ export class StateFlush {
     return oldest
   }
 
+  /** Only the oldest block can be deleted, so blocks without garbage are moved as well to reach the garbage behind them. */
+  private rewriteAsked(written: number, rewrite: Rewrite): number {
+    const { blocks } = this.state
+    let excess = blocks.deadBytes - rewrite.toleratedBytes(blocks.liveBytes)
+    let budget = 2 * written + rewrite.stepBytes
+    let room = rewrite.roomBytes
+    let oldest = blocks.oldest
+    for (; excess > 0 && budget > 0 && oldest < blocks.next; oldest++) {
+      const { sizeBytes, recordBytes } = blocks.infoOf(oldest)
+      if (sizeBytes > room) break
+      const moved = this.moveKept(oldest)
+      excess -= recordBytes - moved
+      budget -= Math.max(moved, sizeBytes * deletionCost)
+      room -= moved
+    }
+    return oldest
+  }
+
   /**
    * Moves the retained records of a block in offset order, deletes the block, and returns the number of bytes moved.
    */
@@ -142,11 +180,7 @@ export class StateFlush {
       this.place(record, block.bytes, records.until(record), id)
       moved += records.length(record)
     }
-    const kept = new Set(blocks.historyOf(id))
-    for (const { record } of blocks.infoOf(id).entries) {
-      if (records.block(record) === id && records.isCurrent(record)) kept.add(record)
-    }
-    for (const record of [...kept].sort((a, b) => records.offset(a) - records.offset(b))) move(record)
+    for (const record of blocks.keptIn(id)) move(record)
     this.changes.push({ key: blockKey(id), value: undefined })
     return moved
   }

@@ -59,6 +59,8 @@ const sealedBit = 16
 
 /** The records of one key space. */
 export class Records {
+  /** Called with the new number of each record that is settled. */
+  renumbered: ((record: RecordId) => void) | undefined = undefined
   private readonly pages: RecordPages
   private readonly ints: readonly Int32Array[]
   private readonly floats: readonly Float64Array[]
@@ -111,6 +113,7 @@ export class Records {
     ;(this.ints[to >> rowBits] as Int32Array).set(ints.subarray(from, from + rowInts), (to & rowMask) * rowInts)
     ;(this.entries[to >> rowBits] as (KeyEntry | undefined)[])[to & rowMask] = entry
     entry.record = to
+    this.renumbered?.(to)
     this.freeRow(record)
   }
 

@@ -250,7 +250,6 @@ export class State {
     records.retire(record, revision, isWatchable)
     if (isWatchable) {
       history.count++
-      blocks.becomesHistory(record)
     } else blocks.dropHistory(record)
   }
 
@@ -275,7 +274,6 @@ export class State {
     const lease = records.lease(before)
     if (lease !== 0) this.leaseKeys.move(entry.key, lease, 0)
     this.history.count++
-    this.blocks.becomesHistory(before)
     return records.succeed(entry, revision)
   }
 

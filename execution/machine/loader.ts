@@ -160,7 +160,7 @@ export class Loader {
     if (this.firstBlock === 0) this.firstBlock = id
     else if (id !== this.lastBlock + 1) throw damaged(`block ${id} after block ${this.lastBlock}`)
     this.lastBlock = id
-    this.state.blocks.loaded(block.length)
+    this.state.blocks.loaded(block)
     readBlock(id, block, (at, header, lanes, lane) => {
       const keyAt = at + recordHeaderBytes
       const valueAt = keyAt + header.keyLength

@@ -22,7 +22,7 @@ import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } fro
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { expire, nextDeadline } from './expiry.ts'
-import type { StateFlush } from '../keys/flush.ts'
+import type { Rewrite, StateFlush } from '../keys/flush.ts'
 import type { Leases } from '../leases/leases.ts'
 import { limitsWith } from '../format/limits.ts'
 import { Loader } from './loader.ts'
@@ -36,6 +36,7 @@ import { guardRecords } from './downgrade-guard.ts'
 import {
   blocksFlushed,
   createParts,
+  hasBlocksToRewrite,
   raiseRevision,
   releaseSpareMemory,
   sealBlocks,
@@ -350,17 +351,22 @@ export class Machine {
     return hashReplicatedMetadata(replicatedMetadataOf(this, this.parts))
   }
 
+  /** Whether a seal with this request would rewrite old blocks. It then returns a batch even if nothing has changed. */
+  hasGarbage(rewrite: Rewrite): boolean {
+    return hasBlocksToRewrite(this.parts, rewrite)
+  }
+
   /**
    * Everything that changed since the last seal, as one batch; undefined when nothing did. Between entries, and only when the
    * last flush has been {@link flushed}. Throws `StateDamaged`.
    */
-  seal(): Flush | undefined {
+  seal(rewrite?: Rewrite): Flush | undefined {
     assert(this.entry === undefined && this.loader === undefined, 'whole entries are sealed')
     assert(this.flush === undefined, 'one flush at a time')
     if (this.damage !== undefined) throw this.damage
-    if (!this.changed) return undefined
+    if (!this.changed && (rewrite === undefined || !this.hasGarbage(rewrite))) return undefined
     const replicated = replicatedMetadataOf(this, this.parts)
-    const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, this.garbageBytes))
+    const { state, blocks, layout } = this.guard(() => sealBlocks(this.parts, this.garbageBytes, rewrite))
     const records = [...this.sessions.seal(), ...this.leases.seal(), ...this.auth.seal(), ...this.trust.changes()]
     const metadata = { key: metadataKey, value: encodeMetadata({ ...replicated, ...layout }) }
     const changes = [...guardRecords(this.trust, this.parts), ...blocks, ...records, metadata]

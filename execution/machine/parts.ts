@@ -9,7 +9,8 @@ import { Draws } from '../draws/draws.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { checkedCapacity } from '../keys/capacity.ts'
-import { StateFlush } from '../keys/flush.ts'
+import { StateFlush, isRewriteDue } from '../keys/flush.ts'
+import type { Rewrite } from '../keys/flush.ts'
 import { State } from '../keys/state.ts'
 import { Leases } from '../leases/leases.ts'
 import { Modules } from '../modules/modules.ts'
@@ -70,9 +71,12 @@ interface ControlState {
 export function sealBlocks(
   { state: keys, documents, streams }: MachineParts,
   garbageBytes: number,
+  rewrite?: Rewrite,
 ): { readonly state: StateFlush; readonly blocks: readonly KvChange[]; readonly layout: BlockLayout } {
-  const state = new StateFlush(keys, garbageBytes)
-  const blocks = [...state.changes, ...documents.seal(garbageBytes), ...streams.seal()]
+  // There is room for one step only, so documents wait for the keys.
+  const isRewritingKeys = rewrite !== undefined && isRewriteDue(keys.blocks, rewrite)
+  const state = new StateFlush(keys, garbageBytes, rewrite)
+  const blocks = [...state.changes, ...documents.seal(garbageBytes, isRewritingKeys ? undefined : rewrite), ...streams.seal()]
   const { oldestBlock, nextBlock } = state
   const { freedRevision, count: historyCount } = keys.history
   return {
@@ -80,6 +84,10 @@ export function sealBlocks(
     blocks,
     layout: { oldestBlock, nextBlock, freedRevision, historyCount, documentsLayout: documents.place },
   }
+}
+
+export function hasBlocksToRewrite({ state, documents }: MachineParts, rewrite: Rewrite): boolean {
+  return [state, documents.state].some((one) => one !== undefined && isRewriteDue(one.blocks, rewrite))
 }
 
 /** The blocks that were sealed are durable. */

@@ -27,7 +27,7 @@ test('a block has all the records that fit it, in their order, and no more', () 
 
 test.each([2, 3, 8])('a block is read whole after %i single records were read from it', (partReads) => {
   const store = new BlockStore(new Records(), () => new Uint8Array(100), 1000, undefined, partReads)
-  store.loaded(100)
+  store.loaded(new Uint8Array(100))
   const reads = Array.from({ length: partReads + 2 }, () => store.readIfWorth(1)?.bytes.length)
   expect(reads).toEqual([...Array.from({ length: partReads }, () => undefined), 100, 100])
 })

@@ -8,6 +8,7 @@ import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles } fro
 import { openSeparated } from '../../src/storage/values/separated.ts'
 import type { SeparatedKv } from '../../src/storage/values/separated.ts'
 import { testKv } from '../compliance/kv.ts'
+import { seededRandom } from '../net/schedulers.ts'
 
 const roots: string[] = []
 afterAll(async () => {
@@ -306,4 +307,58 @@ it('moves values that stay out of files whose other values are gone, and loses n
   const again = await openSeparated(small, path, { create: false })
   expect(await readAll(again)).toEqual(wanted)
   await again.close()
+})
+
+it('keeps the files that a batch without a sync has emptied, since a crash brings their pointers back', async () => {
+  const place = await inMemory()
+  const kv = await openSeparated({ ...ports, ...place, valueFileBytes: 1 }, place.path, { create: true })
+  await kv.batch([put('a', long(1)), put('b', long(2))], { sync: true })
+  const synced = await readAll(kv)
+  await kv.batch([put('a', undefined)], { sync: false })
+  await place.files.syncDirectory(place.path)
+  place.files.crash()
+  expect(await readAll(await open(place, false))).toEqual(synced)
+})
+
+it('shrinks a file that is far larger than the free room, and loses nothing if power fails at any step', async () => {
+  for (let operations = 0, isDone = false; !isDone; operations++) {
+    let left = Infinity
+    const delay = async () => {
+      if (left-- <= 0) throw new Error('no power')
+    }
+    const files = new MemoryFiles({ delay })
+    const place = { files, kv: new MemoryKvFactory(files, delay), path: 'db' }
+    const kv = await open(place, true)
+    await kv.batch([0, 1, 2, 3, 4, 5].map((at) => put(`k${at}`, long(at))), { sync: true })
+    await kv.batch([put('k1', undefined)], { sync: true })
+    const wanted = await readAll(kv)
+    files.capacityBytes = files.usedBytes + 6_000
+    left = operations
+    const shrinkAll = async () => {
+      while (kv.fileUsage.deadBytes > 0) await kv.shrink(20_000, 6_000)
+      isDone = files.usedBytes < 26_000
+    }
+    const outcome = await shrinkAll().catch((error) => error.message)
+    expect(outcome).toBe(isDone ? undefined : 'no power')
+    left = Infinity
+    files.crash(seededRandom(operations))
+    expect(await readAll(await open(place, false))).toEqual(wanted)
+  }
+})
+
+it('gives back the room of short values, which LevelDB keeps after they are deleted', async () => {
+  const place = await onDisk()
+  const random = seededRandom(1)
+  const keys = Array.from({ length: 1_000 }, (_, at) => `k${at}`)
+  const first = await open(place, true)
+  await first.batch(keys.map((key) => put(key, random.bytes(3_000))), { sync: true })
+  expect(first.compaction.isDue).toBe(false)
+  await first.close()
+  const kv = await open(place, false)
+  await kv.batch(keys.map((key) => put(key, undefined)), { sync: true })
+  const tables = async () => (await nodeFiles.list(place.path)).filter((name) => name.endsWith('.ldb')).length
+  expect([kv.compaction.isDue, await tables()]).toEqual([true, 1])
+  await kv.compaction.run()
+  expect([kv.compaction.isDue, await tables()]).toEqual([false, 0])
+  await kv.close()
 })

@@ -8,7 +8,7 @@
 import { NitroError, emptyBytes } from '../../../base/index.ts'
 import type { Clock, Kv, KvSnapshot, Metrics, Scheduler, Timer } from '../../../base/index.ts'
 import type { Snapshot } from '../../../consensus/index.ts'
-import type { Machine } from '../../../execution/index.ts'
+import type { Machine, Rewrite } from '../../../execution/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -29,6 +29,8 @@ export interface FlusherEvents {
   failed(error: unknown): void
   /** Whether the machine is between two entries. */
   atBoundary(): boolean
+  /** What the next flush should rewrite beyond its usual share. */
+  rewrite?(): Rewrite | undefined
 }
 
 /** Flushes one machine at a time. */
@@ -91,7 +93,19 @@ export class Flusher {
     return this.running !== undefined && (this.machine?.overlayBytes ?? 0) >= this.sizes.flushBytes
   }
 
-  private start(): void {
+  /** Whether no flush is in flight or scheduled. */
+  get isIdle(): boolean {
+    return this.running === undefined && this.timer === undefined
+  }
+
+  /** Returns whether there are blocks to rewrite. If so, starts a flush for them, unless one is in flight. */
+  reclaim(rewrite: Rewrite): boolean {
+    if (this.machine?.hasGarbage(rewrite) !== true) return false
+    this.start(rewrite)
+    return true
+  }
+
+  private start(rewrite?: Rewrite): void {
     this.timer?.cancel()
     this.timer = undefined
     const { machine } = this
@@ -102,7 +116,7 @@ export class Flusher {
     }
     let flush: ReturnType<Machine['seal']>
     try {
-      flush = machine.seal()
+      flush = machine.seal(rewrite ?? this.events.rewrite?.())
     } catch (error) {
       this.failed(error)
       return
@@ -119,7 +133,7 @@ export class Flusher {
         this.durable = position
         this.runIdleCallbacks(true)
         this.events.flushed()
-        if (machine.overlayBytes > 0) this.noteApplied()
+        if (machine.appliedIndex > position.index) this.noteApplied()
       })
       .catch((error: unknown) => {
         this.running = undefined

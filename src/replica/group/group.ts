@@ -130,6 +130,7 @@ export class Group implements MemberStatus {
       parts,
       ports,
       sizes,
+      space: options.disk,
       newMachine: options.newMachine,
       applier: this.applier,
       peers: this.peers,
@@ -293,7 +294,9 @@ export class Group implements MemberStatus {
     this.folds?.tick()
     this.draws.tick()
     this.modules.tick()
-    if (this.applier.tick()) this.parts.log.rest()
+    const isQuiet = this.applier.tick()
+    if (isQuiet) this.parts.log.rest()
+    if (!this.stopped) this.stored.reclaim(isQuiet)
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
     if (this.ordering.reachesLeader) this.leaderlessSinceMs = ports.clock.monotonicMs()
     const isLeaderless = ports.clock.monotonicMs() - this.leaderlessSinceMs > 4 * electionMs

@@ -4,11 +4,13 @@
  */
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import { Compactor } from '../data/compaction.ts'
 import { Flusher } from '../data/flusher.ts'
 import type { GroupParts } from '../data/group-parts.ts'
+import { Reclaimer } from '../data/reclaimer.ts'
 import type { StateView } from '../data/state-checks.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../ports/ports.ts'
@@ -21,6 +23,7 @@ export interface StoredStateOptions {
   /** An empty machine that reads its blocks through the function given. */
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly parts: GroupParts
+  readonly space: DiskSpace
   readonly applier: Applier
   readonly peers: Peers
   /** Ids of all members. */
@@ -36,10 +39,13 @@ export class StoredState {
   readonly snapshots: Snapshots
   private readonly options: StoredStateOptions
   private readonly compactor: Compactor
+  private readonly reclaimer: Reclaimer
   private readonly exchange: StateExchange
   /** Index of a snapshot that the core has accepted, with its configuration, but that is not in place yet; 0 for none. */
   private restoringTo = 0
   private isHeld = false
+  /** The index up to which the last flush has made the log obsolete. */
+  private compactableIndex = 0
 
   constructor(options: StoredStateOptions) {
     this.options = options
@@ -49,7 +55,9 @@ export class StoredState {
       flushed: () => this.flushed(),
       failed,
       atBoundary: () => applier.atBoundary,
+      rewrite: () => this.reclaimer.rewrite(),
     })
+    this.reclaimer = new Reclaimer({ space: options.space, state: parts.state, flusher: this.flusher, sizes, failed })
     this.snapshots = new Snapshots({
       ports,
       selfId: parts.raftId,
@@ -99,6 +107,14 @@ export class StoredState {
     }
   }
 
+  /** Gives room back to the disk. Call it at each tick; `isQuiet` says that no entry was applied since the last one. */
+  reclaim(isQuiet: boolean): void {
+    if (this.restoringTo > 0 || !this.flusher.isIntact) return
+    this.reclaimer.tick(isQuiet)
+    // A peer that held the log back at the last flush may have caught up since.
+    if (isQuiet) this.compactLog(this.compactableIndex)
+  }
+
   /** The core has accepted the received snapshot at `index`. */
   accepted(index: number): void {
     this.restoringTo = index
@@ -116,10 +132,17 @@ export class StoredState {
   }
 
   private flushed(): void {
-    const { applier, ordering, ports } = this.options
+    const { applier, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
-    const done = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
-    this.compactor.run(done, Math.min(this.snapshots.neededFrom, ordering.neededFrom))
+    this.compactableIndex = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
+    this.compactLog(this.compactableIndex)
+  }
+
+  private compactLog(done: number): void {
+    const { ordering, parts, sizes, space } = this.options
+    // Entries that are held for peers must not make the disk short.
+    const mayHold = parts.log.retainedBytes < Math.max(2 * sizes.logRetainBytes, space.spareBytes)
+    this.compactor.run(done, mayHold ? Math.min(this.snapshots.neededFrom, ordering.neededFrom) : Infinity)
   }
 }

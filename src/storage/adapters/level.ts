@@ -10,6 +10,8 @@ import { basename, dirname, join } from 'node:path'
 import type { ClassicLevel } from 'classic-level'
 import type { Kv, KvChange, KvFactory, KvRange, KvRecord, KvSnapshot } from '../../../base/index.ts'
 import { NitroError, messageOf } from '../../../base/index.ts'
+import { LevelCompaction } from './level-compaction.ts'
+import type { Compactable } from './level-compaction.ts'
 import { diskError, nodeFiles } from './node-files.ts'
 
 type Level = ClassicLevel<Uint8Array, Uint8Array>
@@ -40,18 +42,36 @@ async function* pagesOf(
   }
 }
 
+/** No key of a state begins with the byte 255. */
+const allKeys = [Uint8Array.of(0), Uint8Array.of(255)] as const
+
+function compactable(level: Level): Compactable {
+  const fail = (error: unknown): never => {
+    throw levelError(error, level.location)
+  }
+  return {
+    valueBytes: (key) => level.getSync(key)?.length ?? 0,
+    // Closing waits for a batch or a compaction, but not for the measurement that follows it.
+    tableBytes: async () => (level.status === 'open' ? level.approximateSize(...allKeys).catch(fail) : 0),
+    compact: () => level.compactRange(...allKeys).catch(fail),
+  }
+}
+
 class LevelKv implements Kv {
+  readonly compaction: LevelCompaction
   private readonly level: Level
 
   private readonly pageRecords: number
 
-  constructor(level: Level, pageRecords: number) {
+  constructor(level: Level, pageRecords: number, bufferBytes: number) {
+    this.compaction = new LevelCompaction(compactable(level), bufferBytes)
     this.level = level
     this.pageRecords = pageRecords
   }
 
   async batch(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
     try {
+      this.compaction.beforeBatch(changes)
       // A batch given as a list costs six times as much: each operation is copied, and gets its options one by one.
       const batch = this.level.batch()
       for (const { key, value } of changes) {
@@ -61,6 +81,7 @@ class LevelKv implements Kv {
       await batch.write(options)
       // LevelDB syncs by fsync(2). On macOS that only moves the bytes to the drive's cache; this sync empties the cache.
       if (options.sync && process.platform === 'darwin') await nodeFiles.syncDirectory(this.level.location)
+      await this.compaction.afterBatch()
     } catch (error) {
       throw levelError(error, this.level.location)
     }
@@ -101,7 +122,7 @@ const inUse = new Set<string>()
 /** Makes a factory that opens LevelDB directories and reads them in pages of at most `pageRecords` records. */
 export function levelFactoryOf(pageRecords: number): KvFactory {
   return {
-    async open(path, { create }) {
+    async open(path, { create, bufferBytes = 4 << 20 }) {
       // Loaded lazily, so that an in-memory node avoids thirty files and a native library.
       const library = await import('classic-level')
       const location = await canonicalPath(path)
@@ -112,13 +133,13 @@ export function levelFactoryOf(pageRecords: number): KvFactory {
       inUse.add(location)
       const level: Level = new library.ClassicLevel(location, { keyEncoding: 'view', valueEncoding: 'view' })
       try {
-        await level.open({ createIfMissing: create, errorIfExists: create })
+        await level.open({ createIfMissing: create, errorIfExists: create, writeBufferSize: bufferBytes })
       } catch (error) {
         await level.close().catch(() => undefined)
         inUse.delete(location)
         throw levelError(error, path)
       }
-      return new LevelKv(level, pageRecords)
+      return new LevelKv(level, pageRecords, bufferBytes)
     },
   }
 }

@@ -87,6 +87,7 @@ function meteredStore(kv: Kv, space: DiskSpace): Kv {
     async batch(changes, options) {
       await space.makeRoom(changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0))
       await kv.batch(changes, options)
+      space.databaseBytes = kv.compaction?.workingBytes ?? 0
     },
     getSync: (key) => kv.getSync(key),
     pages: (range) => kv.pages(range),

@@ -7,7 +7,7 @@ import type { FileHandle } from '../../../base/index.ts'
 export interface ValueFile {
   readonly number: number
   readonly handle: FileHandle
-  /** The offset of the next value. No record has ever referred to bytes after it. */
+  /** The offset of the next value. No record refers to bytes after it. */
   end: number
   /** The length of the values in the file that are in use. No long value is empty. */
   usedBytes: number
@@ -50,4 +50,35 @@ export function valuesToMove(
     bytes += length
   }
   return keys
+}
+
+/** One step of shrinking a file: once the values of `keys` have moved, the file can be cut at `end`. */
+export interface FileTail {
+  readonly keys: readonly string[]
+  readonly end: number
+}
+
+/**
+ * Selects the last values of a file, about `stepBytes` and at most `roomBytes` of them. Emptying a file from its end
+ * needs free room for one step only, however large the file is. Values with no garbage before them stay.
+ */
+export function tailOf(
+  file: ValueFile,
+  locations: ReadonlyMap<string, ValueLocation>,
+  stepBytes: number,
+  roomBytes: number,
+): FileTail {
+  const values: [string, ValueLocation][] = []
+  locations.forEach((location, key) => {
+    if (location.file === file) values.push([key, location])
+  })
+  const keys: string[] = []
+  let bytes = 0
+  for (const [key, { offset, length }] of values.sort(([, a], [, b]) => b.offset - a.offset)) {
+    const end = offset + length
+    if (end === file.usedBytes - bytes || bytes >= stepBytes || bytes + length > roomBytes) return { keys, end }
+    keys.unshift(key)
+    bytes += length
+  }
+  return { keys, end: 0 }
 }

@@ -7,8 +7,8 @@
  *   values-000002   ...
  *
  * The order of steps makes this crash-safe. A value is durable before the database refers to it, and a file is removed
- * only after the database has durably dropped all pointers into it. Unreferenced bytes in a file are therefore
- * harmless, and files from before an open are never written again. The store learns which values a file holds as the
+ * or shortened only after the database has durably dropped all pointers into that part. Unreferenced bytes in a file are therefore
+ * harmless, and files from before an open get no more values. The store learns which values a file holds as the
  * records are read. An unreferenced file is removed only after all records were read and accepted ({@link
  * SeparatedKv.removeOrphanFiles}), because a database may lose records silently.
  */
@@ -18,13 +18,14 @@ import type {
   Files,
   Kv,
   KvChange,
+  KvCompaction,
   KvFactory,
   KvRange,
   KvRecord,
   KvSnapshot,
 } from '../../../base/index.ts'
 import { NitroError, fromLatin1, isNitroError, latin1 } from '../../../base/index.ts'
-import { valuesToMove } from './garbage-collection.ts'
+import { tailOf, valuesToMove } from './garbage-collection.ts'
 import type { ValueFile, ValueLocation } from './garbage-collection.ts'
 import { decodeStored, encodeInline, encodePointer } from './pointer.ts'
 import type { Pointer } from './pointer.ts'
@@ -83,6 +84,8 @@ export class SeparatedKv implements Kv {
   private nextNumber: number
   /** Number of open views. While there are any, no file is removed, because a view may still read from it. */
   private views = 0
+  /** Whether the last batch was synced. If not, a crash may bring back the pointers that it dropped. */
+  private isDurable = true
   private writing: Promise<void> = Promise.resolve()
   private isClosed = false
 
@@ -95,7 +98,46 @@ export class SeparatedKv implements Kv {
   }
 
   batch(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
-    return this.enqueue(() => this.write(changes, options))
+    return this.enqueue(() => this.write(options.sync ? [...this.moves(changes), ...changes] : changes, options))
+  }
+
+  get compaction(): KvCompaction | undefined {
+    return this.kv.compaction
+  }
+
+  /** Whether a snapshot is open, so that no room can be given back. */
+  get hasViews(): boolean {
+    return this.views > 0
+  }
+
+  /** The bytes in value files that records refer to, and the rest. */
+  get fileUsage(): { readonly liveBytes: number; readonly deadBytes: number } {
+    const usage = { liveBytes: 0, deadBytes: 0 }
+    for (const { end, usedBytes } of this.files.values()) {
+      usage.liveBytes += usedBytes
+      usage.deadBytes += end - usedBytes
+    }
+    return usage
+  }
+
+  /**
+   * Shortens the sparsest file, after moving about `stepBytes` and at most `roomBytes` of values out of it. To be called
+   * only when all records were read and accepted.
+   */
+  shrink(stepBytes: number, roomBytes: number): Promise<void> {
+    return this.enqueue(async () => {
+      this.checkOpen()
+      const sparse = [...this.files.values()].filter(({ end, usedBytes }) => usedBytes < end)
+      const [file] = sparse.sort((a, b) => a.usedBytes / a.end - b.usedBytes / b.end)
+      if (file === undefined || this.hasViews) return
+      if (file === this.current) this.current = undefined
+      const { keys, end } = tailOf(file, this.locations, stepBytes, roomBytes)
+      if (keys.length > 0) await this.write(this.rewritten(keys), { sync: true })
+      if (end === 0) return this.removeUnused()
+      if (!this.mayRemove) return
+      await file.handle.truncate(end)
+      file.end = end
+    })
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -169,9 +211,8 @@ export class SeparatedKv implements Kv {
     return done
   }
 
-  private async write(given: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
+  private async write(changes: readonly KvChange[], options: { readonly sync: boolean }): Promise<void> {
     this.checkOpen()
-    const changes = options.sync ? [...this.moves(given), ...given] : given
     const stored: KvChange[] = []
     const locations: (ValueLocation | undefined)[] = []
     for (const { key, value } of changes) {
@@ -187,11 +228,13 @@ export class SeparatedKv implements Kv {
       }
     }
     await this.writeGathered()
-    if (options.sync && this.current?.isSynced === false) {
+    // A batch without a sync may reach the disk too, so its values are synced all the same.
+    if (this.current?.isSynced === false) {
       await this.sync(this.current)
       this.ports.hook('state:after-values')
     }
     await this.kv.batch(stored, options)
+    this.isDurable = options.sync
     for (const [at, { key }] of changes.entries()) this.place(latin1(key), locations[at])
     await this.removeUnused()
   }
@@ -203,14 +246,16 @@ export class SeparatedKv implements Kv {
   private moves(changes: readonly KvChange[]): KvChange[] {
     const full = [...this.files.values()].filter((file) => file !== this.current)
     const bytes = changes.reduce((sum, { value }) => sum + (value?.length ?? 0), this.pieceBytes)
-    const keys = valuesToMove(full, this.locations, slackFiles * this.ports.valueFileBytes, bytes).map(fromLatin1)
-    return keys.map((key) => ({ key, value: this.movable(key) }))
+    return this.rewritten(valuesToMove(full, this.locations, slackFiles * this.ports.valueFileBytes, bytes))
   }
 
-  private movable(key: Uint8Array): Uint8Array {
-    const value = this.getSync(key)
-    if (value === undefined) throw this.damaged('the record of a long value is gone')
-    return value
+  /** The changes that write the values of these keys again. */
+  private rewritten(keys: readonly string[]): KvChange[] {
+    return keys.map(fromLatin1).map((key) => {
+      const value = this.getSync(key)
+      if (value === undefined) throw this.damaged('the record of a long value is gone')
+      return { key, value }
+    })
   }
 
   /** The file for the next value. A full file is made durable before the next file is begun. */
@@ -262,8 +307,12 @@ export class SeparatedKv implements Kv {
     }
   }
 
+  private get mayRemove(): boolean {
+    return !this.hasViews && this.isDurable && !this.isClosed
+  }
+
   private async removeUnused(): Promise<void> {
-    if (this.views > 0 || this.isClosed) return
+    if (!this.mayRemove) return
     for (const file of this.files.values()) {
       if (file.usedBytes > 0 || file === this.current) continue
       this.files.delete(file.number)

@@ -141,8 +141,8 @@ export const disk: readonly Mutant[] = [
     patches: [
       {
         file: 'src/storage/values/separated.ts',
-        find: 'if (options.sync && this.current?.isSynced === false) {',
-        replace: "if (this.path === 'nowhere' && options.sync && this.current?.isSynced === false) {",
+        find: 'if (this.current?.isSynced === false) {',
+        replace: "if (this.path === 'nowhere' && this.current?.isSynced === false) {",
       },
     ],
     breaks: ['state survives crashes'],

@@ -1,0 +1,102 @@
+/**
+ * Gives the room of deleted data back to the disk, in one bounded step per tick. Garbage lies in three layers, and
+ * removing it from one makes garbage in the next:
+ *
+ *   dead records in blocks        a flush rewrites the oldest blocks
+ *   dead blocks in value files    the live values at the end of a file move, and the file is shortened
+ *   dead records in LevelDB       a compaction
+ *
+ * Flushes keep garbage below the size of the live data by themselves. Less garbage costs more rewriting, which pays
+ * only while the member is idle or its disk has little to spare.
+ */
+import type { Rewrite } from '../../../execution/index.ts'
+import type { DiskSpace, StateDirectory } from '../../storage/index.ts'
+import type { ReplicaSizes } from '../ports/ports.ts'
+import type { Flusher } from './flusher.ts'
+
+export interface ReclaimerOptions {
+  readonly space: DiskSpace
+  readonly state: StateDirectory
+  readonly flusher: Flusher
+  readonly sizes: ReplicaSizes
+  readonly failed: (error: unknown) => void
+}
+
+const stepBytesMax = 2 << 20
+/** Tolerated garbage as a share of the live bytes: on an idle member, and on a short disk. */
+const idleShare = 1 / 4
+const shortShare = 1 / 100
+/** Tolerated garbage as a share of the room that is left before the disk is short. */
+const spareShare = 1 / 8
+
+export class Reclaimer {
+  private readonly options: ReclaimerOptions
+  private readonly stepBytes: number
+  private isMoving = false
+  private isCompacting = false
+
+  constructor(options: ReclaimerOptions) {
+    this.options = options
+    this.stepBytes = Math.min(stepBytesMax, options.sizes.valueFileBytes)
+  }
+
+  /** What a flush should rewrite beyond its usual share; undefined for nothing. */
+  rewrite(isIdle = false): Rewrite | undefined {
+    if (this.options.state.kv.hasViews || (this.isTight && this.hasSparseFiles(isIdle))) return undefined
+    const { stepBytes, roomBytes } = this
+    return { stepBytes, roomBytes, toleratedBytes: (liveBytes) => this.toleratedBytes(liveBytes, isIdle) }
+  }
+
+  /** Takes a step if one is due. `isQuiet` says that no entry was applied since the last tick. */
+  tick(isQuiet: boolean): void {
+    const { flusher, space, state } = this.options
+    // An open snapshot keeps all that it may read, so a rewrite would only take more room.
+    if (this.isMoving || !flusher.isIntact || state.kv.hasViews) return
+    const isIdle = isQuiet && flusher.isIdle
+    if (isIdle || space.level !== 'ok') this.compactDatabase()
+    const rewrite = this.rewrite(isIdle)
+    // Blocks come first, since rewriting them empties whole files at no further cost.
+    if (rewrite !== undefined && flusher.reclaim(rewrite)) return
+    if (!this.hasSparseFiles(isIdle)) return
+    this.isMoving = true
+    void this.reportFailure(state.kv.shrink(this.stepBytes, this.roomBytes)).then(() => (this.isMoving = false))
+  }
+
+  private compactDatabase(): void {
+    const { space, state } = this.options
+    const { compaction } = state.kv
+    if (this.isCompacting || compaction?.isDue !== true || compaction.workingBytes > space.freeBytes) return
+    this.isCompacting = true
+    void this.reportFailure(compaction.run()).then(() => (this.isCompacting = false))
+  }
+
+  /** Whether the disk is so nearly full that files cannot wait until all their blocks are rewritten. */
+  private get isTight(): boolean {
+    const { availableBytes, limits } = this.options.space
+    return availableBytes < limits.reserveBytes * 0.75
+  }
+
+  /** The most that one step may write. */
+  private get roomBytes(): number {
+    return this.options.space.availableBytes / 2
+  }
+
+  private hasSparseFiles(isIdle: boolean): boolean {
+    const { liveBytes, deadBytes } = this.options.state.kv.fileUsage
+    return deadBytes > this.toleratedBytes(this.isTight ? 0 : liveBytes, isIdle)
+  }
+
+  private toleratedBytes(liveBytes: number, isIdle: boolean): number {
+    const wanted = Math.min(this.options.space.spareBytes * spareShare, isIdle ? liveBytes * idleShare : Infinity)
+    return Math.max(wanted, liveBytes * shortShare, this.stepBytes / 4)
+  }
+
+  /** The failure of a database that is being replaced or closed means nothing. */
+  private reportFailure(step: Promise<void>): Promise<void> {
+    const { failed, flusher, state } = this.options
+    const { kv } = state
+    return step.catch((error: unknown) => {
+      if (flusher.isIntact && state.kv === kv) failed(error)
+    })
+  }
+}
