@@ -82,7 +82,10 @@ export class StateFlush {
     })
     overlay.bytes = 0
     this.chunk = overlay.number
-    this.oldestBlock = rewrite !== undefined && isRewriteDue(state.blocks, rewrite) ? this.rewriteAsked(written, rewrite) : this.rewriteOldest(written, garbageBytes)
+    this.oldestBlock =
+      rewrite !== undefined && isRewriteDue(state.blocks, rewrite)
+        ? this.rewriteAsked(written, rewrite)
+        : this.rewriteOldest(written, garbageBytes)
     this.closeBlock()
     this.nextBlock = this.next
   }

@@ -101,7 +101,11 @@ export function sealBlocks(
   // There is room for one step only, so documents wait for the keys.
   const isRewritingKeys = rewrite !== undefined && isRewriteDue(keys.blocks, rewrite)
   const state = new StateFlush(keys, garbageBytes, rewrite)
-  const blocks = [...state.changes, ...documents.seal(garbageBytes, isRewritingKeys ? undefined : rewrite), ...streams.seal()]
+  const blocks = [
+    ...state.changes,
+    ...documents.seal(garbageBytes, isRewritingKeys ? undefined : rewrite),
+    ...streams.seal(),
+  ]
   const { oldestBlock, nextBlock } = state
   const { freedRevision, count: historyCount } = keys.history
   return {

@@ -34,6 +34,7 @@ describe('documents', () => {
       if (i % 7 === 6) expect(harness.fold('b')).toBe('ok')
       harness.flush()
       const hash = harness.hash()
+      if (i % 5 === 4) harness.reclaim()
       harness.restart()
       expect(harness.hash()).toBe(hash)
     }

@@ -166,6 +166,18 @@ export class MachineHarness {
     this.flushed()
   }
 
+  /** Flushes, and rewrites one block at a time until no dead record is left. That must take at most one pass. */
+  reclaim(): void {
+    this.flush()
+    this.flush()
+    const rewrite = { toleratedBytes: () => 0, stepBytes: 1, roomBytes: Infinity }
+    for (let steps = this.disk.size; (this.inFlight = this.machine.seal(rewrite)) !== undefined; steps--) {
+      if (steps === 0) throw new Error('reclaiming does not end')
+      this.write()
+      this.flushed()
+    }
+  }
+
   hash(): string {
     return hashText(this.machine.stateHash())
   }

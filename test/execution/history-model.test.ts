@@ -144,7 +144,7 @@ const changes = fc
 type Step =
   | { readonly kind: 'change'; readonly changes: Change[]; readonly fail: boolean }
   | { readonly kind: 'compact'; readonly share: number }
-  | { readonly kind: 'entry' | 'seal' | 'write' | 'flushed' | 'rest' | 'restart' | 'copy' }
+  | { readonly kind: 'entry' | 'seal' | 'write' | 'flushed' | 'rest' | 'reclaim' | 'restart' | 'copy' }
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   {
@@ -165,7 +165,14 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 5,
     arbitrary: fc
-      .constantFrom('entry' as const, 'seal' as const, 'write' as const, 'flushed' as const, 'rest' as const)
+      .constantFrom(
+        'entry' as const,
+        'seal' as const,
+        'write' as const,
+        'flushed' as const,
+        'rest' as const,
+        'reclaim' as const,
+      )
       .map((kind) => ({ kind })),
   },
   { weight: 1, arbitrary: fc.constantFrom('restart' as const, 'copy' as const).map((kind) => ({ kind })) },
@@ -284,7 +291,7 @@ class FlushingNode {
     return this.box.apply(commands, this.log.length)
   }
 
-  do(kind: 'seal' | 'write' | 'flushed' | 'rest' | 'restart' | 'copy'): void {
+  do(kind: 'seal' | 'write' | 'flushed' | 'rest' | 'reclaim' | 'restart' | 'copy'): void {
     if (kind === 'seal') {
       if (this.box.seal()) this.isWritten = false
     } else if (kind === 'write') {
@@ -294,6 +301,8 @@ class FlushingNode {
       if (this.isWritten) this.box.flushed()
     } else if (kind === 'rest') {
       this.box.machine.rest()
+    } else if (kind === 'reclaim') {
+      this.box.reclaim()
     } else {
       this.isWritten = false
       // A copy acts as another node that received a snapshot. In both cases the unflushed entries are replayed.

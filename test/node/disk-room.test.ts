@@ -74,18 +74,21 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
     expect((await node.store.get('k0')).value).toEqual(value)
   })
 
-  test.each(['running', 'stopped'])('a member that was %s when another program filled the disk deletes and compacts', async (was) => {
-    // The files get the sizes of a large disk, as in a directory of an earlier release.
-    await start(Infinity)
-    for (let at = 0; at < 250; at++) await node.store.put(`k${at}`, value)
-    disk().capacityBytes = 30e6
-    await world.pass(2_000)
-    if (was === 'stopped') await node.close()
-    disk().foreignBytes = 30e6 - disk().usedBytes
-    if (was === 'stopped') await start(30e6)
-    await deleteAndCompact(150, 250)
-    await world.pass(5_000)
-    expect([node.replica.ended, level() === 'full']).toEqual([false, false])
-    expect(valueFileBytes()).toBeLessThan(5.6e6)
-  })
+  test.each(['running', 'stopped'])(
+    'a member that was %s when another program filled the disk deletes and compacts',
+    async (was) => {
+      // The files get the sizes of a large disk, as in a directory of an earlier release.
+      await start(Infinity)
+      for (let at = 0; at < 250; at++) await node.store.put(`k${at}`, value)
+      disk().capacityBytes = 30e6
+      await world.pass(2_000)
+      if (was === 'stopped') await node.close()
+      disk().foreignBytes = 30e6 - disk().usedBytes
+      if (was === 'stopped') await start(30e6)
+      await deleteAndCompact(150, 250)
+      await world.pass(5_000)
+      expect([node.replica.ended, level() === 'full']).toEqual([false, false])
+      expect(valueFileBytes()).toBeLessThan(5.6e6)
+    },
+  )
 })

@@ -329,7 +329,10 @@ it('shrinks a file that is far larger than the free room, and loses nothing if p
     const files = new MemoryFiles({ delay })
     const place = { files, kv: new MemoryKvFactory(files, delay), path: 'db' }
     const kv = await open(place, true)
-    await kv.batch([0, 1, 2, 3, 4, 5].map((at) => put(`k${at}`, long(at))), { sync: true })
+    await kv.batch(
+      [0, 1, 2, 3, 4, 5].map((at) => put(`k${at}`, long(at))),
+      { sync: true },
+    )
     await kv.batch([put('k1', undefined)], { sync: true })
     const wanted = await readAll(kv)
     files.capacityBytes = files.usedBytes + 6_000
@@ -351,11 +354,17 @@ it('gives back the room of short values, which LevelDB keeps after they are dele
   const random = seededRandom(1)
   const keys = Array.from({ length: 1_000 }, (_, at) => `k${at}`)
   const first = await open(place, true)
-  await first.batch(keys.map((key) => put(key, random.bytes(3_000))), { sync: true })
+  await first.batch(
+    keys.map((key) => put(key, random.bytes(3_000))),
+    { sync: true },
+  )
   expect(first.compaction.isDue).toBe(false)
   await first.close()
   const kv = await open(place, false)
-  await kv.batch(keys.map((key) => put(key, undefined)), { sync: true })
+  await kv.batch(
+    keys.map((key) => put(key, undefined)),
+    { sync: true },
+  )
   const tables = async () => (await nodeFiles.list(place.path)).filter((name) => name.endsWith('.ldb')).length
   expect([kv.compaction.isDue, await tables()]).toEqual([true, 1])
   await kv.compaction.run()

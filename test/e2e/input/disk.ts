@@ -1,15 +1,17 @@
 /** Tests servers whose disk is full or whose file size limit is reached. */
 import { spawnSync } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, ExpectedState, atExit, expect } from '../harness/index.ts'
 import type { ScenarioContext } from '../harness/index.ts'
+import { filledByAnother } from './reserve.ts'
 
 const names = ['n1', 'n2', 'n3']
 const valueBytes = 256 * 1024
 const smallMb = 64
 
-export async function fullDisks({ report, directory }: ScenarioContext): Promise<void> {
+export async function fullDisks(context: ScenarioContext): Promise<void> {
+  const { report, directory } = context
   report.section('full disks')
   await fileSizeLimit(report, directory)
   const mount = join(directory, 'small')
@@ -21,6 +23,8 @@ export async function fullDisks({ report, directory }: ScenarioContext): Promise
   }
   const unmount = atExit(() => void spawnSync('umount', ['-l', mount]))
   try {
+    await filledByAnother(context, mount, fillUp)
+    for (const name of readdirSync(mount)) rmSync(join(mount, name), { recursive: true })
     await smallDisk(report, join(mount, 'cluster'), mount)
   } finally {
     unmount()
