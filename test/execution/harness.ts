@@ -20,7 +20,15 @@ import {
 } from '../../execution/index.ts'
 import { activateAll } from '../support/activation.ts'
 import { capacityOfTest } from './capacities.ts'
-import type { Flush, KeyRange, MachineOptions, RangeRequest, Result, SessionHeader } from '../../execution/index.ts'
+import type {
+  Flush,
+  KeyRange,
+  MachineOptions,
+  RangeRequest,
+  Result,
+  Rewrite,
+  SessionHeader,
+} from '../../execution/index.ts'
 
 export type Disk = Map<string, Uint8Array>
 /**
@@ -141,9 +149,9 @@ export class MachineHarness {
     return this.apply([command])[0] as Uint8Array
   }
 
-  seal(): boolean {
+  seal(rewrite?: Rewrite): boolean {
     if (this.inFlight !== undefined) return false
-    this.inFlight = this.machine.seal()
+    this.inFlight = this.machine.seal(rewrite)
     return this.inFlight !== undefined
   }
 
@@ -171,7 +179,7 @@ export class MachineHarness {
     this.flush()
     this.flush()
     const rewrite = { toleratedBytes: () => 0, stepBytes: 1, roomBytes: Infinity }
-    for (let steps = this.disk.size; (this.inFlight = this.machine.seal(rewrite)) !== undefined; steps--) {
+    for (let steps = this.disk.size; this.seal(rewrite); steps--) {
       if (steps === 0) throw new Error('reclaiming does not end')
       this.write()
       this.flushed()
