@@ -22,6 +22,10 @@ export const metricTable = {
   nitrostate_server_commands_total: ['counter', 'Commands applied by the machine.'],
   nitrostate_server_reads_total: ['counter', 'Queries answered, of every consistency.'],
   nitrostate_server_connections: ['gauge', 'Open client connections.'],
+  nitrostate_server_connections_refused_total: [
+    'counter',
+    'Connections that were refused because the node had too many, or too few file descriptors left.',
+  ],
   nitrostate_server_term: ['gauge', 'Current term.'],
   nitrostate_disk_wal_fsync_duration_seconds: ['histogram', 'Time of one durable log write.'],
   nitrostate_disk_wal_bytes_total: ['counter', 'Bytes written to the log.'],
@@ -81,6 +85,10 @@ export const metricTable = {
   nitrostate_network_peer_received_bytes_total: ['counter', 'Bytes received from peers.'],
   nitrostate_network_peers: ['gauge', 'Other members that this node knows of.'],
   nitrostate_network_peers_connected: ['gauge', 'Peers with both links up.'],
+  nitrostate_network_silent_links_total: [
+    'counter',
+    'Links to peers that were replaced or closed because they were silent.',
+  ],
   nitrostate_bft_views_total: ['counter', 'Views that have ended.'],
   nitrostate_bft_views_given_up_total: ['counter', 'Views that ended without a block.'],
   nitrostate_bft_blocks_final_total: ['counter', 'Blocks that became final.'],

@@ -7,11 +7,13 @@ import type { Socket } from 'node:net'
 import { messageOf, NitroError, type Scheduler, systemClock, text } from '../../base/index.ts'
 import { formatAddress, parseAddress } from '../link/address.ts'
 import { dialRules, listenRules } from '../link/transport.ts'
+import { Admission } from './admission.ts'
 import { bind, mustBeSafe } from './bind.ts'
 import type { Encryption, HandshakeCounts, LinkSecurity } from '../link/encryption.ts'
 import { securityOf } from '../link/encryption.ts'
 import { detectProtocol } from './detect-protocol.ts'
 import { parseReason } from '../link/close-reasons.ts'
+import { lookup } from './system-names.ts'
 import { controlWord, reasonBytesMax, TcpLink, wordBytes, wordKinds } from './tcp-link.ts'
 import type { TlsListener } from './tls.ts'
 import type { DialOptions, Link, Listener, ListenOptions, Transport } from '../link/transport.ts'
@@ -31,7 +33,7 @@ export function tcpTransport(options: WsTransportOptions): Transport {
       const bare = bareOf(address)
       const { encryption, scheduler } = options
       const plain = encryption?.dials(bare) ?? 'only'
-      const connected = (): Socket => connect({ ...parseAddress(bare), noDelay: true })
+      const connected = (): Socket => connect({ ...parseAddress(bare), lookup, noDelay: true })
       if (encryption === undefined || plain === 'only') return dial(address, dialOptions, settings, connected)
       const { TlsDialer } = await loadTls(encryption)
       const secured = await TlsDialer.of(encryption).dial(bare, dialOptions, scheduler)
@@ -60,7 +62,8 @@ async function listen(
   const { scheduler, encryption } = options
   mustBeSafe(target, address, options)
   const timeoutMs = options.headersTimeoutMs ?? 10_000
-  const sockets = new Set<Socket>()
+  const admission = new Admission(options)
+  const { sockets } = admission
   const plainSockets = new Set<Socket>()
   const links = new Set<Link>()
   let tls: Promise<TlsListener> | undefined
@@ -78,6 +81,8 @@ async function listen(
     firstWord(socket, scheduler, timeoutMs, (word) => {
       if (word !== wordKinds.ping)
         return refuse(socket, new NitroError('MalformedFrame', 'this port takes links alone'))
+      const tooMany = admission.provisionalOf(socket)?.refuse()
+      if (tooMany !== undefined) return refuse(socket, tooMany)
       socket.write(controlWord(wordKinds.pong))
       const remote = formatAddress(socket.remoteAddress ?? '?', socket.remotePort ?? 0)
       const link = new TcpLink(socket, { ...settings, remote, security: securityOf(socket) })
@@ -86,8 +91,7 @@ async function listen(
       accept(link)
     })
   const server = createServer({ noDelay: true }, (socket) => {
-    sockets.add(socket)
-    socket.once('close', () => sockets.delete(socket))
+    if (!admission.accept(socket)) return
     const plain = (): void => {
       if (encryption?.accepts() === 'never')
         return refuse(socket, new NitroError('EncryptionRequired', 'this port takes no plain text'))
@@ -99,7 +103,6 @@ async function listen(
     const begin = (first: Buffer): void => void secure(encryption as Encryption, socket, first)
     detectProtocol(socket, { scheduler, timeoutMs, http1: plain, http2: plain, tls: takesTls ? begin : undefined })
   })
-  server.maxConnections = options.maxConnections ?? 16_384
   const bound = await bind(server, target, address, listenOptions)
   encryption?.listening?.({
     plainConnections: () => plainSockets.size,

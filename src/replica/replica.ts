@@ -128,7 +128,7 @@ export class Replica {
       },
       logger: ports.logger,
     })
-    this.links = new Links(options.name, ports, {
+    this.links = new Links(options, ports, {
       hello: (channel, security) => this.handshakes.hello(channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
       isAuthenticRefusal: (refusal, security) => this.handshakes.isAuthenticRefusal(refusal, security),
@@ -232,6 +232,7 @@ export class Replica {
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
       loadModules: this.ports.loadModules,
       home: this,
+      disk: this.dataDirectory.space,
       directory,
       newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),
       events: {

@@ -21,8 +21,8 @@ export interface Activity {
 export const slownessAtLimit = 4
 export const slownessMax = 255
 
-/** The limits of delays, in stall timeouts. `any` holds whatever the other members report. */
-const limits = { commitWrite: 1, backgroundWrite: 5, applying: 2, eventLoop: 0.25, any: 10 }
+/** The limits of delays, in stall timeouts. `absolute` holds whatever the other members report. */
+const limits = { commitWrite: 1, backgroundWrite: 5, applying: 2, eventLoop: 0.25, absolute: 10 }
 /** A stall ends after this many stall timeouts without a delay over its limit, so that a bad disk does not flap. */
 const recoveryTimeouts = 3
 /** The event loop is slow only if this many ticks in a row were late. A single pause is over when it is noticed. */
@@ -116,7 +116,7 @@ export class StallDetector {
     const timeouts = delayMs / this.stallMs
     const slowness = Math.min(Math.floor((slownessAtLimit * timeouts) / limit), slownessMax)
     this.worst.now = Math.max(this.worst.now, slowness)
-    if (timeouts < (isMuchFaster(others, slowness) ? limit : limits.any)) return
+    if (timeouts < (isMuchFaster(others, slowness) ? limit : limits.absolute)) return
     // The first cause is kept, because the later ones usually follow from it.
     this.reason ??= reason
     this.recoveredMs = 0

@@ -113,6 +113,7 @@ export class Handshakes {
         settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms,
         capabilities.errorMessages,
         capabilities.healthReports,
+        capabilities.linkHeartbeats,
       ],
     }
   }

@@ -1,4 +1,4 @@
-/** A member is ready only when it has caught up. After rqlite issue 1672 and ArcadeDB issue 4834. */
+/** A member is ready only when it has caught up. */
 import { describe, expect, test } from 'vitest'
 import { StallingCluster } from './fixture.ts'
 

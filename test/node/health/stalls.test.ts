@@ -57,7 +57,6 @@ test("the commands of a stalled leader's own process run once, through the new l
   expect((await all.world.answer(all.node(others[0]).store.get('once')))?.version).toBe(2)
 })
 
-// After etcd issue 15247.
 test('a session at a stalled leader keeps its lease', async () => {
   const all = new StallingCluster('raft')
   const { leader } = await all.form()
@@ -120,7 +119,6 @@ test('a leader whose event loop runs just often enough for heartbeats gives up l
   expect(all.status(leader)).toMatchObject({ role: 'follower', waiting: expect.stringContaining('event loop') })
 })
 
-// After etcd issue 7970.
 test('members elect a leader although every sync takes longer than the election timeout', async () => {
   const all = new StallingCluster('raft')
   const { leader } = await all.form()
