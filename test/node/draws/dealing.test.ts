@@ -74,6 +74,9 @@ describe('the key', () => {
       expect((await node.stopped)?.code).toBe('Removed')
       expect(await cluster.secretsOf(name)).toEqual([])
       await cluster.join(name, by)
+      // The next replacement is refused while the two members that remain have no link to each other.
+      while ((await cluster.node(name).admin.members()).some(({ connected }) => !connected))
+        await cluster.world.pass(20)
     }
     await cluster.heldBy('a', 'b', 'c')
     await cluster.world.pass(200)
