@@ -45,7 +45,7 @@ import { createDeployments } from '../store/deployments.ts'
 import { cronOf } from '../sync/cron.ts'
 import { createSync } from '../sync/index.ts'
 import type { EngineSync } from '../sync/index.ts'
-import { atMost } from '../waiting/index.ts'
+import { atMost, pause } from '../waiting/index.ts'
 import { CommandSession, QueryRetrier, WatchSession } from '../wire/index.ts'
 import { AuditRecorder } from './admin/audit-recorder.ts'
 import { AdminService } from './admin/admin-service.ts'
@@ -123,6 +123,8 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
 const memorySizes: Partial<ReplicaSizes> = { logSegmentBytes: 256 << 10 }
 const closeRules = new OptionRules<{ transfer: boolean }>({ transfer: 'boolean' })
 const defaultTickMs = 50
+/** The time that the last reply of a removed node gets to leave, because its process may exit as soon as it has ended. */
+const lastReplyMs = 20
 /** How long `ready` waits for a node that can serve to catch up as well. */
 const catchUpMs = 1_000
 const defaultTimeoutMs = 10_000
@@ -457,6 +459,7 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
     this.watches.close(reason)
     // A caller that asked this node to remove itself gets its answer before the connections close.
     await this.service.answered()
+    if (reason?.code === 'Removed') await pause(this.ports.scheduler, lastReplyMs)
     // Clients don't get the reason as their error: the fault is in this node, not in their requests.
     const why = reason === undefined ? 'the node is stopping' : `the node has ended: ${reason.message}`
     this.clients.close(new NitroError('Closed', why, { retryable: true }))
