@@ -35,7 +35,8 @@ const allowed: Readonly<Record<string, string>> = {
     // The last two stand in the program that runs a thread from sources.
     'net/gossip types:node:http types:node:net node:worker_threads node:module node:url',
   'net/grpc': 'base net/http2 types:node:stream',
-  'src/platform/gateway/etcd': 'base src/waiting types:execution net types:net/http2 src/api net/grpc protobufjs node:',
+  'src/platform/gateway/etcd':
+    'base src/waiting types:execution net types:net/http2 src/api src/store net/grpc protobufjs node:',
   'src/client/environment': 'base types:execution src/api src/identity src/client',
   'src/platform/mesh': 'base src/waiting net net/gossip src/api types:src/client src/client/environment',
   'src/platform/service':

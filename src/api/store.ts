@@ -53,6 +53,15 @@ export interface DeleteOptions extends RequestOptions {
   readonly prev?: boolean | undefined
 }
 
+/** Options of {@link Store.deleteRange}. */
+export interface DeleteRangeOptions extends DeleteOptions {
+  /**
+   * With false, a range that has too many keys for one revision is deleted in several, in key order. That needs permission to read
+   * the range, and excludes `prev`. `timeoutMs` applies to each step. Default true.
+   */
+  readonly atomic?: boolean | undefined
+}
+
 /** The result of a write. */
 export interface WriteResult {
   /** The revision of this write. A delete that finds no key creates no revision and returns the current one. */
@@ -68,6 +77,8 @@ export interface PutResult extends WriteResult {
 /** The result of a delete. */
 export interface DeleteResult extends WriteResult {
   readonly deleted: number
+  /** With `atomic: false`: how many revisions the delete took. `revision` is the last of them. */
+  readonly revisions?: number | undefined
   /** With `prev`: the deleted records in key order. */
   readonly previous?: readonly Entry[] | undefined
 }
@@ -212,9 +223,9 @@ export interface Store extends DocumentStore {
   delete(key: BytesLike, options?: DeleteOptions): Promise<DeleteResult>
   /**
    * Deletes all keys of a range in one revision. Throws `InvalidArgument` if the range covers all keys and has an undefined selector or
-   * an unknown field; `{}` deletes all keys.
+   * an unknown field; `{}` deletes all keys. Throws `LimitExceeded` for more than 10,000 keys, unless `atomic` is false.
    */
-  deleteRange(range: KeyRange, options?: DeleteOptions): Promise<DeleteResult>
+  deleteRange(range: KeyRange, options?: DeleteRangeOptions): Promise<DeleteResult>
   /** Reads one page of a range. With a `revision` it throws `Compacted`, `FutureRevision`. */
   range(options?: RangeOptions): Promise<RangeResult>
   /**

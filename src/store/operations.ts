@@ -82,6 +82,6 @@ function isArrayCallback(args: IArguments): boolean {
   return typeof args[1] === 'number' && Array.isArray(args[2])
 }
 
-function ownRange({ start, end, fromKey }: CodedRange): CodedRange {
+export function ownRange({ start, end, fromKey }: CodedRange): CodedRange {
   return { start: new Uint8Array(start), end: end && new Uint8Array(end), fromKey }
 }

@@ -9,6 +9,7 @@ import type {
   AppendUpdateOptions,
   ConditionalOptions,
   DeleteOptions,
+  DeleteRangeOptions,
   DocumentOptions,
   DocumentsOptions,
   FollowOptions,
@@ -137,9 +138,12 @@ export const deleteRules = new OptionRules<DeleteOptions>(
   { prev: 'boolean', ...request },
   { unsupported: [conditions, guards, manyKeys, dryRun] },
 )
-export const deleteRangeRules = new OptionRules<DeleteOptions>(deleteRules.types, {
-  unsupported: [conditions, guards, filters, dryRun],
-})
+export const deleteRangeRules = new OptionRules<DeleteRangeOptions>(
+  { atomic: 'boolean', ...deleteRules.types },
+  {
+    unsupported: [conditions, guards, filters, dryRun],
+  },
+)
 
 export const keyRangeRules = new OptionRules<KeyRange>(
   { prefix: 'bytes', start: 'bytes', end: 'bytes', key: 'bytes' },

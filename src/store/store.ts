@@ -27,6 +27,7 @@ import type {
   ConditionalOptions,
   ConditionalResult,
   DeleteOptions,
+  DeleteRangeOptions,
   DeleteResult,
   DocumentEntry,
   DocumentOptions,
@@ -61,6 +62,7 @@ import type {
 } from '../api/index.ts'
 import { putIfRevision, update } from './conditional.ts'
 import type { UpdatePorts } from './conditional.ts'
+import { deleteInSteps, hasTooManyKeys } from './delete-steps.ts'
 import { StoredVersion, entriesOf, entryOf, entryOfGet, owned, pageOf } from './entry.ts'
 import { follow } from './follow.ts'
 import type { StateOfRange } from './follow.ts'
@@ -74,6 +76,7 @@ import {
   rangeToDelete,
   valueBytes,
 } from './input.ts'
+import { ownRange } from './operations.ts'
 import { conditionalRules, deleteRules, getRules, historyRules, putRules, rangeRules } from './options.ts'
 import { writeWithTtl, ttlOf } from './ttl.ts'
 import { storeTxn } from './txn.ts'
@@ -175,12 +178,21 @@ export class EngineStore implements Store {
     return this.remove({ start: keyBytes(key) }, options)
   }
 
-  async deleteRange(range: KeyRange, options?: DeleteOptions): Promise<DeleteResult> {
+  async deleteRange(range: KeyRange, options?: DeleteRangeOptions): Promise<DeleteResult> {
     const coded = rangeToDelete(range, options, 'deleteRange')
     // Callers who know range() put the options into the range.
-    const inRange = range as DeleteOptions
+    const inRange = range as DeleteRangeOptions
     const { prev = inRange.prev, signal = inRange.signal, timeoutMs = inRange.timeoutMs } = options ?? {}
-    return this.remove(coded, { prev, signal, timeoutMs })
+    const request = { prev, signal, timeoutMs }
+    if ((options?.atomic ?? inRange.atomic) !== false) return this.remove(coded, request).catch(suggestSteps)
+    if (prev === true) {
+      throw new NitroError('InvalidArgument', 'prev needs an atomic delete; read a larger range with entries() first')
+    }
+    return deleteInSteps(ownRange(coded), {
+      remove: (part) => this.remove(part, request),
+      lastKey: async (part, limit) =>
+        (await this.page({ ...part, limit, keysOnly: true }, { signal, timeoutMs })).entries.at(-1)?.key,
+    })
   }
 
   private async remove(range: CodedRange, options?: DeleteOptions): Promise<DeleteResult> {
@@ -340,6 +352,12 @@ function readPutResult(frame: Uint8Array, start: number, end: number): PutResult
   const revision = reader.uint()
   reader.finish()
   return { revision }
+}
+
+function suggestSteps(error: unknown): never {
+  if (!hasTooManyKeys(error)) throw error
+  const { code, details, executed, message } = error
+  throw new NitroError(code, `${message}; { atomic: false } deletes them in several revisions`, { details, executed })
 }
 
 function hasWriteOptions({ lease, prev, ignoreValue, ignoreLease }: WriteOptions): boolean {

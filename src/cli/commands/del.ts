@@ -1,8 +1,9 @@
-/** `nitrostate del KEY`: deletes one key, or a range of keys in one revision. */
+/** `nitrostate del KEY`: deletes one key, or a range of any size. */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import type { DeleteResult, Store } from '../../api/index.ts'
 import { del, get, key as keyIs } from '../../store/index.ts'
+import { note } from '../context.ts'
 import type { CliContext } from '../context.ts'
 import { printRecord } from '../output.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
@@ -37,9 +38,14 @@ export function delCommand(context: CliContext): Command {
       await withClient(context, self, async ({ store }, { output, timeoutMs }) => {
         const result =
           key === undefined
-            ? await store.deleteRange(range ?? {}, { timeoutMs })
+            ? await store.deleteRange(range ?? {}, { timeoutMs, atomic: false })
             : await deleteOne(store, key, options.ifRev, timeoutMs)
-        const { deleted, revision } = result
+        const { deleted, revision, revisions = 1 } = result
+        if (revisions > 1)
+          await note(
+            context,
+            `The range had too many keys for one revision, so it was deleted in ${revisions} revisions.`,
+          )
         await printRecord(context, output ?? 'table', { deleted, revision }, 'deleted')
       })
     })

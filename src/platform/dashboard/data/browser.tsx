@@ -5,6 +5,7 @@
 import type { VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { NitroError, fromLatin1 } from '../../../../base/index.ts'
+import { defaultLimits } from '../../../../execution/codec.ts'
 import { Action } from '../components/action.tsx'
 import { Field } from '../components/layout.tsx'
 import { Loaded } from '../components/notice.tsx'
@@ -231,12 +232,15 @@ function DeleteAll({ prefix, count }: { readonly prefix: string; readonly count:
       title="Delete these keys?"
       look="danger"
       command={word === undefined ? undefined : cliCommand('del', [], [`--prefix=${word}`])}
-      run={() => client.store.deleteRange({ prefix: fromLatin1(prefix) })}
+      run={() => client.store.deleteRange({ prefix: fromLatin1(prefix) }, { atomic: false })}
     >
       <p>
         All keys that begin with <code>{keyText(prefix)}</code> are deleted, those in folders too. That is{' '}
         <strong>{counted(count, 'key')}</strong> at the moment.
       </p>
+      {count > defaultLimits.transactionKeys && (
+        <p>So many keys are deleted in several revisions. Until the last one, readers see a part of them.</p>
+      )}
     </Action>
   )
 }

@@ -7,7 +7,6 @@ import {
   decodeHistoryResult,
   decodeRangeResult,
   decodeTimeToLiveResult,
-  defaultLimits,
   encodeHistoryArgs,
   encodeRangeArgs,
   encodeTimeToLiveArgs,
@@ -213,10 +212,10 @@ export class Backend {
     return decodeHistoryResult(await this.owner.engine.query('kv', 'history', args, options)).compactRevision
   }
 
-  /** A key up to which a range has no more keys than one transaction may change; undefined if the range is empty. Throws NitroError. */
-  async cutOf(range: KeyRange, timeoutMs: number): Promise<Uint8Array | undefined> {
+  /** The last key of a range's first page of at most `limit` keys; undefined if the range is empty. Throws NitroError. */
+  async lastKey(range: KeyRange, limit: number, timeoutMs: number): Promise<Uint8Array | undefined> {
     // Read as the owner: the caller never sees the key, and the delete that uses the key is checked.
-    const args = encodeRangeArgs({ ...range, keysOnly: true, limit: defaultLimits.transactionKeys })
+    const args = encodeRangeArgs({ ...range, keysOnly: true, limit })
     return decodeRangeResult(await this.owner.engine.query('kv', 'range', args, { timeoutMs })).records.at(-1)?.key
   }
 

@@ -3,11 +3,13 @@ import { isNitroError } from '../../../../../base/index.ts'
 import {
   decodeCompactResult,
   decodePutResult,
+  decodeDeleteResult,
   decodeRemoveResult,
   decodeTxnResult,
   decodeWriteResult,
   encodeCompactArgs,
   encodePutArgs,
+  encodeDeleteArgs,
   encodeRemoveArgs,
   encodeTxnArgs,
   encodeWriteArgs,
@@ -17,7 +19,7 @@ import type { Backend } from '../node/backend.ts'
 import type { CallContext } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
 import { keyRangeOf } from '../node/key-range.ts'
-import { deleteRange } from './kv-delete.ts'
+import { deleteInSteps } from '../../../../store/index.ts'
 import { getKey, isGet } from './kv-get.ts'
 import { readOrConsume, readRange, readWhole } from './kv-range.ts'
 import {
@@ -118,9 +120,17 @@ class KvService {
     const { timeoutMs } = call
     const { engine } = await this.backend.nodeFor(call)
     if (!op.prevKv) {
-      const { revision, deleted } = await deleteRange(engine, op.range, call, (range, cutTimeoutMs) =>
-        this.backend.cutOf(range, cutTimeoutMs),
-      )
+      // etcd deletes any number of keys. This is the only request that can take more than one revision.
+      const { revision, deleted } = await deleteInSteps(op.range, {
+        remove: (range) =>
+          engine
+            .command('kv', 'delete', encodeDeleteArgs(range), { timeoutMs: call.timeoutMs })
+            .then(decodeDeleteResult),
+        lastKey: (range, limit) => {
+          call.signal.throwIfAborted()
+          return this.backend.lastKey(range, limit, call.timeoutMs)
+        },
+      })
       return { header: this.backend.writeHeader(revision), deleted }
     }
     const payload = await engine.command('kv', 'remove', encodeRemoveArgs(op), { timeoutMs })
