@@ -3,16 +3,10 @@
  * path), its stored token, and invites.
  */
 import { readFile } from 'node:fs/promises'
-import { NitroError, decodeInput, messageOf, systemClock } from '../../base/index.ts'
-import { Identity } from '../client/index.ts'
-import {
-  identityPath,
-  nodeCertificates,
-  readIdentityFile,
-  readTokenFile,
-  tokenEndMs,
-  writeIdentityFile,
-} from '../identity/index.ts'
+import { NitroError, decodeInput, messageOf } from '../../base/index.ts'
+import { openIdentity } from '../client/environment/index.ts'
+import type { Identity } from '../client/index.ts'
+import { identityPath, readIdentityFile, readTokenFile, tokenEndMs } from '../identity/index.ts'
 import { homePath } from '../server/index.ts'
 import type { CliContext } from './context.ts'
 import { readText } from './context.ts'
@@ -59,8 +53,7 @@ export async function identityOf(context: CliContext, given: string | undefined)
     if (!file.isNamed || (await readTokenFile(file.path)) !== undefined) return undefined
     throw new NitroError('InvalidArgument', `there is no identity file ${file.path}; "nitrostate login" makes one`)
   }
-  const save = (next: typeof content): Promise<void> => writeIdentityFile(file.path, next)
-  return new Identity(content, { certificates: nodeCertificates, wallMs: () => systemClock.wallMs(), save })
+  return openIdentity(content, { path: file.path })
 }
 
 /** Reads an invite argument: the text itself, `@FILE`, or `-` for standard input. */

@@ -186,6 +186,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
       roundFailed: () => {
         this.network.markKnown()
         this.onRoundFailed()
+        if (this.connector.isCertificateRefused) this.recoverIdentity()
       },
       login: login && ((connection) => login.on(connection)),
       loginRefused: (error) => this.onRefused(error),
@@ -303,6 +304,14 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     this.calls.retryNow()
     this.network.markKnown()
     this.documents.retryNow()
+  }
+
+  /** Replaces an expired certificate in the background. The next round of dialing shows the new one. */
+  private recoverIdentity(): void {
+    const { endpoints, identity, logger } = this.settings
+    identity?.recover(endpoints, this.streaming.signal).catch((error: unknown) => {
+      if (this.closing === undefined) logger.warn({ reason: messageOf(error) }, 'the certificate was not replaced')
+    })
   }
 
   /**

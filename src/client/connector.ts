@@ -126,6 +126,11 @@ export class Connector {
       : undefined
   }
 
+  /** Whether the last attempt at some endpoint failed because of an invalid certificate. */
+  get isCertificateRefused(): boolean {
+    return [...this.reasons.values()].some(({ code }) => code === 'CertificateInvalid')
+  }
+
   /** Dials until a connection is up. Never rejects. */
   async dial(): Promise<void> {
     if (this.dialing || this.stopping.signal.aborted) return

@@ -10,11 +10,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import { formatAddress, isLoopback, parseAddress } from '../../../net/index.ts'
-import { Identity, enter } from '../../client/index.ts'
-import type { Client } from '../../client/index.ts'
-import { connect } from '../../client/environment/index.ts'
+import { enter } from '../../client/index.ts'
+import type { Client, Identity } from '../../client/index.ts'
+import { connect, openIdentity } from '../../client/environment/index.ts'
 import { decodeInvite, nodeCertificates, readIdentityFile, writeIdentityFile } from '../../identity/index.ts'
-import type { IdentityFile } from '../../identity/index.ts'
 import { homePath } from '../../server/index.ts'
 import { defaultEndpoints, environmentEndpoints } from '../arguments.ts'
 import type { CliContext } from '../context.ts'
@@ -106,9 +105,8 @@ async function connectAs(
     throw new NitroError('InvalidArgument', `there is no identity file ${path}: ${inviteHint(who)}`)
   }
   const endpoints = flags.endpoints ?? environmentEndpoints(context) ?? content?.endpoints ?? defaultEndpoints
-  const save = path === undefined ? undefined : (next: IdentityFile) => writeIdentityFile(path, next)
-  const identity =
-    content && new Identity(content, { certificates: nodeCertificates, wallMs: () => context.clock.wallMs(), save })
+  const sources = { path, invite: invite === undefined ? undefined : () => textOf(invite) }
+  const identity = content && openIdentity(content, sources, context.clock)
   const client = await connect({ endpoints, identity, logger, signal, connectTimeoutMs })
   const user = client.identity?.user
   if (user === undefined || user === `nitro/${who}`) return { client, endpoints, identity }

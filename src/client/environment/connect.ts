@@ -2,19 +2,12 @@
  * The `connect` function of the package's main entry point in Node. It resolves identity files, invites and endpoints
  * from the options or from environment variables, then connects a client.
  */
-import { NitroError, OptionRules, checkList, checkObject, systemClock } from '../../../base/index.ts'
+import { NitroError, OptionRules, checkList, checkObject } from '../../../base/index.ts'
 import type { Program } from '../../../execution/index.ts'
 import { Identity, connect as connectWith, encryptionByName, enter } from '../index.ts'
 import type { Client, ConnectOptions } from '../index.ts'
-import {
-  decodeInvite,
-  deviceKeysIn,
-  identityPath,
-  nodeCertificates,
-  readIdentityFile,
-  writeIdentityFile,
-} from '../../identity/index.ts'
-import type { IdentityFile } from '../../identity/index.ts'
+import { decodeInvite, deviceKeysIn, identityPath, nodeCertificates, readIdentityFile } from '../../identity/index.ts'
+import { openIdentity } from './open-identity.ts'
 
 /** The options that decide which cluster is reached, and as whom. The client checks the others. */
 const entryRules = new OptionRules<Pick<EntryOptions, 'endpoints' | 'identity' | 'invite' | 'trust'>>({
@@ -114,16 +107,13 @@ async function identityFrom(
   const shown = invite ?? text
   if (shown === '') return undefined
   const parts = decodeInvite(shown)
-  return identityOf(await enter({ ...parts, endpoints: moved ?? parts.endpoints }, nodeCertificates))
+  const content = await enter({ ...parts, endpoints: moved ?? parts.endpoints }, nodeCertificates)
+  return openIdentity(content, { invite: () => shown })
 }
 
 /** Loads an identity from a file, and writes its renewals back to that file. Throws `InvalidArgument`. */
 export async function identityAt(file: string): Promise<Identity> {
   const content = await readIdentityFile(file)
-  if (content !== undefined) return identityOf(content, (next) => writeIdentityFile(file, next))
+  if (content !== undefined) return openIdentity(content, { path: file })
   throw new NitroError('InvalidArgument', `there is no identity file ${file}; "nitrostate login" makes one`)
-}
-
-function identityOf(content: IdentityFile, save?: (content: IdentityFile) => Promise<void>): Identity {
-  return new Identity(content, { certificates: nodeCertificates, wallMs: () => systemClock.wallMs(), save })
 }

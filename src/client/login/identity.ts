@@ -1,7 +1,8 @@
 /**
  * A client's TLS identity: a private key, its certificate and the cluster's certificate authority. It is used to
  * encrypt connections, to authenticate the client, and to verify that the server is a cluster member. Halfway through
- * its validity period, the certificate is renewed with a new key.
+ * its validity period, the certificate is renewed with a new key. A certificate that has expired cannot be renewed, and
+ * is replaced from the identity's file or by its invite.
  */
 import { Fields, NitroError, certificateBackdateMs, isMemberOf } from '../../../base/index.ts'
 import type { CertificateInfo, Certificates, CertificateWithKey } from '../../../base/index.ts'
@@ -22,13 +23,21 @@ export interface IdentityPorts {
   readonly wallMs: () => number
   /** Persists a renewed identity, so that the next process starts with it. */
   readonly save?: ((content: IdentityContent) => Promise<void>) | undefined
+  /** Reads the persisted identity, which another process may have replaced. */
+  readonly load?: (() => Promise<IdentityContent | undefined>) | undefined
+  /** Redeems the identity's invite again, at these endpoints. */
+  readonly redeem?: ((endpoints: readonly string[], signal: AbortSignal) => Promise<IdentityContent>) | undefined
 }
+
+/** The pause between two attempts to replace a certificate that members refuse. */
+const recoveryPauseMs = 5_000
 
 /** An identity that is in use. Clients that share one also share its renewals. */
 export class Identity {
   content: IdentityContent
   private readonly ports: IdentityPorts
   private shown: Credentials | undefined
+  private recovering: Promise<void> | undefined
   private renewing: Promise<void> | undefined
   /** When a member last issued a certificate, by the local clock, and how long to wait before requesting another. */
   private cooldown = { fromMs: -Infinity, forMs: 0 }
@@ -47,6 +56,11 @@ export class Identity {
 
   private get facts(): CertificateInfo {
     return this.ports.certificates.read(this.content.certificate)
+  }
+
+  /** Whether the certificate has expired, by the local clock. */
+  get isExpired(): boolean {
+    return this.facts.endMs < this.ports.wallMs()
   }
 
   /** How long until it should be renewed, in milliseconds; 0 if it is due. */
@@ -144,6 +158,37 @@ export class Identity {
     // If the local clock is far ahead, every new certificate looks due for renewal. The cooldown prevents a tight loop.
     this.cooldown = { fromMs, forMs: spanMs / 4 }
     this.take(content)
+  }
+
+  /**
+   * Replaces a certificate that members refuse as invalid. Does nothing before a renewal is due, because the refusal
+   * then has another cause than age. Concurrent callers share one attempt. Throws as redeeming an invite does.
+   */
+  async recover(endpoints: readonly string[], signal: AbortSignal): Promise<void> {
+    if (this.renewInMs > 0) return
+    this.recovering ??= this.recovered(endpoints, signal).finally(() => (this.recovering = undefined))
+    await this.recovering
+  }
+
+  private async recovered(endpoints: readonly string[], signal: AbortSignal): Promise<void> {
+    const { certificates, load, redeem, save, wallMs } = this.ports
+    if (load === undefined && redeem === undefined) return
+    this.cooldown = { fromMs: wallMs(), forMs: Math.min(recoveryPauseMs, lifetimeOf(this.facts) / 4) }
+    // An unreadable file must not keep the invite from being used.
+    const stored = await load?.().catch(() => undefined)
+    if (stored && this.isSameUser(stored) && certificates.read(stored.certificate).endMs > this.facts.endMs)
+      return this.take(stored)
+    const content = await redeem?.(endpoints, signal)
+    if (content === undefined) return
+    this.cooldown = { fromMs: wallMs(), forMs: lifetimeOf(this.facts) / 4 }
+    if (!this.isSameUser(content)) throw new NitroError('InviteInvalid', `the invite is not for ${this.user}`)
+    // The old certificate is of no use, so the new one is taken even if it cannot be saved.
+    this.take(content)
+    await save?.(content)
+  }
+
+  private isSameUser({ certificate }: IdentityContent): boolean {
+    return this.userOf(certificate) === this.user
   }
 
   /**

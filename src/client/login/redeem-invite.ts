@@ -25,6 +25,7 @@ export async function enter(
   { endpoints, trust, number, secret }: InviteParts,
   certificates: Certificates,
   ports: Partial<ClientPorts> = {},
+  signal?: AbortSignal,
 ): Promise<IdentityContent> {
   const { key, publicKey } = certificates.newKey()
   const encryption = encryptionFor(trust, certificates, wrongClusterError)
@@ -34,6 +35,7 @@ export async function enter(
     endpoints,
     followLeader: false,
     encryption,
+    signal,
     ports: transport === undefined ? others : { ...others, transport },
   }
   for (let attempt = 1; ; attempt++) {

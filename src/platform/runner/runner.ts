@@ -86,7 +86,12 @@ export async function startRunner(options: RunnerOptions): Promise<Runner> {
       name,
       host: { memoryMb, labels, node: machine.node, address },
       apps: { listen: withoutPort(listen), advertise: withoutPort(advertise) },
-      preparer: createPreparer({ client, endpoints, directory: join(machine.directory, 'prepared') }),
+      preparer: createPreparer({
+        client,
+        endpoints,
+        directory: join(machine.directory, 'prepared'),
+        signal: stop.signal,
+      }),
     })
     await unlessAborted(host.entered, signal)
     planning = runPlanner({ ...ports, client, host: name, signal: stop.signal })

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { NitroError, isNitroError } from '../../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { withMembers } from '../../../client/members.ts'
-import { connect, ensureIdentity } from '../../../client/environment/index.ts'
+import { connect, ensureIdentity, identityAt } from '../../../client/environment/index.ts'
 import { createApp } from '../../service/index.ts'
 import type { Preparation } from '../host/preparing.ts'
 import type { ServiceId } from '../state/model.ts'
@@ -23,6 +23,8 @@ export class Credentials {
   private endpoints: readonly string[]
   private readonly directory: string
   private readonly turns = new KeyedSemaphore(1)
+  /** The services that run here, by the names of their identity files. */
+  private services = new Map<string, ServiceId>()
 
   constructor(client: Client, endpoints: readonly string[], directory: string) {
     this.client = client
@@ -63,6 +65,7 @@ export class Credentials {
     const file = fileOf(place)
     const path = join(this.directory, file)
     const service = `${place.namespace}/${place.name}`
+    this.services.set(file, place)
     return this.turns.run(file, signal, async () => {
       const isThere = existsSync(path)
       if (!isThere && !(await this.hasAuthority(signal))) return undefined
@@ -75,6 +78,21 @@ export class Credentials {
         throw new NitroError('BuildFailed', `this runner may not invite ${service}: ${why}`, { cause: error })
       }
     })
+  }
+
+  /**
+   * Replaces the identities that have expired, as after a long outage. Running services have no invite, and read their
+   * file again when they are refused. Never rejects: the next call repeats what has failed.
+   */
+  async replaceExpired(signal: AbortSignal): Promise<void> {
+    for (const [file, { namespace, name }] of this.services) {
+      const path = join(this.directory, file)
+      const replace = async (): Promise<void> => {
+        if ((await identityAt(path)).isExpired)
+          await ensureIdentity(this.client, `${namespace}/${name}`, path, { signal, timeoutMs: askMs })
+      }
+      await this.turns.run(file, signal, replace).catch(() => undefined)
+    }
   }
 
   /**
@@ -121,10 +139,10 @@ export class Credentials {
 
   /** Deletes the identities of all other services. */
   keepOnly(services: readonly ServiceId[]): void {
-    const kept = new Set(services.map(fileOf))
+    this.services = new Map(services.map((service) => [fileOf(service), service]))
     for (const file of existsSync(this.directory) ? readdirSync(this.directory) : []) {
       // A file that is being renewed has a longer name.
-      if (!kept.has(file.replace(/(?<=\.json)\..*/, ''))) rmSync(join(this.directory, file), { force: true })
+      if (!this.services.has(file.replace(/(?<=\.json)\..*/, ''))) rmSync(join(this.directory, file), { force: true })
     }
   }
 }

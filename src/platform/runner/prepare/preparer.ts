@@ -28,6 +28,8 @@ export interface PreparerOptions {
   readonly endpoints: readonly string[]
   /** A directory that nothing else uses. It is made if it is missing. */
   readonly directory: string
+  /** Until this aborts, the expired identities of running services are replaced. */
+  readonly signal?: AbortSignal
 }
 
 type Use = Pick<Preparation, 'place' | 'number'>
@@ -38,6 +40,8 @@ const buildsAtOnce = 2
 const sparePackages = 3
 /** Linux writes dirty pages to disk within 35 s. */
 const writtenAfterMs = 45_000
+/** How often the identities of running services are checked for expiry. */
+const identityCheckMs = 15_000
 /** A file next to the code that holds the cache key of its packages. */
 const packagesFile = '.packages'
 
@@ -58,7 +62,7 @@ class DiskPreparer implements Preparer {
   private readonly builds = new KeyedSemaphore(buildsAtOnce)
   private readonly inProgress = new Set<Preparation>()
 
-  constructor({ client, endpoints, directory: given }: PreparerOptions) {
+  constructor({ client, endpoints, directory: given, signal }: PreparerOptions) {
     const directory = resolve(given)
     const later = (task: () => Promise<void>): void => void setTimeout(() => void task(), writtenAfterMs).unref()
     const cacheOptions = { boot: thisBoot(), later }
@@ -68,6 +72,13 @@ class DiskPreparer implements Preparer {
     this.code = new DirectoryCache(join(directory, 'code'), cacheOptions)
     this.packages = new DirectoryCache(join(directory, 'packages'), cacheOptions)
     this.credentials = new Credentials(client, endpoints, join(directory, 'identities'))
+    if (signal !== undefined) this.checkIdentitiesLater(signal)
+  }
+
+  private checkIdentitiesLater(signal: AbortSignal): void {
+    setTimeout(() => {
+      if (!signal.aborted) void this.credentials.replaceExpired(signal).then(() => this.checkIdentitiesLater(signal))
+    }, identityCheckMs).unref()
   }
 
   /** It may have been deleted since. */
