@@ -9,6 +9,8 @@ export interface Route {
   delayMinMs: number
   delayMaxMs: number
   lossRate: number
+  /** The bandwidth of each link on the route. */
+  bytesPerMs: number
   blocked: 'cut' | 'blackhole' | undefined
   /** Counts changes of `blocked`. */
   epoch: number
@@ -105,7 +107,7 @@ export class MemoryLink implements Link {
       return false
     }
     this.bufferedBytes += frame.length
-    this.enqueue({ ...this.departure(), frame })
+    this.enqueue({ ...this.departure(frame.length), frame })
     return true
   }
 
@@ -208,10 +210,10 @@ export class MemoryLink implements Link {
     this.wake()
   }
 
-  private departure(): { readonly atMs: number; readonly retryMs: number } {
+  private departure(bytes = 0): { readonly atMs: number; readonly retryMs: number } {
     const { clock, route, delayMs, isLost } = this.options
     const retryMs = isLost(route) ? retransmitMs : 0
-    this.lastAtMs = Math.max(this.lastAtMs, clock.monotonicMs() + delayMs(route) + retryMs)
+    this.lastAtMs = Math.max(this.lastAtMs, clock.monotonicMs() + delayMs(route) + retryMs) + bytes / route.bytesPerMs
     return { atMs: this.lastAtMs, retryMs }
   }
 

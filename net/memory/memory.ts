@@ -114,6 +114,12 @@ export class MemoryNetwork {
     route.delayMaxMs = maxMs
   }
 
+  /** Limits the bandwidth of each link from one host to another. `Infinity` lifts the limit; healing does not. */
+  throttle(from: string, to: string, bytesPerSecond: number): void {
+    assert(bytesPerSecond > 0, 'bandwidth')
+    this.route(from, to).bytesPerMs = bytesPerSecond / 1_000
+  }
+
   /** Fraction of transmissions lost from one host to another; each costs a retransmission timeout. */
   drop(from: string, to: string, rate: number): void {
     assert(rate >= 0 && rate < 1, 'loss rate')
@@ -329,7 +335,7 @@ export class MemoryNetwork {
     let route = this.routes.get(key)
     if (route === undefined) {
       const { min, max } = this.options.delayMs ?? { min: 0, max: 1 }
-      route = { delayMinMs: min, delayMaxMs: max, lossRate: 0, blocked: undefined, epoch: 0 }
+      route = { delayMinMs: min, delayMaxMs: max, lossRate: 0, bytesPerMs: Infinity, blocked: undefined, epoch: 0 }
       this.routes.set(key, route)
     }
     return route

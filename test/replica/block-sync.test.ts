@@ -8,6 +8,7 @@ test('who has just taken a state tells nobody else what comes behind one, as it 
   const told: unknown[] = []
   const options = {
     clock: { monotonicMs: () => 0 },
+    buffered: () => 0,
     batches: { historyMissingUntil: 50 },
     finalLog: { historyFrom: () => undefined, firstBlock: 27 },
     outbox: { gone: (to: number, index: number) => told.push([to, index]) },
@@ -32,6 +33,8 @@ test.each<[string, (questions: BlockSync, from: number) => void]>([
   const blocks = [{ index: 1, batches: [] }]
   const questions = new BlockSync({
     answerBytesPerSecond: 1_024,
+    buffered: () => 0,
+    reached: () => undefined,
     clock: { monotonicMs: () => nowMs },
     batches: { get: () => ({ bytes: new Uint8Array(512) }) },
     finalLog: { historyFrom: () => ({ blocks, tail: [], batches: [] }), blocksBefore: () => blocks },

@@ -296,7 +296,7 @@ describe('a member', () => {
     await close(vault, parts)
   })
 
-  test('whose last starts died while it opened the state fetches it, instead of dying again', async () => {
+  test('whose last starts died while it opened the state fetches it, and keeps its own meanwhile', async () => {
     await member(4)
     const dies = (point: string): void => {
       if (point === 'state:after-marker') throw new Error('no power')
@@ -307,8 +307,11 @@ describe('a member', () => {
       files.crash()
     }
     const { vault, parts } = await openMember()
-    expect(parts.machine?.appliedIndex).toBe(1)
+    expect(parts.machine).toBeUndefined()
     await close(vault, parts)
+    const next = await openMember()
+    expect(next.parts.machine?.appliedIndex).toBe(5)
+    await close(next.vault, next.parts)
   })
 
   test.each([

@@ -28,6 +28,7 @@ export class SnapshotPeer {
   readonly machine: Machine
   readonly out: Frame[] = []
   readonly finished: string[] = []
+  readonly delivered: [to: number, index: number][] = []
   readonly received: ReceivedState[] = []
   readonly unable: unknown[] = []
   readonly flusher: {
@@ -134,6 +135,8 @@ export class SnapshotPeer {
       },
       unable: (error) => void this.unable.push(error),
       finished: (to, ok) => void this.finished.push(`${to} ${ok ? 'taken' : 'not taken'}`),
+      delivered: (to, index) => void this.delivered.push([to, index]),
+      isShort: () => false,
       term: () => this.term,
     })
     return this.snapshots

@@ -39,16 +39,14 @@ describe('a snapshot for a follower', () => {
     await isSame(from, to)
   })
 
-  test('holds the log while it is under way and a while after, so that what follows is still there', async () => {
-    const [from, to, time] = await senderAndReceiver()
+  test('holds the log while it is under way and reports where the follower goes on', async () => {
+    const [from, to] = await senderAndReceiver()
     expect(from.snapshots.neededFrom).toBe(Number.MAX_SAFE_INTEGER)
     from.snapshots.start(2)
     await exchange([from, to], 3)
     expect(from.snapshots.neededFrom).toBe(21)
     await exchange([from, to])
-    expect(from.snapshots.neededFrom).toBe(21)
-    time.nowMs += 10_001
-    from.snapshots.tick()
+    expect(from.delivered).toEqual([[2, 21]])
     expect(from.snapshots.neededFrom).toBe(Number.MAX_SAFE_INTEGER)
   })
 

@@ -124,6 +124,10 @@ export interface OrderingEvents {
   sendSnapshot(to: number): void
   /** This member lacks entries that its peers have compacted, and needs a snapshot at or above this index. */
   needState(index: number): void
+  /** A BFT peer is fetching a state, from any member, and will need the entries after this index. */
+  peerFetches(peer: number, index: number): void
+  /** A BFT peer asks for the entries after this index. */
+  peerReached(peer: number, index: number): void
   /** A received snapshot was accepted: log and state are about to be replaced. */
   restoring(index: number): void
   /** Switches durably to the accepted snapshot. */

@@ -13,7 +13,7 @@
  */
 import { NitroError, equalBytes, isNitroError, present } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
-import { Machine, metadataKey } from '../../../execution/index.ts'
+import { Machine } from '../../../execution/index.ts'
 import type { BlockReader } from '../../../execution/index.ts'
 import {
   DiskSpace,
@@ -46,12 +46,10 @@ import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { checkProtocol, leaseGraceMs } from './protocol.ts'
 import { loadSeed, removeSeed, seedDigest } from './seed.ts'
-import { blockReader } from './state-reader.ts'
+import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
 
 const incarnationBytes = 16
-/** The metadata is loaded first, so that records which it marks as obsolete take no memory. */
-const metadataRange = { gte: metadataKey, lt: Uint8Array.of(...metadataKey, 0) }
 /** The revision of a restored state is raised this far above the revision of its backup. */
 const restoredRevisionGap = 1_000_000_000
 const dataNames = ['log', 'state', 'membership', votesFolder]
@@ -281,13 +279,15 @@ export class DataDirectory {
       this.comparePeers(copy.configuration)
     }
     // The state is opened first: its database lock keeps a second process out before anything is written.
-    const alone = copy?.configuration.members.length === 1
+    const alone = copy === undefined || copy.configuration.members.length === 1
     const opened = await this.tryState(alone)
     const log = await this.openLog(false, opened instanceof NitroError ? 0 : opened.machine.appliedIndex)
     const raftId = present(this.identity.raftId, 'the raft id of a member')
     if (opened instanceof NitroError) {
       logger.error({ reason: opened.message }, 'the state is damaged')
-      return this.withoutState(raftId, log, copy)
+      // Starts die for many reasons. Such a state may be intact, so it is not removed to rebuild it from the log.
+      const mayBeIntact = opened.details['crashedStarts'] !== undefined
+      return mayBeIntact ? this.awaitingPeer(raftId, log, copy) : this.withoutState(raftId, log, copy)
     }
     const { state, machine } = opened
     if (machine.appliedIndex + 1 < log.firstIndex()) {
@@ -323,10 +323,7 @@ export class DataDirectory {
       const state = await this.openState(true, alone)
       const machine = this.newMachine(blockReader(() => state.kv))
       try {
-        for (const range of [metadataRange, undefined]) {
-          for await (const page of state.pages(range)) for (const [key, value] of page) machine.load(key, value)
-        }
-        machine.finishLoad()
+        await loadMachine(machine, state)
         await state.verified()
         return { state, machine }
       } catch (error) {
@@ -345,11 +342,8 @@ export class DataDirectory {
    */
   private async withoutState(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<GroupParts> {
     const { bootstrap, clusterId } = this.identity
-    if (log.firstIndex() !== 2 || bootstrap === undefined || clusterId === undefined) {
-      this.ports.logger.warn({ first: log.firstIndex() }, 'fetching the state from a peer')
-      const state = await this.stateAside()
-      return { raftId, log, state, machine: undefined, position: this.positionWithoutState(log, copy) }
-    }
+    if (log.firstIndex() !== 2 || bootstrap === undefined || clusterId === undefined)
+      return this.awaitingPeer(raftId, log, copy)
     this.ports.logger.warn({ last: log.lastIndex() }, 'rebuilding the state from the log')
     const state = await this.freshState()
     const configuration = foundingConfiguration(clusterId, bootstrap)
@@ -364,9 +358,10 @@ export class DataDirectory {
   }
 
   /** The damaged state may be the only one left in the whole cluster, so its files stay until a peer has sent another state. */
-  private async stateAside(): Promise<StateDirectory> {
+  private async awaitingPeer(raftId: number, log: DurableLog, copy: MembershipCopy | undefined): Promise<GroupParts> {
+    this.ports.logger.warn({ first: log.firstIndex() }, 'fetching the state from a peer')
     this.state = await openTemporaryState({ ...this.stateOptions(), expected: true })
-    return this.state
+    return { raftId, log, state: this.state, machine: undefined, position: this.positionWithoutState(log, copy) }
   }
 
   private stateOptions(): Omit<StateOptions, 'expected'> {

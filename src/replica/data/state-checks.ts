@@ -12,6 +12,8 @@ export interface StateView {
 }
 
 export interface StateChecks {
+  /** A peer that takes this member's checkpoint needs the entries after this index. */
+  readonly neededFrom: number
   /** Returns how many Byzantine members a cluster of this size tolerates. */
   faultyAmong(members: number): number
   /**
@@ -24,6 +26,8 @@ export interface StateChecks {
    * requested.
    */
   expectedFrom(from: number): { readonly bytes: number; readonly patienceMs: number } | undefined
+  /** Call regularly while a peer's state arrives, so that all members keep the log that follows it. */
+  stillReceiving(from: number): void
   /** Throws `SnapshotInvalid` unless this is the state that the peer was asked for. */
   check(from: number, state: KvView): Promise<void>
   /** Reports that the state from this peer was rejected or did not arrive. */

@@ -1,5 +1,7 @@
-import type { BlockReader } from '../../../execution/index.ts'
-import { blockKey } from '../../../execution/index.ts'
+/** Reads a state database for the machine. */
+import type { KvView } from '../../../base/index.ts'
+import type { BlockReader, Machine } from '../../../execution/index.ts'
+import { blockKey, metadataKey } from '../../../execution/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
 
 /**
@@ -9,4 +11,15 @@ import type { StateDirectory } from '../../storage/index.ts'
 export function blockReader(kv: () => StateDirectory['kv']): BlockReader {
   return (id, offset, length = 0) =>
     offset === undefined ? kv().getSync(blockKey(id)) : kv().getPartSync(blockKey(id), offset, length)
+}
+
+/** The metadata is loaded first, so that records which it marks as obsolete take no memory. */
+const metadataRange = { gte: metadataKey, lt: Uint8Array.of(...metadataKey, 0) }
+
+/** Loads and verifies all records of a database. Throws `StateDamaged`. */
+export async function loadMachine(machine: Machine, database: KvView): Promise<void> {
+  for (const range of [metadataRange, undefined]) {
+    for await (const page of database.pages(range)) for (const [key, value] of page) machine.load(key, value)
+  }
+  machine.finishLoad()
 }

@@ -109,6 +109,8 @@ export class Group implements MemberStatus {
         readState: (context, index) => this.reads.answered(context, index),
         sendSnapshot: (to) => this.snapshots.start(to),
         needState: (index) => this.snapshots.fetch(index),
+        peerFetches: (peer, index) => this.stored.holds.hold(peer, index),
+        peerReached: (peer, index) => this.stored.holds.reached(peer, index),
         restoring: (index) => this.stored.accepted(index),
         install: (offer) => this.stored.install(offer),
         configured: (index, term) => this.configured(index, term),
@@ -135,6 +137,7 @@ export class Group implements MemberStatus {
       peers: this.peers,
       members: () => this.configuration.members.map((member) => member.id),
       ordering: this.ordering,
+      isShort: () => options.home.dataDirectory.space.level !== 'ok',
       exchanged: (next, repaired) => this.exchanged(next, repaired),
       failed: (error) => this.fail(error),
     })
@@ -289,7 +292,7 @@ export class Group implements MemberStatus {
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
     this.reads.tick()
-    this.snapshots.tick()
+    this.stored.tick()
     this.folds?.tick()
     this.draws.tick()
     this.modules.tick()

@@ -45,7 +45,10 @@ export class BftStateChecks extends StateSearch {
       neededFrom,
       viewHere,
       everyMs: sizes.marksEveryMs ?? marksEveryMs,
-      send: tell,
+      send: (to, frame) => {
+        events.peerFetches(to, Math.max(this.checkpoints.neededFrom, parts.log.firstIndex() - 1))
+        tell(to, frame)
+      },
       end: () => {
         const end = tip()
         const index = memberStatus.machine?.appliedIndex

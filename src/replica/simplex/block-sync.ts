@@ -16,6 +16,8 @@ const fetchDelayMs = 20
 /** The bytes that are charged for a block with its certificate, and for the id of each of its batches. */
 const priceOfBlock = 512
 const priceOfId = 32
+/** Peers repeat their requests quickly. While so much is on its way to one, another answer would only clog a slow link with copies. */
+const bufferedMax = 256 << 10
 /** The hash in a request that names only an index. */
 const noHash = latin1(new Uint8Array(32))
 
@@ -25,6 +27,10 @@ export interface BlockSyncOptions {
   readonly outbox: BftOutbox
   readonly batches: Batches
   readonly finalLog: FinalLog
+  /** The bytes that wait on the bulk link to a peer. */
+  readonly buffered: (to: number) => number
+  /** A peer asks for the entries after this index. */
+  readonly reached: (peer: number, index: number) => void
   readonly answerBytesPerSecond?: number | undefined
 }
 
@@ -65,12 +71,14 @@ export class BlockSync {
 
   /** Serves a peer's request for a block, or for all blocks from an index on. */
   serveBlocks(core: Simplex | undefined, from: number, hash: string, index: number): void {
-    const { batches, finalLog, outbox } = this.options
+    const { batches, finalLog, outbox, buffered, reached } = this.options
+    if (hash !== noHash) reached(from, index - 1)
     if (!this.quota.allows(from)) return
     // After its own state transfer this member lacks the recent history that the requester needs. Another peer will
     // answer.
     if (hash === noHash && (core?.view ?? 0) <= batches.historyMissingUntil) return
-    const history = finalLog.historyFrom(index, hash === noHash ? viewsAllowed : 0)
+    const isClogged = buffered(from) > bufferedMax && index >= finalLog.firstBlock
+    const history = isClogged ? undefined : finalLog.historyFrom(index, hash === noHash ? viewsAllowed : 0)
     const block = core?.chain.get(hash)
     // Reading the log is work even if nothing of it is sent.
     this.charge(from, history?.blocks ?? [], history?.batches)
@@ -80,7 +88,7 @@ export class BlockSync {
       outbox.sendOnBulk(from, { type: 'chain', blocks: [...blocks, ...tail], certificate })
       for (const bytes of history.batches) outbox.batch(from, bytes)
     } else if (block !== undefined) outbox.add(from, { type: 'chain', blocks: [block], certificate: undefined })
-    else if (history === undefined) outbox.gone(from, finalLog.firstBlock)
+    else if (history === undefined && !isClogged) outbox.gone(from, finalLog.firstBlock)
   }
 
   /** Serves a peer's request for batches. */

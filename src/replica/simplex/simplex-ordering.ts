@@ -144,6 +144,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       outbox: this.outbox,
       batches,
       finalLog,
+      buffered: (to) => peers.bufferedBytes(to, 'bulk'),
+      reached: (peer, index) => options.events.peerReached(peer, index),
       answerBytesPerSecond: options.sizes.answerBytesPerSecond,
     })
     this.stateTransfer = new StateTransfer({
@@ -396,7 +398,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   get neededFrom(): number {
-    return Math.min(this.finalLog.neededFrom, this.states.neededFrom)
+    return this.finalLog.neededFrom
   }
 
   get evidence(): readonly ProvenLie[] {

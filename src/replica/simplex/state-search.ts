@@ -42,7 +42,7 @@ const bytesPerMs = 1_000
 /** Error codes for which the sender is to blame. */
 const senderFaultCodes = ['SnapshotInvalid', 'StateDamaged', 'UnsupportedFormat', 'MalformedFrame']
 
-export class StateSearch implements StateChecks {
+export class StateSearch implements Omit<StateChecks, 'neededFrom'> {
   private readonly options: StateSearchOptions
   private readonly answers = new Map<MemberId, DigestResponse>()
   private readonly requested = new Map<MemberId, RequestedState>()
@@ -112,6 +112,11 @@ export class StateSearch implements StateChecks {
     const { answer, times } = requested
     // The timeout doubles with each attempt, in case the network is slow.
     return { bytes: answer.bytes, patienceMs: (patienceMs + answer.bytes / bytesPerMs) * 2 ** (times - 1) }
+  }
+
+  stillReceiving(from: MemberId): void {
+    const minIndex = this.requested.get(from)?.answer.index
+    if (minIndex !== undefined) this.options.broadcast(encodeDigestRequest({ minIndex, isUnclear: false }))
   }
 
   async check(from: MemberId, state: KvView): Promise<void> {

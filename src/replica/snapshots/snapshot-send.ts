@@ -3,13 +3,15 @@
  * receiver requests.
  *
  * It reads from a frozen view, so the state may change meanwhile. The log from the view's index on is kept until the
- * receiver has caught up (`neededFrom` in `snapshots.ts`).
+ * receiver has caught up (`log-holds.ts`).
  */
 import { messageOf } from '../../../base/index.ts'
 import type { KvSnapshot, Logger } from '../../../base/index.ts'
 import { encodeChunk, encodeControl } from './snapshot-frames.ts'
 import type { SnapshotControl } from './snapshot-frames.ts'
 
+/** How long both ends keep a transfer while their link is down. */
+export const outageMsMax = 120_000
 const idleMs = 30_000
 /** After so much silence the receiver is asked again: its last message may have been lost while its control link was down. */
 const remindMs = 3_000
@@ -104,7 +106,7 @@ export class OutgoingSnapshot {
   }
 
   /** Number of the first chunk that was not acknowledged. */
-  private get first(): number {
+  get first(): number {
     return this.generated - this.window.size
   }
 
@@ -114,13 +116,15 @@ export class OutgoingSnapshot {
    */
   linkUp(): void {
     this.begun = false
+    // The receiver gets time to answer, however long the link was down.
+    this.lastMs = this.options.nowMs()
     this.pump()
   }
 
   /** Called once a tick: reminds a silent receiver, and gives up one that is silent for too long. */
-  tick(): void {
+  tick(awaitsLink = false): void {
     const nowMs = this.options.nowMs()
-    if (nowMs - this.lastMs > idleMs) {
+    if (nowMs - this.lastMs > (awaitsLink ? outageMsMax : idleMs)) {
       this.finish(false)
       return
     }

@@ -19,7 +19,8 @@ import { decodeChunk, decodeControl, encodeControl } from './snapshot-frames.ts'
 import type { SnapshotControl } from './snapshot-frames.ts'
 import { IncomingSnapshot } from './snapshot-receive.ts'
 import type { ReceivedState } from './snapshot-receive.ts'
-import { OutgoingSnapshot } from './snapshot-send.ts'
+import { SendBackoff } from './send-backoff.ts'
+import { OutgoingSnapshot, outageMsMax } from './snapshot-send.ts'
 
 export type { ReceivedState } from './snapshot-receive.ts'
 
@@ -31,7 +32,9 @@ export interface SnapshotsOptions {
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly send: MemberSender
   readonly buffered: (to: number) => number
-  /** Members that can be asked for their state. */
+  /** Whether this member is short of room, which the view of a waiting transfer would keep occupied. */
+  readonly isShort: () => boolean
+  /** The other members to which there is a link. */
   readonly askable: () => readonly number[]
   /** A state is complete: if it has a message, it is offered to the core; otherwise it is used at once. */
   readonly received: (state: ReceivedState) => void
@@ -39,6 +42,8 @@ export interface SnapshotsOptions {
   readonly unable: (error: unknown) => void
   /** A snapshot that the core had asked for was sent, or failed. */
   readonly finished: (to: number, ok: boolean) => void
+  /** A follower has received the snapshot at `index`, and needs the log after it. */
+  readonly delivered: (to: number, index: number) => void
   readonly term: () => number
   /** Set in a BFT cluster. */
   readonly checks?: StateChecks | undefined
@@ -46,10 +51,8 @@ export interface SnapshotsOptions {
 
 const outgoingMax = 2
 const bufferedMax = 4 << 20
-/** How long the log above a snapshot is kept after the snapshot arrived, because its receiver still needs that log. */
-const holdMs = 10_000
 const requestEveryTicks = 20
-/** A sender that is silent for this long has ended or is cut off: its snapshot is dropped, and another sender may begin. */
+/** A sender that is silent for this long has ended or is cut off: a member that needs a state asks another one. */
 const silenceMs = 15_000
 /** After a reconnect, a sender resumes within this time if it is the same process and still has something to send. */
 const resumptionMs = 3_000
@@ -59,7 +62,7 @@ export class Snapshots {
   private readonly outgoing = new Map<number, OutgoingSnapshot>()
   /** Peers to which a snapshot is about to begin, and whether it is a repair. */
   private readonly starting = new Map<number, boolean>()
-  private readonly holds: { readonly index: number; readonly untilMs: number }[] = []
+  private readonly backoff: SendBackoff
   private receiving: IncomingSnapshot | undefined
   /** A fully received state that has been offered to the core. */
   private staged: { readonly state: ReceivedState; accepted: boolean } | undefined
@@ -73,14 +76,19 @@ export class Snapshots {
   private asked = 0
   /** Whether there was no member to ask when it was last time to ask. */
   private askMissed = false
+  private isLoadingOwn = false
   private stopped = false
-  /** The snapshot that is being received is dropped if its sender is silent until then. */
+  /** When the sender of the incoming snapshot was last heard. */
+  private heardMs = 0
+  /** Another member is asked if that sender is silent until then. */
   private silentUntilMs = 0
   /** The deadline of the incoming snapshot, even if its sender is active. */
   private endMs = Infinity
+  private tickedMs = 0
 
   constructor(options: SnapshotsOptions) {
     this.options = options
+    this.backoff = new SendBackoff(options.ports.clock)
     this.nextId = options.ports.random.u32()
   }
 
@@ -92,7 +100,6 @@ export class Snapshots {
   get neededFrom(): number {
     let index = Number.MAX_SAFE_INTEGER
     for (const sending of this.outgoing.values()) index = Math.min(index, sending.options.index)
-    for (const hold of this.holds) index = Math.min(index, hold.index)
     return index
   }
 
@@ -121,9 +128,11 @@ export class Snapshots {
     // The core waits for the outcome of its snapshot. A running repair would never report one, so the request fails at
     // once.
     if (other !== undefined) return other ? refuse() : undefined
+    // A transfer that waits for its link takes no slot.
+    const running = this.options.askable().filter((id) => this.outgoing.has(id)).length
     // BFT has no such limit, because Byzantine members could occupy the slots and keep an honest one from its state.
-    const isFull = checks === undefined && this.outgoing.size + this.starting.size >= outgoingMax
-    if (isFull || this.stopped) return refuse()
+    const isFull = checks === undefined && running + this.starting.size >= outgoingMax
+    if (isFull || this.stopped || !this.backoff.allows(to)) return refuse()
     this.starting.set(to, repair)
     const term = this.options.term()
     const { position, view } = checks?.viewAt(minIndex) ?? (await this.options.flusher.snapshot())
@@ -172,7 +181,8 @@ export class Snapshots {
   private sendingEnded(to: number, index: number, repair: boolean, ok: boolean): void {
     this.outgoing.delete(to)
     if (ok) {
-      this.holds.push({ index, untilMs: this.nowMs() + holdMs })
+      this.backoff.reset(to)
+      if (!repair) this.options.delivered(to, index)
       this.options.ports.metrics.add('nitrostate_snapshots_sent_total')
     }
     if (!repair) this.options.finished(to, ok)
@@ -191,8 +201,26 @@ export class Snapshots {
     this.ask()
   }
 
+  /** Whether this member needs a state, and none is on its way. */
+  get isUnanswered(): boolean {
+    return this.wanted !== undefined && this.receiving === undefined && this.staged === undefined && !this.isLoadingOwn
+  }
+
+  /** Takes a state from this member's own disk as if a peer had sent it. Snapshots are refused meanwhile. Throws as `load`. */
+  async takeOwn(load: (minIndex: number) => Promise<ReceivedState>): Promise<void> {
+    this.isLoadingOwn = true
+    try {
+      await this.cleared
+      const state = await load(this.wanted ?? 0)
+      if (this.stopped) this.drop(state)
+      else this.completed(state)
+    } finally {
+      this.isLoadingOwn = false
+    }
+  }
+
   private ask(): void {
-    if (this.wanted === undefined || this.receiving !== undefined) return
+    if (this.wanted === undefined || this.receiving !== undefined || this.isLoadingOwn) return
     const { askable, checks, send } = this.options
     const from = checks === undefined ? askable() : []
     const chosen = checks?.choose(this.wanted)
@@ -213,7 +241,8 @@ export class Snapshots {
   }
 
   private heard(): void {
-    this.silentUntilMs = this.nowMs() + silenceMs
+    this.heardMs = this.nowMs()
+    this.silentUntilMs = this.heardMs + silenceMs
   }
 
   /** A control message arrived. */
@@ -227,11 +256,18 @@ export class Snapshots {
         if (this.outgoing.get(from)?.options.id === control.id) this.outgoing.get(from)?.want(control)
         return
       case 'done':
-        if (this.outgoing.get(from)?.options.id === control.id) this.outgoing.get(from)?.finish(control.ok)
+        this.answered(from, control)
         return
       case 'request':
         this.requested(from, control.minIndex)
     }
+  }
+
+  private answered(from: number, { id, ok }: Extract<SnapshotControl, { type: 'done' }>): void {
+    const sending = this.outgoing.get(from)
+    if (sending?.options.id !== id) return
+    if (!ok) this.backoff.refused(from, sending.first)
+    sending.finish(ok)
   }
 
   /** A member without state asks for one. A node that has no whole state itself, or an older one, does not answer. */
@@ -257,7 +293,7 @@ export class Snapshots {
       return
     }
     const unwanted = repair && this.wanted === undefined
-    const busy = this.staged !== undefined
+    const busy = this.staged !== undefined || this.isLoadingOwn
     // The first chunks went to an earlier process of this node, or were dropped for another sender: only a new snapshot helps.
     const cut = begin.first > 0
     if (same) this.discardReceiving()
@@ -382,11 +418,27 @@ export class Snapshots {
   /** Called once a tick: ends what is overdue, and asks again for a state that this node needs. */
   tick(): void {
     this.ticks++
-    for (const sending of [...this.outgoing.values()]) sending.tick()
+    const { askable, checks, isShort } = this.options
+    for (const [to, sending] of [...this.outgoing]) sending.tick(!askable().includes(to) && !isShort())
+    if (this.receiving?.idle === true) this.checkSender()
+    this.tickedMs = this.nowMs()
+    if (this.ticks % requestEveryTicks !== 0) return
+    if (this.receiving === undefined) this.ask()
+    else checks?.stillReceiving(this.receiving.options.from)
+  }
+
+  /**
+   * Drops the incoming snapshot if its sender is overdue. There is a hurry only if another member can be asked instead:
+   * a leader's snapshot replaces an unfinished one anyway.
+   */
+  private checkSender(): void {
     const nowMs = this.nowMs()
-    while ((this.holds[0]?.untilMs ?? Number.MAX_SAFE_INTEGER) < nowMs) this.holds.shift()
-    if (this.receiving?.idle === true && nowMs > Math.min(this.silentUntilMs, this.endMs)) this.discardReceiving()
-    if (this.ticks % requestEveryTicks === 0) this.ask()
+    if (this.options.askable().length === 0) {
+      this.silentUntilMs = nowMs + silenceMs
+      this.endMs += nowMs - this.tickedMs
+    }
+    const isOverdue = this.wanted !== undefined && nowMs > Math.min(this.silentUntilMs, this.endMs)
+    if (isOverdue || nowMs - this.heardMs > outageMsMax) this.discardReceiving()
   }
 
   stop(): void {

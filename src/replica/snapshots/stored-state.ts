@@ -12,6 +12,8 @@ import type { GroupParts } from '../data/group-parts.ts'
 import type { StateView } from '../data/state-checks.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../ports/ports.ts'
+import { LogHolds } from './log-holds.ts'
+import { OwnState } from './own-state.ts'
 import { Snapshots } from './snapshots.ts'
 import { StateExchange } from './state-exchange.ts'
 
@@ -26,6 +28,8 @@ export interface StoredStateOptions {
   /** Ids of all members. */
   readonly members: () => readonly number[]
   readonly ordering: Ordering
+  /** Whether this member is short of disk or memory. The retained log takes both. */
+  readonly isShort: () => boolean
   /** Another machine is in place; `repaired` if the core does not know of the new state. */
   readonly exchanged: (machine: Machine, repaired: boolean) => void
   readonly failed: (error: unknown) => void
@@ -34,12 +38,16 @@ export interface StoredStateOptions {
 export class StoredState {
   readonly flusher: Flusher
   readonly snapshots: Snapshots
+  readonly holds: LogHolds
+  private readonly ownState: OwnState
   private readonly options: StoredStateOptions
   private readonly compactor: Compactor
   private readonly exchange: StateExchange
   /** Index of a snapshot that the core has accepted, with its configuration, but that is not in place yet; 0 for none. */
   private restoringTo = 0
   private isHeld = false
+  /** The index from which the last compaction kept the log for peers. */
+  private keptFrom = Infinity
 
   constructor(options: StoredStateOptions) {
     this.options = options
@@ -64,10 +72,20 @@ export class StoredState {
         else this.exchange.install(state).catch(failed)
       },
       finished: (to, ok) => ordering.snapshotSent(to, ok),
+      delivered: (to, index) => this.holds.hold(to, index),
+      isShort: options.isShort,
       term: () => ordering.term,
       unable: failed,
       checks: ordering.states,
     })
+    this.holds = new LogHolds({
+      ports,
+      sizes,
+      log: parts.log,
+      connected: (id) => peers.connected(id),
+      matchOf: (id) => (ordering.isBft ? undefined : ordering.view().progress(id)?.match),
+    })
+    this.ownState = new OwnState({ ports, state: parts.state, snapshots: this.snapshots, newMachine })
     this.exchange = new StateExchange({
       ports,
       applier,
@@ -78,6 +96,14 @@ export class StoredState {
         options.exchanged(machine, repaired)
       },
     })
+  }
+
+  tick(): void {
+    this.snapshots.tick()
+    this.ownState.tick()
+    this.holds.tick()
+    // An idle member does not flush, and would keep the log that peers no longer need.
+    if (this.neededByPeers > this.keptFrom && this.flusher.isIntact && this.restoringTo === 0) this.compact()
   }
 
   /** Whether applying has to wait: for the disk, or for a state that replaces this one. */
@@ -116,10 +142,22 @@ export class StoredState {
   }
 
   private flushed(): void {
-    const { applier, ordering, ports } = this.options
+    const { applier, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
+    this.compact()
+  }
+
+  private get neededByPeers(): number {
+    const { isShort, ordering } = this.options
+    if (isShort()) return Infinity
+    return Math.min(this.snapshots.neededFrom, this.holds.neededFrom, ordering.states?.neededFrom ?? Infinity)
+  }
+
+  private compact(): void {
+    const { applier, ordering } = this.options
+    this.keptFrom = this.neededByPeers
     const done = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
-    this.compactor.run(done, Math.min(this.snapshots.neededFrom, ordering.neededFrom))
+    this.compactor.run(done, Math.min(this.keptFrom, ordering.neededFrom))
   }
 }

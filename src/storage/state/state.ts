@@ -54,10 +54,9 @@ function databaseNumber(name: string): number | undefined {
   return /^db-\d{6,}$/.test(name) ? Number(name.slice(3)) : undefined
 }
 
-function damaged(directory: string, reason: string, cause?: unknown): NitroError {
+function damaged(directory: string, reason: string, more?: { readonly crashedStarts: number }): NitroError {
   return new NitroError('StateDamaged', `the state in ${directory} can't be used: ${reason}`, {
-    details: { directory, reason },
-    cause,
+    details: { directory, reason, ...more },
   })
 }
 
@@ -123,7 +122,9 @@ export function openTemporaryState(options: StateOptions): Promise<StateDirector
     const numbers = (await files.list(directory)).map((name) => databaseNumber(name) ?? 0)
     const number = Math.max(0, ...numbers) + 1
     const database = await openDatabase(own, `${directory}/${databaseName(number)}`, { create: true })
-    return new StateDirectory(own, lock, number, database, 'new')
+    const state = new StateDirectory(own, lock, number, database, 'new')
+    state.isTemporary = true
+    return state
   })
 }
 
@@ -152,7 +153,7 @@ async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirecto
   if (crashedStarts >= crashedStartsMax && options.ignoreMarker !== true) {
     // If no peer has another state, the next start tries this database again.
     await removeMarker(files, directory)
-    throw damaged(directory, `${crashedStarts} starts in a row died while opening it`)
+    throw damaged(directory, `${crashedStarts} starts in a row died while opening it`, { crashedStarts })
   }
   const pointer = await files.readFile(`${directory}/${pointerName}`)
   if (pointer === undefined && expected) throw damaged(directory, 'the pointer to the database is missing')
@@ -220,6 +221,8 @@ async function removeMarker(files: Files, directory: string): Promise<void> {
 export class StateDirectory {
   /** Whether this open made the database. */
   readonly status: 'new' | 'existing'
+  /** Whether the open database only stands in for one that {@link openTemporaryState} has set aside. */
+  isTemporary = false
   private readonly options: StateOptions
   private readonly hook: (point: string) => void
   private readonly lock: Kv
@@ -283,10 +286,50 @@ export class StateDirectory {
   }
 
   /** Starts a new database beside the current one; one at a time. Throws `Closed` after {@link close}. */
-  async beginReplacement(): Promise<Replacement> {
+  beginReplacement(): Promise<Replacement> {
+    return this.begin(() => this.makeReplacement())
+  }
+
+  /**
+   * Opens the database that was set aside, as a replacement whose files stay if it is dropped. Read all its records
+   * before committing it. Throws `StateDamaged`, `Closed`.
+   */
+  reopenSetAside(): Promise<Replacement> {
+    return this.begin(async () => {
+      const { files, crypto, directory } = this.options
+      const pointer = await files.readFile(`${directory}/${pointerName}`)
+      const number = pointer && decodePointer(crypto, pointer)
+      if (number === undefined || number >= this.number) throw damaged(directory, 'the database or its pointer is lost')
+      // If this attempt dies too, the next start asks the peers first.
+      this.marked = true
+      await replaceFile(files, directory, markerName, encodePointer(crypto, crashedStartsMax))
+      try {
+        const database = await openDatabase(this.options, `${directory}/${databaseName(number)}`, { create: false })
+        return new Replacement(database, this.hook, (chosen) => this.endReopening(database, number, chosen))
+      } catch (error) {
+        await this.unmark()
+        throw error
+      }
+    })
+  }
+
+  private async endReopening(database: SeparatedKv, number: number, chosen: boolean): Promise<void> {
+    try {
+      if (chosen) {
+        await database.removeOrphanFiles()
+        return await this.endReplacement(database, number, true)
+      }
+      await database.close()
+      await this.unmark()
+    } finally {
+      this.replacement = undefined
+    }
+  }
+
+  private async begin(open: () => Promise<Replacement>): Promise<Replacement> {
     assert(this.replacement === undefined, 'one replacement at a time')
     if (this.closing) throw closed()
-    this.replacement = this.makeReplacement()
+    this.replacement = open()
     try {
       return await this.replacement
     } catch (error) {
@@ -325,8 +368,8 @@ export class StateDirectory {
     const { files, crypto, directory } = this.options
     try {
       if (!chosen) {
-        await database.close()
-        await files.remove(`${directory}/${databaseName(number)}`)
+        // Closing can fail on a full disk, which is when the room is needed most.
+        await database.close().finally(() => files.remove(`${directory}/${databaseName(number)}`))
         return
       }
       this.hook('state:before-pointer')
@@ -335,6 +378,7 @@ export class StateDirectory {
       const old = this.current
       this.current = database
       this.number = number
+      this.isTemporary = false
       await this.unmark()
       await old.close()
       for (const name of await files.list(directory)) {

@@ -25,7 +25,10 @@ export async function runStateCase(lane: Lane, { target, damage, outcome }: Case
   const starts = await startWithRetries(lane, victim)
   const records = await reading.stop()
   const found = outcomeOf(lane, victim)
-  expect(found === outcome, () => `${done}: ${found} instead of ${outcome}\n${cluster.server(victim).tail()}`)
+  // A state that has only killed its starts may be intact, and is never removed for a rebuild.
+  const isSetAside = outcome === 'rebuilt' && cluster.server(victim).stderr.includes('starts in a row died')
+  const expected = isSetAside ? 'fetched' : outcome
+  expect(found === expected, () => `${done}: ${found} instead of ${expected}\n${cluster.server(victim).tail()}`)
   await lane.verifyAll()
   const after = await cluster.status(victim)
   expect(before?.id === after?.id && before?.incarnation === after?.incarnation, 'it is another member now')
