@@ -232,6 +232,7 @@ export class Replica {
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
       loadModules: this.ports.loadModules,
       home: this,
+      disk: this.dataDirectory.space,
       directory,
       newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),
       events: {

@@ -1,6 +1,7 @@
 /** Members of a virtual cluster that need a state: behind slow and broken links, with a small disk, and after dead starts. */
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { NitroError } from '../../base/index.ts'
+import { DiskSpace } from '../../src/storage/index.ts'
 import { Replacement } from '../../src/storage/state/state.ts'
 import { cluster } from '../../src/testing/index.ts'
 
@@ -39,6 +40,23 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
     }
     expect([count('sending a snapshot'), lag() <= 4]).toEqual([1, true])
     await converge(20_000)
+  }, 60_000)
+
+  test('members whose disks are short keep no log for the receiver', async () => {
+    const start = vi.spyOn(DiskSpace.prototype, 'start')
+    const { all, count, put, throttle } = await withAbsentMember()
+    const disks = new Set(start.mock.contexts)
+    throttle(70_000)
+    all.start('n3')
+    await all.until(() => count('sending a snapshot') > 0, 20_000)
+    const holder = all.node(all.leader())
+    const { appliedIndex } = holder.status()
+    for (let at = 0; at < 80; at++) await put('hot', 10)
+    await all.run(500)
+    expect(holder.status().firstIndex).toBeLessThanOrEqual(appliedIndex + 1)
+    for (const disk of disks) Object.defineProperty(disk, 'level', { get: () => 'short', set() {} })
+    await all.run(500)
+    expect(holder.status().firstIndex).toBeGreaterThan(appliedIndex + 1)
   }, 60_000)
 
   test.each(['cut', 'blackhole'] as const)(

@@ -1,5 +1,6 @@
 /** The options of `Group`, a running cluster member, and its callbacks to the `Replica` that owns it. */
 import type { BlockReader, Machine } from '../../../execution/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { DrawsHome } from '../draws/options.ts'
 import type { AddressBook } from '../members/address-book.ts'
@@ -23,6 +24,7 @@ export interface GroupOptions {
   /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   readonly home: DrawsHome
+  readonly disk: DiskSpace
   /** Names and addresses, by the newest table known. */
   readonly directory: AddressBook
   /** An empty machine that reads its blocks through the function given. */

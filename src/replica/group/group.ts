@@ -137,7 +137,9 @@ export class Group implements MemberStatus {
       peers: this.peers,
       members: () => this.configuration.members.map((member) => member.id),
       ordering: this.ordering,
-      isShort: () => options.home.dataDirectory.space.level !== 'ok',
+      isShort: () =>
+        options.disk.level !== 'ok' ||
+        this.machine?.space.shortages.all.some(({ member }) => member === this.selfName) === true,
       exchanged: (next, repaired) => this.exchanged(next, repaired),
       failed: (error) => this.fail(error),
     })

@@ -369,7 +369,11 @@ export class StateDirectory {
     try {
       if (!chosen) {
         // Closing can fail on a full disk, which is when the room is needed most.
-        await database.close().finally(() => files.remove(`${directory}/${databaseName(number)}`))
+        try {
+          await database.close()
+        } finally {
+          await files.remove(`${directory}/${databaseName(number)}`)
+        }
         return
       }
       this.hook('state:before-pointer')

@@ -21,15 +21,15 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await world.close()
-  vi.restoreAllMocks()
+  vi.useRealTimers()
   await rm(directory, { recursive: true })
 })
 
 async function outageOfEightDays(): Promise<void> {
   const { address } = node
   await node.close()
-  const { now } = Date
-  vi.spyOn(Date, 'now').mockImplementation(() => now() + 8 * 86_400_000)
+  vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true })
+  vi.advanceTimersByTime(8 * 86_400_000)
   node = await world.node({ dataDir: join(directory, 'data'), listen: address })
 }
 
