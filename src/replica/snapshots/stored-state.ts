@@ -4,11 +4,13 @@
  */
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import { Compactor } from '../data/compaction.ts'
 import { Flusher } from '../data/flusher.ts'
 import type { GroupParts } from '../data/group-parts.ts'
+import { Reclaimer } from '../data/reclaimer.ts'
 import type { StateView } from '../data/state-checks.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../ports/ports.ts'
@@ -23,6 +25,7 @@ export interface StoredStateOptions {
   /** An empty machine that reads its blocks through the function given. */
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly parts: GroupParts
+  readonly space: DiskSpace
   readonly applier: Applier
   readonly peers: Peers
   /** Ids of all members. */
@@ -42,12 +45,13 @@ export class StoredState {
   private readonly ownState: OwnState
   private readonly options: StoredStateOptions
   private readonly compactor: Compactor
+  private readonly reclaimer: Reclaimer
   private readonly exchange: StateExchange
   /** Index of a snapshot that the core has accepted, with its configuration, but that is not in place yet; 0 for none. */
   private restoringTo = 0
   private isHeld = false
-  /** The index from which the last compaction kept the log for peers. */
-  private keptFrom = Infinity
+  /** The index up to which the last flush has made the log obsolete. */
+  private compactableIndex = 0
 
   constructor(options: StoredStateOptions) {
     this.options = options
@@ -57,7 +61,9 @@ export class StoredState {
       flushed: () => this.flushed(),
       failed,
       atBoundary: () => applier.atBoundary,
+      rewrite: () => this.reclaimer.rewrite(),
     })
+    this.reclaimer = new Reclaimer({ space: options.space, state: parts.state, flusher: this.flusher, sizes, failed })
     this.snapshots = new Snapshots({
       ports,
       selfId: parts.raftId,
@@ -102,8 +108,6 @@ export class StoredState {
     this.snapshots.tick()
     this.ownState.tick()
     this.holds.tick()
-    // An idle member does not flush, and would keep the log that peers no longer need.
-    if (this.neededByPeers > this.keptFrom && this.flusher.isIntact && this.restoringTo === 0) this.compact()
   }
 
   /** Whether applying has to wait: for the disk, or for a state that replaces this one. */
@@ -123,6 +127,14 @@ export class StoredState {
       this.isHeld = false
       this.options.applier.resume()
     }
+  }
+
+  /** Gives room back to the disk. Call it at each tick; `isQuiet` says that no entry was applied since the last one. */
+  reclaim(isQuiet: boolean): void {
+    if (this.restoringTo > 0 || !this.flusher.isIntact) return
+    this.reclaimer.tick(isQuiet)
+    // A peer that held the log back at the last flush may have caught up since.
+    if (isQuiet) this.compactLog(this.compactableIndex)
   }
 
   /** The core has accepted the received snapshot at `index`. */
@@ -145,7 +157,8 @@ export class StoredState {
     const { applier, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
-    this.compact()
+    this.compactableIndex = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
+    this.compactLog(this.compactableIndex)
   }
 
   private get neededByPeers(): number {
@@ -154,10 +167,10 @@ export class StoredState {
     return Math.min(this.snapshots.neededFrom, this.holds.neededFrom, ordering.states?.neededFrom ?? Infinity)
   }
 
-  private compact(): void {
-    const { applier, ordering } = this.options
-    this.keptFrom = this.neededByPeers
-    const done = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
-    this.compactor.run(done, Math.min(this.keptFrom, ordering.neededFrom))
+  private compactLog(done: number): void {
+    const { ordering, parts, sizes, space } = this.options
+    // Entries that are held for peers must not make the disk short.
+    const mayHold = parts.log.retainedBytes < Math.max(2 * sizes.logRetainBytes, space.spareBytes)
+    this.compactor.run(done, mayHold ? Math.min(this.neededByPeers, ordering.neededFrom) : Infinity)
   }
 }
