@@ -47,6 +47,11 @@ export interface RaftConfig {
   readonly maxInflightMsgs?: number
   /** Bytes in flight per follower; throughput is at most this per round trip. Default: no limit. */
   readonly maxInflightBytes?: number
+  /**
+   * A probe whose entries have more bytes is sent without them, which costs one round trip. Probes are repeated at every
+   * heartbeat, so large ones fill a slow link with copies. Default: no limit.
+   */
+  readonly maxProbeBytes?: number
   /** The leader steps down when it hears from no quorum for an election timeout, and voters that hear from a leader
    *  refuse to depose it. Without this check a leader goes on leading for as long as it is isolated. Default true. */
   readonly checkQuorum?: boolean
@@ -81,6 +86,7 @@ export interface ResolvedConfig {
   readonly maxUncommittedEntriesSize: number
   readonly maxInflightMsgs: number
   readonly maxInflightBytes: number
+  readonly maxProbeBytes: number
   readonly checkQuorum: boolean
   readonly preVote: boolean
   readonly readOnlyOption: ReadOnlyOption
@@ -107,6 +113,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     maxUncommittedEntriesSize: orElse(config.maxUncommittedEntriesSize, noLimit),
     maxInflightMsgs: config.maxInflightMsgs ?? 256,
     maxInflightBytes: orElse(config.maxInflightBytes, noLimit),
+    maxProbeBytes: config.maxProbeBytes ?? noLimit,
     checkQuorum: config.checkQuorum ?? true,
     preVote: config.preVote ?? true,
     readOnlyOption: config.readOnlyOption ?? 'safe',
@@ -128,6 +135,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
   require(isCount(resolved.maxInflightMsgs) && resolved.maxInflightMsgs > 0, 'maxInflightMsgs must be greater than 0')
   require(isCount(resolved.maxInflightBytes) &&
     resolved.maxInflightBytes >= maxSizePerMsg, 'maxInflightBytes must be at least maxSizePerMsg')
+  require(isCount(resolved.maxProbeBytes), 'maxProbeBytes must be a size in bytes')
   require(resolved.readOnlyOption === 'safe' || resolved.checkQuorum, 'leaseBased reads need checkQuorum')
   return resolved
 }

@@ -71,13 +71,14 @@ export function sendAppend(raft: Raft, to: NodeId, sendIfEmpty = true): boolean 
   const entries = throttled ? noEntries : raft.log.entriesFrom(progress.next, raft.config.maxSizePerMsg)
   if (typeof entries === 'string') return sendSnapshot(raft, to, progress)
   if (entries.length === 0 && !sendIfEmpty) return false
+  const bytes = payloadsSize(entries)
   const m = newMessage('MsgApp', to)
   m.index = previous
   m.logTerm = previousTerm
-  m.entries = entries
+  m.entries = progress.state === 'probe' && bytes > raft.config.maxProbeBytes ? noEntries : entries
   m.commit = raft.log.committed
   raft.send(m)
-  progress.sentEntries(entries.length, payloadsSize(entries))
+  progress.sentEntries(entries.length, bytes)
   progress.sentCommit = raft.log.committed
   return true
 }

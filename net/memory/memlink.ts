@@ -59,6 +59,7 @@ export class MemoryLink implements Link {
   private queue: Item[] = []
   private moving = false
   private lastAtMs = 0
+  private deliveredBytes = 0
   private refused = false
   private closed = false
   /** Whether this end's process has died. Its handlers are then no longer called. */
@@ -70,6 +71,16 @@ export class MemoryLink implements Link {
     this.remote = options.remote
     this.security = options.security
     this.inbox = new Inbox(options.scheduler)
+  }
+
+  /** Only on a throttled route does a frame arrive gradually. */
+  get receivedBytes(): number | undefined {
+    const { peer } = this
+    if (peer === undefined || peer.options.route.bytesPerMs === Infinity) return undefined
+    const [head] = peer.queue
+    if (head?.frame === undefined || peer.stuck()) return peer.deliveredBytes
+    const missingBytes = Math.max(0, head.atMs - this.options.clock.monotonicMs()) * peer.options.route.bytesPerMs
+    return peer.deliveredBytes + Math.max(0, Math.floor(head.frame.length - missingBytes))
   }
 
   get peerHost(): string {
@@ -195,6 +206,7 @@ export class MemoryLink implements Link {
       peer.end(item.error, false)
     } else {
       this.bufferedBytes -= item.frame.length
+      this.deliveredBytes += item.frame.length
       // Copied on arrival, not on sending: so a sender that wrongly changes the bytes after sending them is noticed.
       if (!peer.closed) peer.inbox.push(new Uint8Array(item.frame))
     }

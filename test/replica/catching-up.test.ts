@@ -29,12 +29,14 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
     return { all, converge, count, put, throttle }
   }
 
-  test('one snapshot is enough for a member behind a slow link, while writes go on', async () => {
+  test('one snapshot is enough for a member behind a slow link, while writes go on and the link breaks', async () => {
     const { all, converge, count, put, throttle } = await withAbsentMember()
     throttle(70_000)
     all.start('n3')
     const lag = () => all.node('n1').status().appliedIndex - (all.node('n3')?.status().appliedIndex ?? 0)
     for (let at = 0; at < 600 && lag() > 4; at++) {
+      // By now the member has its snapshot, and is fetching the log.
+      if (at === 190) for (const name of all.names) all.network.cut(name, 'n3')
       await put('hot', 3_000)
       await all.run(100)
     }

@@ -15,6 +15,7 @@ export interface CoreStart {
 
 const inflightMsgsMax = 256
 const appendBytesMax = 1 << 20
+const probeBytesMax = 16 << 10
 const uncommittedBytesMax = 64 << 20
 
 /** A core on this member's log; `snapshot` gives the newest flushed position, if there is one. */
@@ -35,6 +36,7 @@ export function makeCore(
     maxUncommittedEntriesSize: uncommittedBytesMax,
     maxInflightMsgs: inflightMsgsMax,
     maxInflightBytes: 16 * appendBytesMax,
+    maxProbeBytes: probeBytesMax,
     checkQuorum: true,
     preVote: true,
     disableProposalForwarding: true,

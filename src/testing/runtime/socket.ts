@@ -93,6 +93,10 @@ class Socket implements Link {
     this.security = link.security
   }
 
+  get receivedBytes(): number | undefined {
+    return this.link.receivedBytes
+  }
+
   get bufferedBytes(): number {
     return this.link.bufferedBytes
   }
