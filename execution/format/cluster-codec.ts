@@ -35,6 +35,7 @@ export type SettingChanges = { readonly [Name in keyof ClusterSettings]?: number
 /** Changes that {@link checkedChanges} has accepted. */
 export type CheckedChanges = { readonly [Name in keyof ClusterSettings]?: number | null }
 
+/** The names of all settings. */
 export const settingNames: readonly (keyof ClusterSettings)[] = [
   'quotaBytes',
   'quotaKeys',
