@@ -132,6 +132,8 @@ export class Group implements MemberStatus {
         readState: (context, index) => this.reads.answered(context, index),
         sendSnapshot: (to) => this.snapshots.start(to),
         needState: (index) => this.snapshots.fetch(index),
+        peerFetches: (peer, index) => this.stored.holds.hold(peer, index),
+        peerReached: (peer, index) => this.stored.holds.reached(peer, index),
         restoring: (index) => this.stored.accepted(index),
         install: (offer) => this.stored.install(offer),
         configured: (index, term) => this.configured(index, term),
@@ -159,6 +161,9 @@ export class Group implements MemberStatus {
       peers: this.peers,
       members: () => this.configuration.members.map((member) => member.id),
       ordering: this.ordering,
+      isShort: () =>
+        options.disk.level !== 'ok' ||
+        this.machine?.space.shortages.all.some(({ member }) => member === this.selfName) === true,
       exchanged: (next, repaired) => this.exchanged(next, repaired),
       failed: (error) => this.fail(error),
     })
@@ -338,7 +343,7 @@ export class Group implements MemberStatus {
     ports.metrics.set('nitrostate_disk_pending_write_seconds', this.health.pendingWriteMs / 1000)
     ports.metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.reads.tick()
-    this.snapshots.tick()
+    this.stored.tick()
     this.folds?.tick()
     this.draws.tick(this.catchUp.isDone)
     this.modules.tick()
