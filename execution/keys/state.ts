@@ -256,10 +256,8 @@ export class State {
       return
     }
     records.retire(record, revision, isWatchable)
-    if (isWatchable) {
-      history.retired(record)
-      blocks.becomesHistory(record)
-    } else blocks.dropHistory(record)
+    if (isWatchable) history.retired(record)
+    else blocks.dropHistory(record)
   }
 
   /** Makes the record of a new key, and adds the key to the index. */
@@ -283,7 +281,6 @@ export class State {
     const lease = records.lease(before)
     if (lease !== 0) this.leaseKeys.move(entry.key, lease, 0)
     this.history.count++
-    this.blocks.becomesHistory(before)
     return records.succeed(entry, revision)
   }
 

@@ -9,6 +9,8 @@ export interface Route {
   delayMinMs: number
   delayMaxMs: number
   lossRate: number
+  /** The bandwidth of each link on the route. */
+  bytesPerMs: number
   blocked: 'cut' | 'blackhole' | undefined
   /** Counts changes of `blocked`. */
   epoch: number
@@ -47,6 +49,8 @@ export class MemoryLink implements Link {
   readonly remote: string
   readonly security: LinkSecurity | undefined
   bufferedBytes = 0
+  /** Whether nothing that this end sends arrives, whatever the state of its route. */
+  isSilent = false
   private readonly options: MemoryLinkOptions
   private readonly inbox: Inbox
   private peer: MemoryLink | undefined
@@ -55,6 +59,7 @@ export class MemoryLink implements Link {
   private queue: Item[] = []
   private moving = false
   private lastAtMs = 0
+  private deliveredBytes = 0
   private refused = false
   private closed = false
   /** Whether this end's process has died. Its handlers are then no longer called. */
@@ -66,6 +71,16 @@ export class MemoryLink implements Link {
     this.remote = options.remote
     this.security = options.security
     this.inbox = new Inbox(options.scheduler)
+  }
+
+  /** Only on a throttled route does a frame arrive gradually. */
+  get receivedBytes(): number | undefined {
+    const { peer } = this
+    if (peer === undefined || peer.options.route.bytesPerMs === Infinity) return undefined
+    const [head] = peer.queue
+    if (head?.frame === undefined || peer.stuck()) return peer.deliveredBytes
+    const missingBytes = Math.max(0, head.atMs - this.options.clock.monotonicMs()) * peer.options.route.bytesPerMs
+    return peer.deliveredBytes + Math.max(0, Math.floor(head.frame.length - missingBytes))
   }
 
   get peerHost(): string {
@@ -105,7 +120,7 @@ export class MemoryLink implements Link {
       return false
     }
     this.bufferedBytes += frame.length
-    this.enqueue({ ...this.departure(), frame })
+    this.enqueue({ ...this.departure(frame.length), frame })
     return true
   }
 
@@ -191,6 +206,7 @@ export class MemoryLink implements Link {
       peer.end(item.error, false)
     } else {
       this.bufferedBytes -= item.frame.length
+      this.deliveredBytes += item.frame.length
       // Copied on arrival, not on sending: so a sender that wrongly changes the bytes after sending them is noticed.
       if (!peer.closed) peer.inbox.push(new Uint8Array(item.frame))
     }
@@ -198,7 +214,7 @@ export class MemoryLink implements Link {
 
   private stuck(): boolean {
     const { route } = this.options
-    if (route.blocked !== undefined) return true
+    if (this.isSilent || route.blocked !== undefined) return true
     const peer = present(this.peer, 'the other end')
     return peer.inbox.closedToFrames && !peer.closed && this.queue[0]?.frame !== undefined
   }
@@ -208,10 +224,10 @@ export class MemoryLink implements Link {
     this.wake()
   }
 
-  private departure(): { readonly atMs: number; readonly retryMs: number } {
+  private departure(bytes = 0): { readonly atMs: number; readonly retryMs: number } {
     const { clock, route, delayMs, isLost } = this.options
     const retryMs = isLost(route) ? retransmitMs : 0
-    this.lastAtMs = Math.max(this.lastAtMs, clock.monotonicMs() + delayMs(route) + retryMs)
+    this.lastAtMs = Math.max(this.lastAtMs, clock.monotonicMs() + delayMs(route) + retryMs) + bytes / route.bytesPerMs
     return { atMs: this.lastAtMs, retryMs }
   }
 

@@ -65,9 +65,10 @@ interface OpenPort {
 
 /** One network; its hosts can reach each other only over it. */
 export class MemoryNetwork {
+  /** As in the options. A change applies to partitions that begin afterwards. */
+  keepaliveMs: number
   private readonly options: MemoryNetworkOptions
   private readonly limits: LinkLimits
-  private readonly keepaliveMs: number
   private readonly routes = new Map<string, Route>()
   private readonly ports = new Map<string, OpenPort>()
   /** Both ends of every link, in the order in which they were made. */
@@ -76,6 +77,7 @@ export class MemoryNetwork {
   private readonly lives = new Map<string, number>()
   /** The intercepting host of each route, by `from>to`. */
   private readonly interceptors = new Map<string, string>()
+  private readonly silentLinks: MemoryLink[] = []
   private nextPort = 40_000
 
   constructor(options: MemoryNetworkOptions) {
@@ -114,6 +116,12 @@ export class MemoryNetwork {
     route.delayMaxMs = maxMs
   }
 
+  /** Limits the bandwidth of each link from one host to another. `Infinity` lifts the limit; healing does not. */
+  throttle(from: string, to: string, bytesPerSecond: number): void {
+    assert(bytesPerSecond > 0, 'bandwidth')
+    this.route(from, to).bytesPerMs = bytesPerSecond / 1_000
+  }
+
   /** Fraction of transmissions lost from one host to another; each costs a retransmission timeout. */
   drop(from: string, to: string, rate: number): void {
     assert(rate >= 0 && rate < 1, 'loss rate')
@@ -130,6 +138,19 @@ export class MemoryNetwork {
     else this.watchSilence(route, from, to)
   }
 
+  /**
+   * Stops traffic from one host to the other on their existing links, or on those that `choose` accepts, as a firewall
+   * does that has forgotten a connection. New links work. No keepalive ends a silent link, and only {@link healAll} heals
+   * it. Returns the number of links that fell silent.
+   */
+  silence(from: string, to: string, choose: (index: number) => boolean = () => true): number {
+    const ends = this.linksBetween(from, to).filter((link) => link.host === from)
+    const chosen = ends.filter((_, index) => choose(index))
+    for (const link of chosen) link.isSilent = true
+    this.silentLinks.push(...chosen)
+    return chosen.length
+  }
+
   /** Stops traffic between two hosts, both directions. */
   partition(a: string, b: string, mode: PartitionMode = 'cut'): void {
     this.block(a, b, mode)
@@ -143,9 +164,10 @@ export class MemoryNetwork {
     for (const link of this.linksBetween(a, b)) link.wakePair()
   }
 
-  /** Heals all partitions, and ends all packet loss and interception. Delays stay. */
+  /** Heals all partitions and silent links, and ends all packet loss and interception. Delays stay. */
   healAll(): void {
     this.interceptors.clear()
+    for (const link of this.silentLinks.splice(0)) link.isSilent = false
     for (const route of this.routes.values()) {
       this.open(route)
       route.lossRate = 0
@@ -329,7 +351,7 @@ export class MemoryNetwork {
     let route = this.routes.get(key)
     if (route === undefined) {
       const { min, max } = this.options.delayMs ?? { min: 0, max: 1 }
-      route = { delayMinMs: min, delayMaxMs: max, lossRate: 0, blocked: undefined, epoch: 0 }
+      route = { delayMinMs: min, delayMaxMs: max, lossRate: 0, bytesPerMs: Infinity, blocked: undefined, epoch: 0 }
       this.routes.set(key, route)
     }
     return route

@@ -1,10 +1,10 @@
-/** Gathers the part of a node's status that shows trouble coming: the state's size, disk, memory and lag. */
+/** Gathers the part of a node's status that shows trouble coming: the state's size, disk and memory. */
 import type { Machine } from '../../../execution/index.ts'
 import type { NodeStatus, SpaceStatus } from '../../api/index.ts'
 import { memberByName } from '../../replica/index.ts'
 import type { Group, Replica } from '../../replica/index.ts'
 
-type ResourceStatus = Pick<NodeStatus, 'space' | 'disk' | 'memory' | 'pendingWriteMs' | 'lagEntries'>
+type ResourceStatus = Pick<NodeStatus, 'space' | 'disk' | 'memory'>
 
 export function resourceStatus({ group, dataDirectory }: Replica): ResourceStatus {
   const { freeBytes, totalBytes } = dataDirectory.space

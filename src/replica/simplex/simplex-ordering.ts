@@ -144,6 +144,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       outbox: this.outbox,
       batches,
       finalLog,
+      buffered: (to) => peers.bufferedBytes(to, 'bulk'),
+      reached: (peer, index) => options.events.peerReached(peer, index),
       answerBytesPerSecond: options.sizes.answerBytesPerSecond,
     })
     this.stateTransfer = new StateTransfer({
@@ -361,7 +363,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   message(from: number, kind: number, payload: Uint8Array): boolean {
     if (kind !== frameKinds.bft) return false
-    if (this.isStopped) return true
+    if (this.isStopped || this.options.health.isHung) return true
     this.inbox.take(from, payload)
     this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
     this.wake()
@@ -396,7 +398,11 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   }
 
   get neededFrom(): number {
-    return Math.min(this.finalLog.neededFrom, this.states.neededFrom)
+    return this.finalLog.neededFrom
+  }
+
+  get pendingWrite(): object | undefined {
+    return this.writer?.writing
   }
 
   get evidence(): readonly ProvenLie[] {

@@ -4,14 +4,18 @@
  */
 import type { Message } from '../../../consensus/index.ts'
 import type { BlockReader, Machine } from '../../../execution/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
 import type { Applier } from '../commands/applier.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import { Compactor } from '../data/compaction.ts'
 import { Flusher } from '../data/flusher.ts'
 import type { GroupParts } from '../data/group-parts.ts'
+import { Reclaimer } from '../data/reclaimer.ts'
 import type { StateView } from '../data/state-checks.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../ports/ports.ts'
+import { LogHolds } from './log-holds.ts'
+import { OwnState } from './own-state.ts'
 import { Snapshots } from './snapshots.ts'
 import { StateExchange } from './state-exchange.ts'
 
@@ -21,11 +25,14 @@ export interface StoredStateOptions {
   /** An empty machine that reads its blocks through the function given. */
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly parts: GroupParts
+  readonly space: DiskSpace
   readonly applier: Applier
   readonly peers: Peers
   /** Ids of all members. */
   readonly members: () => readonly number[]
   readonly ordering: Ordering
+  /** Whether this member is short of disk or memory. The retained log takes both. */
+  readonly isShort: () => boolean
   /** Another machine is in place; `repaired` if the core does not know of the new state. */
   readonly exchanged: (machine: Machine, repaired: boolean) => void
   readonly failed: (error: unknown) => void
@@ -34,12 +41,17 @@ export interface StoredStateOptions {
 export class StoredState {
   readonly flusher: Flusher
   readonly snapshots: Snapshots
+  readonly holds: LogHolds
+  private readonly ownState: OwnState
   private readonly options: StoredStateOptions
   private readonly compactor: Compactor
+  private readonly reclaimer: Reclaimer
   private readonly exchange: StateExchange
   /** Index of a snapshot that the core has accepted, with its configuration, but that is not in place yet; 0 for none. */
   private restoringTo = 0
   private isHeld = false
+  /** The index up to which the last flush has made the log obsolete. */
+  private compactableIndex = 0
 
   constructor(options: StoredStateOptions) {
     this.options = options
@@ -49,7 +61,9 @@ export class StoredState {
       flushed: () => this.flushed(),
       failed,
       atBoundary: () => applier.atBoundary,
+      rewrite: () => this.reclaimer.rewrite(),
     })
+    this.reclaimer = new Reclaimer({ space: options.space, state: parts.state, flusher: this.flusher, sizes, failed })
     this.snapshots = new Snapshots({
       ports,
       selfId: parts.raftId,
@@ -64,10 +78,20 @@ export class StoredState {
         else this.exchange.install(state).catch(failed)
       },
       finished: (to, ok) => ordering.snapshotSent(to, ok),
+      delivered: (to, index) => this.holds.hold(to, index),
+      isShort: options.isShort,
       term: () => ordering.term,
       unable: failed,
       checks: ordering.states,
     })
+    this.holds = new LogHolds({
+      ports,
+      sizes,
+      log: parts.log,
+      connected: (id) => peers.connected(id),
+      matchOf: (id) => (ordering.isBft ? undefined : ordering.view().progress(id)?.match),
+    })
+    this.ownState = new OwnState({ ports, state: parts.state, snapshots: this.snapshots, newMachine })
     this.exchange = new StateExchange({
       ports,
       applier,
@@ -78,6 +102,12 @@ export class StoredState {
         options.exchanged(machine, repaired)
       },
     })
+  }
+
+  tick(): void {
+    this.snapshots.tick()
+    this.ownState.tick()
+    this.holds.tick()
   }
 
   /** Whether applying has to wait: for the disk, or for a state that replaces this one. */
@@ -99,6 +129,14 @@ export class StoredState {
     }
   }
 
+  /** Gives room back to the disk. Call it at each tick; `isQuiet` says that no entry was applied since the last one. */
+  reclaim(isQuiet: boolean): void {
+    if (this.restoringTo > 0 || !this.flusher.isIntact) return
+    this.reclaimer.tick(isQuiet)
+    // A peer that held the log back at the last flush may have caught up since.
+    if (isQuiet) this.compactLog(this.compactableIndex)
+  }
+
   /** The core has accepted the received snapshot at `index`. */
   accepted(index: number): void {
     this.restoringTo = index
@@ -116,10 +154,23 @@ export class StoredState {
   }
 
   private flushed(): void {
-    const { applier, ordering, ports } = this.options
+    const { applier, ports } = this.options
     ports.metrics.set('nitrostate_disk_durable_applied_index', this.flusher.durable.index)
     applier.resume()
-    const done = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
-    this.compactor.run(done, Math.min(this.snapshots.neededFrom, ordering.neededFrom))
+    this.compactableIndex = Math.min(this.flusher.durable.index, applier.acknowledgedIndex)
+    this.compactLog(this.compactableIndex)
+  }
+
+  private get neededByPeers(): number {
+    const { isShort, ordering } = this.options
+    if (isShort()) return Infinity
+    return Math.min(this.snapshots.neededFrom, this.holds.neededFrom, ordering.states?.neededFrom ?? Infinity)
+  }
+
+  private compactLog(done: number): void {
+    const { ordering, parts, sizes, space } = this.options
+    // Entries that are held for peers must not make the disk short.
+    const mayHold = parts.log.retainedBytes < Math.max(2 * sizes.logRetainBytes, space.spareBytes)
+    this.compactor.run(done, mayHold ? Math.min(this.neededByPeers, ordering.neededFrom) : Infinity)
   }
 }
