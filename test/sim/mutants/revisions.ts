@@ -37,8 +37,8 @@ export const revisions: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/user-programs/user-programs.ts',
-        find: '    if (first.outcome[0] === okStatus) first.tx.commit()',
-        replace: '    first.tx.commit()',
+        find: 'first.outcome[0] === okStatus ? committed(first.tx, first.outcome) : first.outcome',
+        replace: 'committed(first.tx, first.outcome)',
       },
     ],
     breaks: ['transactions are atomic', 'one history'],
