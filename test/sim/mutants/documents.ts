@@ -128,7 +128,7 @@ export const documents: readonly Mutant[] = [
           '    if (this.pipeline.changes.size > 0) {\n' +
           '      const nothing = { created: 0, changed: 0, lease: 0, base: undefined, updates: [], more: false }\n' +
           '      const state = { ...nothing, revision: this.reached }\n' +
-          "      return void import('./renewal.ts').then(({ rebuildCopy }) => rebuildCopy(this.pipeline, state))\n" +
+          "      return void import('./recovery.ts').then(({ rebuildCopy }) => rebuildCopy(this.pipeline, state))\n" +
           '    }\n' +
           '    const error = goneError()\n    this.end = error\n',
       },
