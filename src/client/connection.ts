@@ -6,6 +6,7 @@
  */
 import { NitroError } from '../../base/index.ts'
 import type { Scheduler, Timer } from '../../base/index.ts'
+import { okStatus } from '../../execution/codec.ts'
 import type { Session } from '../../net/index.ts'
 import type { Consistency } from '../api/index.ts'
 import {
@@ -26,7 +27,7 @@ import { ConnectionWatches } from './watches.ts'
 const batchBytes = 256 * 1024
 /** The link copies a batch up to this size, so that the next batch can be gathered in the same memory. */
 const copiedBytesMax = 32 * 1024
-/** How long a connection that was replaced waits for its last answers. */
+/** How long a connection that was replaced waits for the replies to its calls, which may not be repeatable. */
 const retireMs = 10_000
 
 /** An owner that ignores the answer. */
@@ -36,6 +37,16 @@ export interface ConnectionEvents {
   leaderHint(connection: Connection, hint: LeaderHint): void
   /** The connection has ended. Called once. */
   closed(connection: Connection, error: NitroError | undefined): void
+}
+
+/** Is told about the traffic of a connection, at most once per frame. */
+export interface TrafficObserver {
+  /** Requests were sent. */
+  sent(): void
+  /** A request that needs a quorum has succeeded. */
+  progressed(): void
+  /** A frame of results had only errors. */
+  refused(): void
 }
 
 interface Frame {
@@ -50,8 +61,10 @@ export class Connection {
   readonly session: Session
   private readonly scheduler: Scheduler
   private readonly events: ConnectionEvents
-  /** The owners that wait for an answer, each with its own tag for the request. */
+  /** The owners that wait for the result of a command or query, each with its own tag for the request. */
   private readonly inFlight = new TagTable<CommandOwner>()
+  /** The same for calls. */
+  private readonly calls = new TagTable<CommandOwner>()
   private readonly commands = new CommandBatchWriter()
   private readonly queries = new QueryBatchWriter()
   private readonly watches = new ConnectionWatches(() => this.flushLater(0))
@@ -70,6 +83,10 @@ export class Connection {
   /** Receives room frames. Called without a frame when the connection ends. */
   gossip: ((frame?: Uint8Array) => void) | undefined
   private heartbeat: Heartbeat | undefined
+  observer: TrafficObserver | undefined
+  /** A node answers `committed` reads without a quorum. Once one was sent, the results of queries prove no progress. */
+  private hasCommittedReads = false
+  private successes = 0
 
   constructor(address: string, session: Session, scheduler: Scheduler, events: ConnectionEvents) {
     this.address = address
@@ -100,9 +117,13 @@ export class Connection {
     return this.session.otherEnd.security !== undefined
   }
 
+  get isOpen(): boolean {
+    return this.open
+  }
+
   /** Requests that have no answer yet. */
   get pending(): number {
-    return this.inFlight.size
+    return this.inFlight.size + this.calls.size
   }
 
   /** Sends a command at the end of this turn. */
@@ -130,6 +151,7 @@ export class Connection {
     tag: number,
   ): void {
     if (!this.accepts(owner, tag)) return
+    if (consistency === 'committed') this.hasCommittedReads = true
     this.queries.add(this.inFlight.add(owner, tag), consistency, timeoutMs, program, method, args)
     this.flushLater(this.queries.sizeBytes)
   }
@@ -140,8 +162,8 @@ export class Connection {
     return new NitroError('ConnectionClosed', `the connection to ${this.address} is closed`, { executed: 'no' })
   }
 
-  private accepts(owner: CommandOwner, tag: number): boolean {
-    if (this.open && !this.inFlight.full) return true
+  private accepts(owner: CommandOwner, tag: number, table = this.inFlight): boolean {
+    if (this.open && !table.full) return true
     owner.failed(
       tag,
       this.open
@@ -153,8 +175,9 @@ export class Connection {
 
   /** Sends a call at once. The owner gets the whole reply. */
   call(method: string, params: CallParams, owner: CommandOwner, tag: number): void {
-    if (!this.accepts(owner, tag)) return
-    const id = this.inFlight.add(owner, tag)
+    if (!this.accepts(owner, tag, this.calls)) return
+    const id = this.calls.add(owner, tag)
+    this.observer?.sent()
     this.send({ kind: frameKinds.call, payload: encodeCall({ id, method, params }) })
   }
 
@@ -195,6 +218,7 @@ export class Connection {
   }
 
   private sendBatch(kind: number, batch: CommandBatchWriter | QueryBatchWriter): void {
+    this.observer?.sent()
     const copied = batch.sizeBytes <= copiedBytesMax && this.blocked.length === 0
     if (copied && this.session.sendCopy(kind, batch.view())) batch.clear()
     else this.send({ kind, payload: batch.take() })
@@ -218,10 +242,15 @@ export class Connection {
     this.heartbeat?.heard()
     if (kind === frameKinds.results || kind === frameKinds.queryResults) {
       this.planAnswered()
+      const { successes } = this
       forEachCommand(payload, this.result)
+      if (this.successes === successes) this.observer?.refused()
+      else if (kind === frameKinds.results || !this.hasCommittedReads) this.observer?.progressed()
       this.closeIfDone()
     } else if (kind === frameKinds.reply) {
-      this.result(decodeReply(payload).id, payload, 0, payload.length)
+      const owner = this.calls.take(decodeReply(payload).id)
+      this.answered = true
+      owner?.completed(this.calls.takenNote, payload)
       this.closeIfDone()
     } else if (kind === frameKinds.watchEvents) {
       this.answered = true
@@ -239,18 +268,34 @@ export class Connection {
     const owner = this.inFlight.take(tag)
     this.answered = true
     if (owner === undefined) return
+    if (bytes[start] === okStatus) this.successes++
     const ownTag = this.inFlight.takenNote
     if (owner.completedIn === undefined) owner.completed(ownTag, bytes.subarray(start, end))
     else owner.completedIn(ownTag, bytes, start, end)
   }
 
-  /** Closes the connection as soon as no request is in flight. New requests must go to another connection. */
-  retire(): void {
-    if (this.retiring) return
+  /**
+   * Closes the connection as soon as no request is in flight. New requests must go to another connection. Commands and
+   * queries that have no result after `graceMs` follow them, because a deposed leader may never learn their outcome.
+   */
+  retire(graceMs: number): void {
+    if (this.retiring || !this.open) return
     this.retiring = true
-    this.retireTimer = this.scheduler.after(retireMs, () => this.close())
+    this.retireTimer = this.scheduler.after(graceMs, () => {
+      this.retireTimer = this.scheduler.after(retireMs - graceMs, () => this.close())
+      this.abandonRequests()
+    })
     const message = `the connection to ${this.address} is being replaced`
     this.watches.endAll(new NitroError('ConnectionClosed', message, { executed: 'no' }))
+    this.closeIfDone()
+  }
+
+  /** Fails the commands and queries in flight, so that their owners repeat them. Late results are ignored. */
+  abandonRequests(): void {
+    const error = new NitroError('ConnectionClosed', `the client left ${this.address} before an answer came`, {
+      executed: 'maybe',
+    })
+    this.inFlight.drain((owner, tag) => owner.failed(tag, error))
     this.closeIfDone()
   }
 
@@ -276,7 +321,7 @@ export class Connection {
       cause: reason,
     })
     this.events.closed(this, reason)
-    this.inFlight.drain((owner, tag) => owner.failed(tag, lost))
+    for (const table of [this.inFlight, this.calls]) table.drain((owner, tag) => owner.failed(tag, lost))
     this.watches.endAll(lost)
     this.gossip?.()
   }

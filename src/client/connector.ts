@@ -1,6 +1,6 @@
 /**
  * Keeps a client connected to one node at a time. It reconnects after a loss, moves to the leader when a node reports
- * the leader's address, and leaves a leaderless node for one that has a leader. A client is pinned to one cluster: a
+ * the leader's address, and leaves a node that makes no progress for one that does. A client is pinned to one cluster: a
  * node of another cluster is refused with `WrongCluster`.
  */
 import { Backoff, NitroError, emptyBytes, equalBytes, isNitroError, messageOf } from '../../base/index.ts'
@@ -13,14 +13,17 @@ import { isUnknownDevice } from './login/device.ts'
 import { dialAny, dialOne, shuffled } from './dialing.ts'
 import type { DialResult, DialPlan } from './dialing.ts'
 import { isRefusedLogin } from './login/login.ts'
+import { findServingMember } from './member-search.ts'
 import type { ClientSettings } from './options.ts'
+import { ProgressMonitor } from './progress-monitor.ts'
+import { StallTimeout } from './stall-timeout.ts'
 
 /** The time limit for each address: once for the connection and once for the handshake. */
 const dialTimeoutMs = 2_000
 /** Bounds of the pause after a round in which no endpoint answered. The pause doubles after each round, with jitter. */
 const pauseMinMs = 50
 const pauseMaxMs = 1_000
-/** For this long, a hinted leader is not dialed again if it could not be reached, or was the same node under another name. */
+/** For this long, a hinted leader is not dialed again if it could not be reached, was stalled, or was the same node under another name. */
 const hintPauseMs = 5_000
 
 /**
@@ -28,12 +31,6 @@ const hintPauseMs = 5_000
  * at once. Their current node forwards their requests meanwhile.
  */
 const spreadMs = 5_000
-
-/** How long a node may know no leader before another node is asked. The time doubles after each node that knows none either. */
-const leaderlessMinMs = 2_000
-const leaderlessMaxMs = 30_000
-/** How long to wait for a node's first leader hint. Nodes send it at once. */
-const hintTimeoutMs = 1_000
 
 export interface ConnectorEvents {
   /** A connection is up: requests can be sent. */
@@ -62,14 +59,13 @@ export class Connector {
   private clusterId: Uint8Array = emptyBytes
   private hinted = ''
   private readonly hintsBefore = new WeakMap<Connection, LeaderHint>()
-  /** Callbacks that wait for the first leader hint on a connection that is not in use yet. */
-  private readonly hintWaiters = new Map<Connection, () => void>()
   /** A move to a leader that is planned. */
   private plannedMove: { readonly leader: string; readonly timer: Timer } | undefined
   /** Whether this client has ever been connected to a leader. The first move to a leader is not delayed. */
   private hasReachedLeader = false
-  private leaderless: Timer | undefined
-  private leaderlessRounds = 0
+  /** Watches the current connection or, while there is none, the connection that is logging in. */
+  private monitor: ProgressMonitor | undefined
+  private readonly stallTimeout: StallTimeout
   /** The endpoint whose connection ended last. */
   private lastLost = ''
   private dialing = false
@@ -82,6 +78,7 @@ export class Connector {
     this.isBehindProxy = settings.endpoints.some(isUrl)
     this.events = events
     this.backoff = new Backoff(settings.ports.random, pauseMinMs, pauseMaxMs)
+    this.stallTimeout = new StallTimeout(settings.ports.clock)
     this.startId = settings.ports.random.bytes(16)
   }
 
@@ -128,13 +125,16 @@ export class Connector {
 
   /** Dials until a connection is up. Never rejects. */
   async dial(): Promise<void> {
-    if (this.dialing || this.stopping.signal.aborted) return
+    if (this.dialing || this.current !== undefined || this.stopping.signal.aborted) return
     this.dialing = true
     const dialed = await dialAny(this.plan(this.preferred()))
     let connection: Connection | undefined
     if (this.stopping.signal.aborted) dialed?.session.close()
     else if (dialed !== undefined) {
-      const prepared = this.prepare(dialed)
+      const opened = this.connectionOf(dialed)
+      // A login may need a quorum, and then hangs at a node that is cut off.
+      if (this.monitor === undefined) this.watchProgress(opened)
+      const prepared = this.prepare(opened)
       connection = prepared instanceof Connection ? prepared : await prepared
     }
     this.dialing = false
@@ -162,6 +162,7 @@ export class Connector {
     const { ports, name, logger } = this.settings
     return {
       transport: ports.transport,
+      clock: ports.clock,
       scheduler: ports.scheduler,
       addresses,
       timeoutMs: dialTimeoutMs,
@@ -196,8 +197,7 @@ export class Connector {
     return dialOne(this.plan([address]), address, signal)
   }
 
-  /** Makes the connection of a new session and logs the user in, if there is one. Undefined if the login failed. */
-  private prepare({ address, session }: DialResult): Connection | Promise<Connection | undefined> {
+  private connectionOf({ address, session, tookMs }: DialResult): Connection {
     const { ports } = this.settings
     const connection = new Connection(address, session, ports.scheduler, {
       leaderHint: (from, hint) => this.followHint(from, hint),
@@ -206,7 +206,13 @@ export class Connector {
     if (session.remote.clusterId.length > 0) this.clusterId = session.remote.clusterId
     this.note(address, undefined)
     this.backoff.reset()
+    this.stallTimeout.allowFor(tookMs)
     this.connections.add(connection)
+    return connection
+  }
+
+  /** Logs the user in, if there is one. Undefined if the login failed. */
+  private prepare(connection: Connection): Connection | Promise<Connection | undefined> {
     const { login } = this.events
     if (login === undefined) return connection
     connection.start()
@@ -217,9 +223,9 @@ export class Connector {
     const before = this.current
     this.current = connection
     this.settings.logger.debug({ address: connection.address, node: connection.session.remote.name }, 'connected')
-    this.leaderless?.cancel()
+    this.watchProgress(connection)
     this.forgetMove()
-    before?.retire()
+    before?.retire(this.stallTimeout.ms)
     connection.start()
     if (this.current === connection) this.events.up(connection)
     const hint = this.hintsBefore.get(connection)
@@ -252,9 +258,8 @@ export class Connector {
       if (this.connections.size === 0) this.whenEmpty?.()
       return
     }
-    this.hintWaiters.get(connection)?.()
+    if (this.monitor?.connection === connection) this.stopWatching()
     if (this.current !== connection) return
-    this.leaderless?.cancel()
     this.current = undefined
     const { address } = connection
     this.lastLost = address
@@ -269,15 +274,12 @@ export class Connector {
     if (from !== this.current) {
       // The first hint arrives before anything else, even before the login has completed.
       this.hintsBefore.set(from, hint)
-      this.hintWaiters.get(from)?.()
       return
     }
-    const { followLeader, endpoints } = this.settings
-    this.leaderless?.cancel()
+    const { followLeader } = this.settings
     // The cluster has formed since this connection was opened, and only a new handshake reveals its id.
     if (hint.leader !== '' && from.session.remote.clusterId.length === 0) return this.reconnect(from)
-    if (hint.leader !== '') this.leaderlessRounds = 0
-    else if (followLeader && !hint.leaving && endpoints.length > 1) this.leaveLater(from)
+    this.monitor?.setLeaderless(hint.leader === '')
     const isHere = hint.leader === from.address || hint.leader === from.session.remote.address
     if (isHere) this.hasReachedLeader = true
     if (this.plannedMove?.leader !== hint.leader || hint.leaving) this.forgetMove()
@@ -292,56 +294,53 @@ export class Connector {
 
   private reconnect(from: Connection): void {
     this.current = undefined
-    from.retire()
+    this.stopWatching()
+    from.retire(this.stallTimeout.ms)
     void this.dial()
   }
 
-  /** Plans to leave a node that knows no leader. It may be cut off from the other members, while the client can still reach them. */
-  private leaveLater(from: Connection): void {
-    const { scheduler, random } = this.settings.ports
-    this.leaderless?.cancel()
-    const boundMs = Math.min(leaderlessMinMs * 2 ** Math.min(this.leaderlessRounds++, 10), leaderlessMaxMs)
-    this.leaderless = scheduler.after(boundMs * (0.75 + random.u32() / 2 ** 33), () => void this.leave(from))
-  }
-
-  /**
-   * Moves to a node that knows a leader, if there is one. Requests in flight on the old node are retried on the new
-   * one.
-   */
-  private async leave(from: Connection): Promise<void> {
-    const elsewhere = this.preferred().filter((address) => address !== from.address)
-    const dialed = await dialAny(this.plan(elsewhere))
-    const connection = dialed && (await this.prepare(dialed))
-    const leader = connection && (await this.awaitLeaderHint(connection))
-    // The current node may have heard of a leader meanwhile.
-    const wanted = this.current === from && this.leaderlessRounds > 0 && !this.stopping.signal.aborted
-    // Do not move to a node that disconnected right after its hint.
-    const isThere = connection !== undefined && this.connections.has(connection)
-    if (wanted && isThere && leader !== undefined && leader !== '') {
-      this.adopt(connection)
-      from.close()
-      return
-    }
-    connection?.close()
-    if (wanted) this.leaveLater(from)
-  }
-
-  /**
-   * Waits for a node's leader hint. Returns the address, an empty string if the node knows no leader, or undefined if
-   * no hint arrives.
-   */
-  private awaitLeaderHint(connection: Connection): Promise<string | undefined> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        timer.cancel()
-        this.hintWaiters.delete(connection)
-        resolve(this.hintsBefore.get(connection)?.leader)
-      }
-      const timer = this.settings.ports.scheduler.after(hintTimeoutMs, end)
-      this.hintWaiters.set(connection, end)
-      connection.start()
-      if (this.hintsBefore.has(connection)) end()
+  private watchProgress(connection: Connection): void {
+    this.stopWatching()
+    if (!this.settings.followLeader) return
+    this.monitor = new ProgressMonitor(connection, {
+      scheduler: this.settings.ports.scheduler,
+      timeout: this.stallTimeout,
+      hasAlternative: () => this.settings.endpoints.some((address) => address !== connection.address),
+      stalled: (signal) => this.leave(connection, signal),
     })
+  }
+
+  private stopWatching(): void {
+    this.monitor?.stop()
+    this.monitor = undefined
+  }
+
+  /** Moves from a stalled node to one that serves, and repeats the requests there. The signal aborts when the stall ends. */
+  private async leave(from: Connection, signal: AbortSignal): Promise<void> {
+    const { logger, ports } = this.settings
+    const search = {
+      ...ports,
+      stalled: from.address,
+      others: this.preferred().filter((address) => address !== from.address),
+      graceMs: this.stallTimeout.ms / 2,
+      open: (address: string, ended: AbortSignal) => this.openUnused(address, ended),
+    }
+    const found = await findServingMember(search, signal)
+    const connection = found && (await this.prepare(found))
+    if (connection?.isOpen !== true || this.monitor?.connection !== from) return connection?.close()
+    logger.warn({ address: from.address, to: connection.address }, 'left a node that makes no progress')
+    this.fruitlessHints.set(from.session.remote.address, ports.clock.monotonicMs() + hintPauseMs)
+    // The commands in flight must be repeated before any later command is sent.
+    from.abandonRequests()
+    this.adopt(connection)
+    from.close()
+  }
+
+  private async openUnused(address: string, signal: AbortSignal): Promise<Connection | undefined> {
+    const dialed = await dialAny({ ...this.plan([address]), signal })
+    const connection = dialed && this.connectionOf(dialed)
+    connection?.start()
+    return connection
   }
 
   private moveLater(from: Connection, leader: string): void {
@@ -377,7 +376,7 @@ export class Connector {
       dialed.session.close()
       return
     }
-    const prepared = this.prepare(dialed)
+    const prepared = this.prepare(this.connectionOf(dialed))
     const connection = prepared instanceof Connection ? prepared : await prepared
     if (connection === undefined) return
     if (this.current === undefined || this.current === from) this.adopt(connection)
@@ -388,9 +387,8 @@ export class Connector {
   close(): Promise<void> {
     this.stopping.abort()
     this.pause?.cancel()
-    this.leaderless?.cancel()
+    this.stopWatching()
     this.forgetMove()
-    for (const end of [...this.hintWaiters.values()]) end()
     this.current = undefined
     if (this.connections.size === 0) return Promise.resolve()
     return new Promise((resolve) => {

@@ -3,15 +3,16 @@
  * for a while. The first address that completes the handshake wins (as RFC 8305 does for the addresses of one name).
  */
 import { below, isNitroError, messageOf, NitroError } from '../../base/index.ts'
-import type { Random, Scheduler, Timer } from '../../base/index.ts'
+import type { Clock, Random, Scheduler, Timer } from '../../base/index.ts'
 import { connectSession } from '../../net/index.ts'
 import type { Hello, Link, Session, Transport } from '../../net/index.ts'
 
 /** How long an address may be silent before the next address is tried in parallel. */
-const staggerMs = 250
+export const staggerMs = 250
 
 export interface DialPlan {
   readonly transport: Transport
+  readonly clock: Clock
   readonly scheduler: Scheduler
   /** In the order of preference. */
   readonly addresses: readonly string[]
@@ -27,6 +28,8 @@ export interface DialPlan {
 export interface DialResult {
   readonly address: string
   readonly session: Session
+  /** How long the connection and its handshake took. */
+  readonly tookMs: number
 }
 
 /** Resolves with the first session, or undefined when every address failed or the signal was aborted. */
@@ -51,10 +54,11 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
       void attempt(address)
     }
     const attempt = async (address: string): Promise<void> => {
+      const startMs = plan.clock.monotonicMs()
       try {
         const session = await dialOne(plan, address, race.signal)
         if (race.signal.aborted) session.close()
-        else finish({ address, session })
+        else finish({ address, session, tookMs: plan.clock.monotonicMs() - startMs })
       } catch (error) {
         if (race.signal.aborted) return
         plan.failed(address, asNitroError(error))

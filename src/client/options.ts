@@ -99,8 +99,8 @@ export interface ConnectOptions<List extends readonly Program[] = readonly Progr
   /** Whether `connect` gives up as soon as each endpoint has failed once. Default false. */
   readonly failFast?: boolean | undefined
   /**
-   * Whether to move to the leader when a node reports its address, and to leave a node that has had no leader for a few
-   * seconds. Default true, but false for an owner. With false, the client stays with its current node, and that node
+   * Whether to move to the leader when a node reports its address, and to leave a node that makes no progress while
+   * another does. Default true, but false for an owner. With false, the client stays with its current node, and that node
    * answers. A client with a URL among its endpoints never moves to the leader's own address, since the proxy may be
    * the only way in.
    */

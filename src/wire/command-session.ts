@@ -232,6 +232,8 @@ export class CommandSession extends MachineRequests<Command> {
   }
 
   protected override retry(): void {
+    // A lost connection fails its commands in no particular order.
+    this.waiting.sort((a, b) => a.seq - b.seq)
     super.retry()
     if (this.state !== 'refused') return
     if (this.queueAt < this.queue.length) this.open()

@@ -96,7 +96,8 @@ export abstract class Requests<R extends Request<V>, V> implements CommandOwner 
   private readonly defaultTimeoutMs: number
   private readonly backoff: Backoff
   private readonly deadlines: Alarm
-  private waiting: R[] = []
+  /** The requests that wait for their next attempt. */
+  protected waiting: R[] = []
   private retryTimer: Timer | undefined
   /** The oldest unsettled request. All of them form a list through `previous` and `next`. */
   private first: R | undefined
@@ -342,7 +343,7 @@ export abstract class MachineRequests<R extends Request<unknown>> extends Reques
     const request = this.take(tag)
     if (request === undefined) return
     if (start === end || frame[start] !== okStatus) {
-      this.refused(request, errorOf(frame.subarray(start, end)))
+      this.refused(request, errorOfResult(frame.subarray(start, end)))
       return
     }
     let value: unknown
@@ -366,7 +367,8 @@ export function isRetryable(error: NitroError): boolean {
   return (error.retryable || error.code === 'Closed') && error.executed !== 'yes'
 }
 
-function errorOf(result: Uint8Array): NitroError {
+/** The error in a result that is not ok; `MalformedFrame` if it is unreadable. */
+export function errorOfResult(result: Uint8Array): NitroError {
   try {
     const outcome = decodeResult(result)
     if (!outcome.ok) return outcome.error

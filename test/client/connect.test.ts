@@ -99,6 +99,19 @@ describe('the leader', () => {
     await cluster.time.until(client.close())
   })
 
+  test('a command that the old leader never answers is repeated at the new one, and happens once', async () => {
+    const cluster = new TestCluster()
+    const a = await cluster.add('a')
+    const client = await cluster.client()
+    await cluster.add('b')
+    await cluster.time.until(client.store.put('k', 'v'))
+    a.hint('b:1')
+    cluster.network.delay('a', 'client', 60_000)
+    await cluster.time.until(client.store.put('k', 'w', { timeoutMs: 1_000 }))
+    expect((await cluster.time.until(client.store.get('k')))?.version).toBe(2)
+    await cluster.time.until(client.close())
+  })
+
   test('encrypted clients go to their first leader at once, and to the next one spread over five seconds', async () => {
     const cluster = new TestCluster()
     const [a, b] = [await cluster.add('a'), await cluster.add('b')]
