@@ -12,7 +12,7 @@ import { findNats } from '../streams/jetstream.ts'
 import * as limits from './limits.ts'
 import { findRelease } from './release.ts'
 
-const programs = ['chromium', 'clang', 'etcdctl'] as const
+const programs = ['chromium', 'clang', 'etcdctl', 'nft'] as const
 type Prerequisite = (typeof programs)[number] | typeof limits.release
 
 export interface Step {
@@ -97,6 +97,7 @@ export const groups: Readonly<Record<string, readonly Step[]>> = {
       'chromium',
       e2e('dashboard --short links keys incident', reactions.gatewayStop, reactions.shownKey, reactions.shownProblem),
     ),
+    long(needing('nft', e2e('partitions', reactions.silentLink, reactions.otherPartition))),
     long(e2e('input', reactions.deadline)),
     long(e2e('volume', reactions.restart, memory.server)),
     long(e2e('trust renewal', served.duringRenewals)),

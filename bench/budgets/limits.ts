@@ -103,6 +103,8 @@ export const slowBody = below(50, 'ms', 'delay of /health by a body in chunks of
 export const reactions = {
   newLeader: below(1_500, 'ms', 'the median time without a leader after a kill'),
   hungLeader: below(4_000, 'ms', 'the longest put while the leader hangs'),
+  silentLink: below(2_000, 'ms', "the longest pause of a client's writes when its member's links go silent"),
+  otherPartition: below(5_000, 'ms', "the longest pause of a client's writes in other partitions"),
   deadline: below(5_000, 'ms', 'a command with a deadline of 2 s gives up on a silent server'),
   restart: atMost(5_000, 'ms', 'three killed servers serve again, after a million puts'),
   replacement: atMost(10_000, 'ms', 'a member is replaced under load'),

@@ -10,6 +10,7 @@ import { expect, Report } from './harness/report.ts'
 
 const scripts: Readonly<Record<string, string>> = {
   failover: 'leaders are killed while clients write',
+  partitions: 'a real network is partitioned under Raft and BFT; needs ip, nft and network namespaces',
   membership: 'members join and leave, and a founder comes back with an empty disk',
   damage: 'every file of a node is damaged',
   input: 'bad input of every kind',
@@ -45,6 +46,7 @@ const scripts: Readonly<Record<string, string>> = {
 /** About how many minutes a script took on two busy cores. */
 const minutes: Readonly<Partial<Record<string, string>>> = {
   failover: '4',
+  partitions: '6',
   membership: '2',
   damage: '14',
   input: '3',

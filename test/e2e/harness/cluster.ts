@@ -29,6 +29,8 @@ export interface ClusterOptions {
   readonly others?: readonly string[]
   /** One port for each server. Default: free ports. */
   readonly ports?: readonly number[]
+  /** The IP addresses of the servers that are not on 127.0.0.1. */
+  readonly hosts?: Readonly<Record<string, string>>
   /** Further arguments of every server. */
   readonly args?: readonly string[]
   /** Data directories that are not `directory/NAME`. */
@@ -71,7 +73,7 @@ export class Cluster {
       options,
       names.map((name, at) => ({
         name,
-        address: `127.0.0.1:${ports[at]}`,
+        address: `${options.hosts?.[name] ?? '127.0.0.1'}:${ports[at]}`,
         dataDir: options.dataDirs?.[name] ?? join(options.directory, name),
         process: undefined,
       })),

@@ -125,6 +125,11 @@ export class OneHistory implements Checker {
     }
   }
 
+  /** Takes a revision of a node whose machine cannot be observed, such as a real server. */
+  reported(node: string, revision: number, events: readonly TrueEvent[]): void {
+    this.compare(node, revision, events, true)
+  }
+
   private collect(machine: Machine, from: number, into: Map<number, TrueEvent[]>, values: boolean): void {
     machine.visitEvents(from, (view) => {
       const { revision, kind: type, key, createRevision, version, lease } = view
