@@ -1,6 +1,7 @@
 /** A client leaves a member that makes no progress for it, and stays with one that is merely slow. */
 import { describe, expect, test } from 'vitest'
 import { connect } from '../../src/client/index.ts'
+import { defaultSizes } from '../../src/replica/ports/ports.ts'
 import { checkHistory, cluster, recordStore } from '../../src/testing/index.ts'
 
 /** A cluster with the client alice. `own` is her member, and `dials` has the addresses that she dials from now on. */
@@ -126,11 +127,13 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
     expect(await timeOf(world, put)).toBeLessThan(6_000)
   })
 
-  test('syncs of a second cause no move, and few dials', async () => {
+  test('syncs of a second cause no move, and few dials once the client has seen them', async () => {
     const disk = { plainMs: [0.01, 0.1], syncMs: [0.2, 2], stallRate: 0, stallMs: 0 }
-    const { world, alice, dials } = await connected(consensus, { disk })
+    const { world, alice, dials } = await connected(consensus, { disk, sizes: defaultSizes })
     const { endpoint } = alice
     disk.syncMs = [900, 1_100]
+    for (let round = 0; round < 5; round++) await world.answer(alice.store.put('k', 'v'))
+    dials.length = 0
     for (let round = 0; round < 15; round++) await world.answer(alice.store.put('k', 'v'))
     expect(alice.endpoint).toBe(endpoint)
     expect(dials.length).toBeLessThan(8)

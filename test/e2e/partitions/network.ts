@@ -38,7 +38,7 @@ export function whyUnsupported(): string | undefined {
     if (spawnSync(program, ['-V'], { env }).error !== undefined)
       return `${program} is missing; on Linux, install ${name}`
   }
-  const trial = 'ip link add b type bridge && ip link add v type veth peer name w && nft add table inet t'
+  const trial = 'ip link add hub type bridge && ip link add n1 type veth peer name n2 && nft add table inet t'
   const { status, stderr } = spawnSync('unshare', [...unshare, 'sh', '-c', trial], { env, encoding: 'utf8' })
   return status === 0 ? undefined : `this user cannot set up a network namespace; try as root (${stderr.trim()})`
 }
