@@ -12,6 +12,7 @@ const scripts: Readonly<Record<string, string>> = {
   failover: 'leaders are killed while clients write',
   partitions: 'a real network is partitioned under Raft and BFT; needs ip, nft and network namespaces',
   membership: 'members join and leave, and a founder comes back with an empty disk',
+  membership: 'members join, leave, restart in turn and stall, and a founder comes back with an empty disk',
   damage: 'every file of a node is damaged',
   input: 'bad input of every kind',
   durability: 'nothing is promised before it is on disk; needs strace',
