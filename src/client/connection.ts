@@ -41,12 +41,12 @@ export interface ConnectionEvents {
 
 /** Is told about the traffic of a connection, at most once per frame. */
 export interface TrafficObserver {
-  /** Requests were sent. */
-  sent(): void
-  /** A request that needs a quorum has succeeded. */
-  progressed(): void
+  /** A frame of requests was sent. */
+  sent(kind: number): void
+  /** A frame of results says that a request that needs a quorum has succeeded. */
+  progressed(kind: number): void
   /** A frame of results had only errors. */
-  refused(): void
+  refused(kind: number): void
 }
 
 interface Frame {
@@ -177,7 +177,7 @@ export class Connection {
   call(method: string, params: CallParams, owner: CommandOwner, tag: number): void {
     if (!this.accepts(owner, tag, this.calls)) return
     const id = this.calls.add(owner, tag)
-    this.observer?.sent()
+    this.observer?.sent(frameKinds.call)
     this.send({ kind: frameKinds.call, payload: encodeCall({ id, method, params }) })
   }
 
@@ -218,7 +218,7 @@ export class Connection {
   }
 
   private sendBatch(kind: number, batch: CommandBatchWriter | QueryBatchWriter): void {
-    this.observer?.sent()
+    this.observer?.sent(kind)
     const copied = batch.sizeBytes <= copiedBytesMax && this.blocked.length === 0
     if (copied && this.session.sendCopy(kind, batch.view())) batch.clear()
     else this.send({ kind, payload: batch.take() })
@@ -244,8 +244,8 @@ export class Connection {
       this.planAnswered()
       const { successes } = this
       forEachCommand(payload, this.result)
-      if (this.successes === successes) this.observer?.refused()
-      else if (kind === frameKinds.results || !this.hasCommittedReads) this.observer?.progressed()
+      if (this.successes === successes) this.observer?.refused(kind)
+      else if (kind === frameKinds.results || !this.hasCommittedReads) this.observer?.progressed(kind)
       this.closeIfDone()
     } else if (kind === frameKinds.reply) {
       const owner = this.calls.take(decodeReply(payload).id)

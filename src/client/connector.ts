@@ -308,7 +308,7 @@ export class Connector {
     this.stopWatching()
     if (!this.settings.followLeader) return
     this.monitor = new ProgressMonitor(connection, {
-      scheduler: this.settings.ports.scheduler,
+      ...this.settings.ports,
       timeout: this.stallTimeout,
       hasAlternative: () => this.settings.endpoints.some((address) => address !== connection.address),
       stalled: (signal) => this.leave(connection, signal),

@@ -5,10 +5,11 @@
  * progress, the monitor sends a probe, which tells a long poll or a slow command from a stall. A member is stalled if it
  * neither makes progress nor passes the probe within the stall timeout, or if it knows no leader for that long.
  *
- * Time is counted in ticks, so a pause of the client's own process is not blamed on the member. An idle connection has
+ * A stall is timed in ticks, so a pause of the client's own process is not blamed on the member. An idle connection has
  * no ticks and no probes.
  */
-import type { Scheduler, Timer } from '../../base/index.ts'
+import type { Clock, Scheduler, Timer } from '../../base/index.ts'
+import { frameKinds } from '../wire/index.ts'
 import type { Connection, TrafficObserver } from './connection.ts'
 import { probe } from './probe.ts'
 import type { StallTimeout } from './stall-timeout.ts'
@@ -16,6 +17,7 @@ import type { StallTimeout } from './stall-timeout.ts'
 const tickMs = 250
 
 export interface ProgressMonitorOptions {
+  readonly clock: Clock
   readonly scheduler: Scheduler
   readonly timeout: StallTimeout
   /** Whether the client knows another address. Without one, probes would be of no use. */
@@ -37,6 +39,8 @@ export class ProgressMonitor implements TrafficObserver {
   private isLeaderless = false
   /** The time since the first tick without progress; undefined while nothing is overdue. */
   private overdueMs: number | undefined
+  /** When the first commands since the last results were sent. Slow commands raise the timeout even if probes are fast. */
+  private commandsSentAtMs: number | undefined
   private stall: AbortController | undefined
 
   constructor(connection: Connection, options: ProgressMonitorOptions) {
@@ -45,18 +49,25 @@ export class ProgressMonitor implements TrafficObserver {
     connection.observer = this
   }
 
-  sent(): void {
+  sent(kind: number): void {
+    if (kind === frameKinds.commands) this.commandsSentAtMs ??= this.options.clock.monotonicMs()
     this.hasUnprobedRequests = true
     this.tickLater()
   }
 
-  progressed(): void {
+  progressed(kind: number): void {
+    if (kind === frameKinds.results && this.commandsSentAtMs !== undefined) {
+      const tookMs = this.options.clock.monotonicMs() - this.commandsSentAtMs
+      this.commandsSentAtMs = undefined
+      if (tookMs > tickMs) this.options.timeout.allowFor(tookMs)
+    }
     if (this.isLeaderless) return
     this.hadProgress = true
     if (this.overdueMs !== undefined) this.endStall()
   }
 
-  refused(): void {
+  refused(kind: number): void {
+    if (kind === frameKinds.results) this.commandsSentAtMs = undefined
     this.wasRefused = true
     this.tickLater()
   }
@@ -99,7 +110,7 @@ export class ProgressMonitor implements TrafficObserver {
     this.hasUnprobedRequests = false
     const hasPassed = await answer
     this.isProbing = false
-    if (hasPassed) this.progressed()
+    if (hasPassed) this.progressed(frameKinds.queryResults)
     else this.wasRefused = true
   }
 

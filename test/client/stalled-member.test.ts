@@ -48,6 +48,7 @@ const faults = {
   },
   'does not hear the client': ({ world, own }) => world.network.block('alice', own, 'blackhole'),
   'is not heard by the client': ({ world, own }) => world.network.block(own, 'alice', 'blackhole'),
+  'has a disk that hangs': ({ world, own }) => world.hangDisk(own),
   'is frozen': ({ world, own }) => world.pause(own),
 }
 

@@ -11,7 +11,6 @@ import { expect, Report } from './harness/report.ts'
 const scripts: Readonly<Record<string, string>> = {
   failover: 'leaders are killed while clients write',
   partitions: 'a real network is partitioned under Raft and BFT; needs ip, nft and network namespaces',
-  membership: 'members join and leave, and a founder comes back with an empty disk',
   membership: 'members join, leave, restart in turn and stall, and a founder comes back with an empty disk',
   damage: 'every file of a node is damaged',
   input: 'bad input of every kind',

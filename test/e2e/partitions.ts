@@ -101,7 +101,8 @@ async function runCase(partition: PartitionCase, scene: Scene, load: Workload, c
   const session = outage === undefined ? await client.session({ ttlMs: deadlineMs }) : undefined
   await outage?.(scene)
   const fromMs = performance.now()
-  await run(scene).finally(() => scene.network.set([]))
+  await run(scene)
+  await scene.network.set([])
   const healedMs = performance.now()
   await load.allServed()
   const rejoinMs = Math.round(performance.now() - healedMs)
