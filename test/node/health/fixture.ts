@@ -1,5 +1,5 @@
 /** Test fixture: a virtual cluster in which single kinds of writes can be delayed or held. */
-import { expect } from 'vitest'
+import assert from 'node:assert/strict'
 import { present } from '../../../base/index.ts'
 import type { Store } from '../../../src/api/index.ts'
 import { cluster } from '../../../src/testing/index.ts'
@@ -62,8 +62,8 @@ export class StallingCluster {
   }
 
   async converge(): Promise<void> {
-    expect(await this.world.until(() => this.world.converged(), 20_000)).toBe(true)
-    expect(this.world.violations.found).toEqual([])
+    assert.ok(await this.world.until(() => this.world.converged(), 20_000), 'the members converge')
+    assert.deepEqual(this.world.violations.found, [])
   }
 
   node(name: string) {
