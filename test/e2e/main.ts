@@ -46,7 +46,7 @@ const scripts: Readonly<Record<string, string>> = {
 /** About how many minutes a script took on two busy cores. */
 const minutes: Readonly<Partial<Record<string, string>>> = {
   failover: '4',
-  partitions: '6',
+  partitions: '7',
   membership: '2',
   damage: '14',
   input: '3',
