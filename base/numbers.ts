@@ -65,6 +65,7 @@ export const memberFrames = {
   draws: 25,
   fold: 26,
   health: 27,
+  space: 30,
   linkHeartbeat: 31,
 } as const
 
@@ -134,6 +135,7 @@ export const capabilities = {
   errorMessages: 4,
   healthReports: 5,
   linkHeartbeats: 6,
+  space: 9,
 } as const
 
 /**

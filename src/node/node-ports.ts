@@ -18,6 +18,7 @@ import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, read
 import { threadFolding } from './folding/thread.ts'
 import { methodGuard, strictMethodGuard } from './method-guard.ts'
 import type { NodeOptions } from './options.ts'
+import { processMemory } from './process-memory.ts'
 import { NodeEncryption } from './trust/encryption.ts'
 import { OperatorCertificates } from './trust/operator-certificates.ts'
 
@@ -82,6 +83,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
       wsTransport({ scheduler, clock, insecure, encryption, logger, connectionRefused, ...taken }),
     logger,
     metrics,
+    memory: given.memory ?? (scheduler === systemScheduler ? processMemory() : undefined),
     mustEncrypt: () => encryption.accepts() === 'never',
     hooks: given.hooks,
     observer: given.observer,

@@ -174,6 +174,7 @@ export async function openNode<const List extends readonly Program[] = readonly 
         operator: options.operator,
         flags: flagsOf(options, ports),
         limits: options.limits,
+        watchMemory: options.watchMemory,
         timing: { tickMs, electionTicks: Math.max(3, Math.round((options.electionTimeoutMs ?? 10 * tickMs) / tickMs)) },
         sizes: { ...(options.dataDir === undefined ? memorySizes : {}), ...options.sizes },
         minFreeDiskBytes: options.minFreeDiskBytes,

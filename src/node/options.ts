@@ -7,8 +7,8 @@ import { checkedChanges } from '../../execution/index.ts'
 import type { MachineLimits, Program, SettingChanges } from '../../execution/index.ts'
 import type { TextSocketHandler } from '../../net/node.ts'
 import type { OidcProvider } from '../identity/index.ts'
-import { defaultSizes, protocols } from '../replica/index.ts'
-import type { CodeLoaders, Consensus, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
+import { defaultSizes, memoryModes, protocols } from '../replica/index.ts'
+import type { CodeLoaders, Consensus, MemoryMode, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
 import type { TlsMode } from './trust/encryption.ts'
 
 /** Options of `openNode`. Without any option, the node is a single node in memory. */
@@ -114,6 +114,11 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly minFreeDiskBytes?: number | undefined
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
+  /**
+   * When this node counts as short of memory. `shared` is for a process that also runs an application: only if the heap is 70 % full and
+   * the state is large enough to be a cause. `dedicated` leaves more room, as a server does. `off`: never. Default `shared`.
+   */
+  readonly watchMemory?: MemoryMode | undefined
   /** Replacements for clock, disk, network and the like. The simulator and tests provide their own. */
   readonly ports?: Partial<ReplicaPorts & CodeLoaders> | undefined
 }
@@ -152,6 +157,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     timeoutMs: 'number',
     minFreeDiskBytes: 'number',
     sizes: 'any',
+    watchMemory: 'string',
     ports: 'any',
     limits: 'any',
     initialSettings: 'object',
@@ -184,6 +190,7 @@ export function checkOptions(options: NodeOptions): void {
   checkedChanges(options.initialSettings ?? {})
   checkTokenTtl(options.authTokenTtlMs)
   checkFlagsUpTo(options.flagsUpTo)
+  checkWatchMemory(options.watchMemory)
 }
 
 const texts = [
@@ -229,6 +236,11 @@ function checkFoundingSecret(secret: string | undefined): void {
   if (secret === undefined || secret.length >= foundingSecretMin) return
   const message = `foundingSecret has ${secret.length} characters; it needs ${foundingSecretMin}, drawn at random`
   throw new NitroError('InvalidArgument', message)
+}
+
+function checkWatchMemory(mode: MemoryMode | undefined): void {
+  if (mode === undefined || memoryModes.includes(mode)) return
+  throw new NitroError('InvalidArgument', `watchMemory is ${JSON.stringify(mode)}; it must be dedicated, shared or off`)
 }
 
 function checkTokenTtl(ms: number | undefined): void {

@@ -17,6 +17,7 @@ export { MemberKeys } from './data/member-keys.ts'
 export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'
 export { isMemberName } from './ports/options.ts'
+export { type Memory, type MemoryMode, type MemoryUsage, memoryModes } from './ports/memory.ts'
 export { type Consensus, protocols } from './ports/protocols.ts'
 export { decodeOffer, offersOf } from './members/offers.ts'
 export {

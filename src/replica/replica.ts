@@ -226,6 +226,7 @@ export class Replica {
       startId: this.startId,
       ports: this.ports,
       timing: this.options.timing,
+      watchMemory: this.options.watchMemory,
       sizes: this.options.sizes,
       links: this.links,
       keys: () => this.publicKeys(),

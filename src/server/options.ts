@@ -1,7 +1,7 @@
 /** Options of the daemon. They come from flags, environment, file and defaults, in this order, and are validated once, here. */
 import { NitroError, readOrigin } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
-import { protocols, type Consensus } from '../replica/index.ts'
+import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/index.ts'
 import { homePath } from './config-file.ts'
 import {
   parseAddress,
@@ -54,6 +54,7 @@ export interface ServerOptions {
   readonly programs: readonly string[]
   readonly consensus: Consensus | undefined
   readonly operator: string | undefined
+  readonly watchMemory?: MemoryMode | undefined
   /** A runner and a gateway run beside the node. */
   readonly services: boolean
   readonly servicesListen: string
@@ -130,6 +131,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     programs: (readList(given.programs) ?? []).map(homePath),
     consensus: readChoice(given.consensus, protocols),
     operator: readText(given.operator),
+    watchMemory: readChoice(given.watchMemory, memoryModes),
     ...readServices(given),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),

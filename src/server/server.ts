@@ -131,6 +131,7 @@ function nodeOptionsOf(
     certFile,
     keyFile,
     trustedCaFile,
+    watchMemory: options.watchMemory ?? 'dedicated',
     ...(allowOrigin.length === 0 ? {} : { allowOrigin }),
     ...(issuer === undefined || audience === undefined
       ? {}

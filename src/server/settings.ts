@@ -180,6 +180,12 @@ export const settings = {
     'NITROSTATE_DASHBOARD_READ_ONLY',
     'with --services: nothing can be changed through the dashboard',
   ),
+  watchMemory: setting(
+    'text',
+    '--watch-memory <mode>',
+    'NITROSTATE_WATCH_MEMORY',
+    'when this member is short of memory: dedicated (at 55 % of its heap), shared (at 70 %) or off (default: dedicated)',
+  ),
   flagsUpTo: setting(
     'count',
     '--flags-up-to <n>',

@@ -29,6 +29,7 @@ const scripts: Readonly<Record<string, string>> = {
   notes: 'the example notes in two browsers, with and without its server; needs chromium',
   yjs: 'CodeMirror and Quill through two gateways, while one of them and a server die; needs chromium',
   volume: 'a million puts, then all servers die at once',
+  exhaustion: 'small disks and heaps are filled with every kind of data; needs unshare',
   trust: 'encrypted links, invites, certificates, and those who have to stay out; needs etcdctl',
   deploy: 'the files for systemd, Docker, Kubernetes and Prometheus; needs the tools of all but Docker',
   liar: 'one of four members of a BFT cluster lies, while the others are killed',
@@ -56,6 +57,7 @@ const minutes: Readonly<Partial<Record<string, string>>> = {
   locks: '5',
   install: 'more than 5',
   volume: '4',
+  exhaustion: '4',
   documents: '3',
   liar: '3',
 }

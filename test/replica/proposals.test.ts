@@ -29,6 +29,16 @@ test('an entry takes a run of commands of each owner in turn, so that nobody sta
   expect(proposals.queued).toBe(2 * maxEntryCommands + 3)
 })
 
+test("a member's own command goes before those that wait, even on an overloaded node", () => {
+  const proposals = new Proposals(3)
+  for (let tag = 0; tag < 3; tag++) proposals.submit(new Uint8Array(1 << 20), new RecordingOwner(), tag)
+  fill(proposals)
+  const member = new RecordingOwner()
+  proposals.submitFirst(command(), member)
+  expect(fill(proposals).owners[0]).toBe(member)
+  expect(proposals.queued).toBe(2)
+})
+
 test('owners who always have more get the same share, however many they are', () => {
   const proposals = new Proposals(100_000)
   const owners = Array.from({ length: 40 }, () => new RecordingOwner())

@@ -37,6 +37,7 @@ function setUp() {
   }
   const flusher = {
     durable: { index: 100 },
+    release: () => undefined,
     pause: () => {
       told.push('pause')
       return Promise.resolve()

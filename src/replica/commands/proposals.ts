@@ -76,6 +76,13 @@ export class Proposals {
     this.queued++
   }
 
+  /** Queues a member's own command before all others, even if the node is overloaded. */
+  submitFirst(command: Uint8Array, owner: CommandOwner): void {
+    this.rotation.splice(this.rotationAt, 0, { owner, commands: [command], tags: [0], at: 0 })
+    this.pending++
+    this.queued++
+  }
+
   private queueOf(owner: CommandOwner): OwnerQueue {
     let queue = this.queues.get(owner)
     if (queue === undefined) {

@@ -205,6 +205,11 @@ export class Flusher {
     await this.idle()
   }
 
+  /** Lets go of the machine, so that its memory is freed. Call it after {@link pause}. */
+  release(): void {
+    this.machine = undefined
+  }
+
   /** Resumes with another machine, whose state is already durable in the database. */
   replace(machine: Machine): void {
     this.machine = machine

@@ -7,8 +7,11 @@ export interface GroupParts {
   readonly raftId: number
   readonly log: DurableLog
   readonly state: StateDirectory
-  /** Undefined while the state has to be fetched from a peer: then nothing is applied or served. */
-  readonly machine: Machine | undefined
+  /**
+   * The machine at the start; undefined if the state has to be fetched from a peer. It is cleared when the machine is
+   * replaced, so that its memory is freed.
+   */
+  machine: Machine | undefined
   /** Where applying begins: the machine's position, or, if the state is lost, the last position known of it. */
   readonly position: DurablePosition
   /** Whether this process has just founded the cluster with its peers. */

@@ -8,6 +8,7 @@ import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { LoadModules } from '../modules/member-modules.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
+import type { MemoryMode } from '../ports/memory.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
 
 export interface GroupOptions {
@@ -25,6 +26,7 @@ export interface GroupOptions {
   readonly keys: () => Uint8Array | undefined
   readonly home: DrawsHome
   readonly disk: DiskSpace
+  readonly watchMemory: MemoryMode
   /** Names and addresses, by the newest table known. */
   readonly directory: AddressBook
   /** An empty machine that reads its blocks through the function given. */

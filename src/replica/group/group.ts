@@ -42,6 +42,7 @@ import { StreamReads } from '../commands/stream-reads.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { StoredState } from '../snapshots/stored-state.ts'
+import { MemberSpace } from '../space/member-space.ts'
 import { Watches } from '../watch/watches.ts'
 
 export class Group implements MemberStatus {
@@ -59,6 +60,7 @@ export class Group implements MemberStatus {
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
   readonly modules: MemberModules
+  readonly space: MemberSpace
   readonly peers: Peers
   readonly parts: GroupParts
   private readonly options: GroupOptions
@@ -105,7 +107,7 @@ export class Group implements MemberStatus {
       applied: (entry) => this.applied(entry),
       done: (run) => this.ordering.applied(run),
       failed: (error) => this.fail(error),
-      mustWait: () => this.stored.mustWait,
+      mustWait: () => this.stored.mustWait || this.space.mustWait,
     })
     this.applier.machine = machine
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
@@ -126,7 +128,10 @@ export class Group implements MemberStatus {
       barrier: (waiter) => this.barrier(waiter),
       signal: this.signal,
       events: {
-        turn: () => this.intake.turn(),
+        turn: () => {
+          this.space.turn()
+          this.intake.turn()
+        },
         apply: (run) => this.applier.push(run),
         statusChanged: (status) => this.statusChanged(status),
         readState: (context, index) => this.reads.answered(context, index),
@@ -165,6 +170,28 @@ export class Group implements MemberStatus {
         options.disk.level !== 'ok' ||
         this.machine?.space.shortages.all.some(({ member }) => member === this.selfName) === true,
       exchanged: (next, repaired) => this.exchanged(next, repaired),
+      failed: (error) => this.fail(error),
+    })
+    this.space = new MemberSpace({
+      memberStatus: this,
+      ports,
+      watchMemory: options.watchMemory,
+      isBft: this.ordering.isBft,
+      disk: options.disk,
+      health: this.health,
+      stored: this.stored,
+      peers: this.peers,
+      configuration: () => options.directory.configuration,
+      quorumOf: (voters) => Math.floor((voters + (this.ordering.states?.faultyAmong(voters) ?? 0)) / 2) + 1,
+      submitFirst: (command, owner) => {
+        this.proposals.submitFirst(command, owner)
+        this.ordering.wake()
+      },
+      refuseRequests: (error) => {
+        this.proposals.failWaiting(error)
+        this.reads.failAll(error)
+      },
+      resumed: () => this.applier.resume(),
       failed: (error) => this.fail(error),
     })
     this.hashes = new HashExchange({
@@ -236,6 +263,7 @@ export class Group implements MemberStatus {
 
   /** Begins to take part. */
   start(): void {
+    this.space.tick()
     this.ordering.start()
     if (this.parts.isFounded !== true) this.catchUp.start()
     this.modules.review()
@@ -294,7 +322,7 @@ export class Group implements MemberStatus {
     const { log } = this.parts
     // On BFT, commits wait for the vote log, and entries are written afterwards.
     const [foreground, background] = ordering.isBft ? [ordering, log] : [log, ordering]
-    const shouldKeepUp = machine !== undefined && this.catchUp.wasDone && this.modules.areReady
+    const shouldKeepUp = machine !== undefined && !this.space.mustWait && this.catchUp.wasDone && this.modules.areReady
     return {
       commitWrite: foreground.pendingWrite,
       backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],
@@ -338,6 +366,7 @@ export class Group implements MemberStatus {
     if (this.parts.log.failure !== undefined) this.fail(this.parts.log.failure)
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
+    this.space.tick()
     this.health.tick(lateMs)
     this.catchUp.tick(this.machine?.appliedIndex ?? 0)
     ports.metrics.set('nitrostate_disk_pending_write_seconds', this.health.pendingWriteMs / 1000)
@@ -363,6 +392,8 @@ export class Group implements MemberStatus {
 
   /** A message from a linked peer. Throws `MalformedFrame`. */
   message(name: string, kind: number, payload: Uint8Array): void {
+    this.space.checkDisk()
+    if (!this.peers.exchanges(kind)) return
     const from = this.peers.idOf(name)
     if (from !== undefined && !this.ordering.message(from, kind, payload))
       dispatchPeerMessage(this, from, kind, payload)

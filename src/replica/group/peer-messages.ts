@@ -1,4 +1,4 @@
-/** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds, draws and health. */
+/** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds, draws, health and space. */
 import { NitroError } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Folds } from '../documents/folds.ts'
@@ -6,12 +6,14 @@ import type { MemberDraws } from '../draws/member-draws.ts'
 import type { Health } from '../health/health.ts'
 import type { HashExchange } from '../snapshots/hash-check.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
+import type { MemberSpace } from '../space/member-space.ts'
 
 export interface PeerMessageHandlers {
   readonly hashes: HashExchange
   readonly snapshots: Snapshots
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
+  readonly space: MemberSpace
   readonly health: Health
 }
 
@@ -35,6 +37,9 @@ export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, ki
       return
     case frameKinds.health:
       parts.health.reports.receive(from, payload)
+      return
+    case frameKinds.space:
+      parts.space.message(from, payload)
       return
     default:
       throw new NitroError('MalformedFrame', `message of kind ${kind} from member ${from}`)

@@ -1,5 +1,6 @@
 /** Addresses a member's peers by raft id. Links are keyed by name, and the address book maps between the two. */
 import type { Hello } from '../../../net/index.ts'
+import { frameKinds } from '../../wire/index.ts'
 import { memberById, memberByName } from './configuration.ts'
 import type { IndexedTable, AddressBook } from './address-book.ts'
 import type { Links, PeerChannel } from './links.ts'
@@ -8,6 +9,9 @@ import type { Links, PeerChannel } from './links.ts'
 export type MemberSender = (to: number, channel: PeerChannel, kind: number, payload: Uint8Array) => boolean
 
 export class Peers {
+  /** Set while this member is suspended for lack of room. It then exchanges no consensus messages. */
+  isWithdrawn = false
+  private readonly suspended = new Set<number>()
   private readonly links: Links
   private readonly addressBook: AddressBook
 
@@ -26,8 +30,23 @@ export class Peers {
     return memberByName(this.addressBook.configuration, name)?.id
   }
 
-  /** Whether both links of a peer are up. */
+  /** Whether a peer can be counted on: it is linked, and not suspended. */
   connected(id: number): boolean {
+    return this.linked(id) && !this.suspended.has(id)
+  }
+
+  setSuspended(id: number, isSuspended: boolean): void {
+    if (isSuspended) this.suspended.add(id)
+    else this.suspended.delete(id)
+  }
+
+  /** Whether this member sends and takes messages of a kind. */
+  exchanges(kind: number): boolean {
+    return !this.isWithdrawn || (kind !== frameKinds.raft && kind !== frameKinds.bft)
+  }
+
+  /** Whether both links of a peer are up. */
+  linked(id: number): boolean {
     return this.links.connected(this.nameOf(id))
   }
 
@@ -38,12 +57,12 @@ export class Peers {
 
   /** Sends one message at once; false when there is no link or its queue is full. */
   send(to: number, channel: PeerChannel, kind: number, payload: Uint8Array): boolean {
-    return this.links.send(this.nameOf(to), channel, kind, payload)
+    return this.exchanges(kind) && this.links.send(this.nameOf(to), channel, kind, payload)
   }
 
   /** As `send`, for a payload given in pieces. */
   sendParts(to: number, channel: PeerChannel, kind: number, parts: readonly Uint8Array[]): boolean {
-    return this.links.sendParts(this.nameOf(to), channel, kind, parts)
+    return this.exchanges(kind) && this.links.sendParts(this.nameOf(to), channel, kind, parts)
   }
 
   /** Bytes waiting towards a peer on one channel. */

@@ -3,6 +3,7 @@ import { NitroError, flagNumbers, fromHex } from '../../../base/index.ts'
 import { manifestOf } from '../../../execution/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import { parseAddress } from '../../../net/index.ts'
+import type { MemoryMode } from './memory.ts'
 import { defaultSizes, defaultTiming } from './ports.ts'
 import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
 import type { Consensus } from './protocols.ts'
@@ -43,6 +44,7 @@ export interface ReplicaOptions {
   readonly limits: Partial<MachineLimits>
   readonly timing: ReplicaTiming
   readonly sizes: ReplicaSizes
+  readonly watchMemory: MemoryMode
   /** The disk is short below this many free bytes; undefined to derive that from its size. */
   readonly minFreeDiskBytes?: number | undefined
 }
@@ -66,6 +68,7 @@ export interface ReplicaSettings {
   readonly limits?: Partial<MachineLimits> | undefined
   readonly timing?: Partial<ReplicaTiming> | undefined
   readonly sizes?: Partial<ReplicaSizes> | undefined
+  readonly watchMemory?: MemoryMode | undefined
   readonly minFreeDiskBytes?: number | undefined
 }
 
@@ -129,6 +132,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     flags: settings.consensus === 'bft' ? bftFlags(settings.flags) : settings.flags,
     checkPrograms: settings.checkPrograms === true,
     limits: settings.limits ?? {},
+    watchMemory: settings.watchMemory ?? 'shared',
     timing,
     sizes,
     minFreeDiskBytes,

@@ -23,6 +23,7 @@ import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../storage/index.ts'
 import type { Folding } from './folding.ts'
+import type { Memory } from './memory.ts'
 
 /** A member that begins to take part, as its observer sees it. The observer may look at it, but must never change it. */
 export interface ObservedMember {
@@ -70,6 +71,8 @@ export interface ReplicaPorts {
   readonly transport: Transport
   readonly logger: Logger
   readonly metrics: Metrics
+  /** Measures memory. Default: that of the process, but none with a custom `scheduler`, whose runs must be repeatable. */
+  readonly memory?: Memory | undefined
   /** Called at named points around durable steps; a simulator may stop the world there by throwing. */
   readonly hooks?: ((point: string) => void) | undefined
   readonly observer?: ReplicaObserver | undefined

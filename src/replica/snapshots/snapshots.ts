@@ -78,6 +78,7 @@ export class Snapshots {
   private askMissed = false
   private isLoadingOwn = false
   private stopped = false
+  private isSuspended = false
   /** When the sender of the incoming snapshot was last heard. */
   private heardMs = 0
   /** Another member is asked if that sender is silent until then. */
@@ -197,12 +198,13 @@ export class Snapshots {
 
   /** Asks peers for their state, again and again, until a state at or above `minIndex` is here. */
   fetch(minIndex: number): void {
-    this.wanted = minIndex
+    this.wanted = Math.max(minIndex, this.wanted ?? 0)
     this.ask()
   }
 
   /** Whether this member needs a state, and none is on its way. */
   get isUnanswered(): boolean {
+    if (this.isSuspended) return false
     return this.wanted !== undefined && this.receiving === undefined && this.staged === undefined && !this.isLoadingOwn
   }
 
@@ -219,7 +221,29 @@ export class Snapshots {
     }
   }
 
+  get isReceiving(): boolean {
+    return this.receiving !== undefined
+  }
+
+  /** A member that is suspended for lack of room gives up the arriving snapshot, and neither asks for one nor takes one. */
+  setSuspended(isSuspended: boolean): void {
+    this.isSuspended = isSuspended
+    if (!isSuspended) return this.ask()
+    const incoming = this.receiving?.options
+    incoming?.send(encodeControl({ type: 'done', id: incoming.id, ok: false }))
+    this.discardReceiving()
+  }
+
+  /** Replaces the database of a suspended member by an empty one, unless another state is about to replace it. */
+  async emptyDatabase(): Promise<void> {
+    if (this.staged !== undefined || this.isLoadingOwn) return
+    await this.cleared
+    const replacement = await this.options.state.beginReplacement()
+    await replacement.commit()
+  }
+
   private ask(): void {
+    if (this.isSuspended) return
     if (this.wanted === undefined || this.receiving !== undefined || this.isLoadingOwn) return
     const { askable, checks, send } = this.options
     const from = checks === undefined ? askable() : []
@@ -293,7 +317,7 @@ export class Snapshots {
       return
     }
     const unwanted = repair && this.wanted === undefined
-    const busy = this.staged !== undefined || this.isLoadingOwn
+    const busy = this.isSuspended || this.staged !== undefined || this.isLoadingOwn
     // The first chunks went to an earlier process of this node, or were dropped for another sender: only a new snapshot helps.
     const cut = begin.first > 0
     if (same) this.discardReceiving()

@@ -43,6 +43,11 @@ export class StateExchange {
     return this.enqueue(() => this.switchTo(received))
   }
 
+  /** Resolves when the replacements in progress have ended. */
+  async idle(): Promise<void> {
+    await this.last
+  }
+
   private enqueue(run: () => Promise<void>): Promise<void> {
     const done = this.last.then(run)
     this.last = done.catch(() => undefined)
@@ -71,9 +76,14 @@ export class StateExchange {
    * The state on disk is damaged: stops serving and fetches the state from a peer. The log is whole, so this node may still vote. The core
    * hands out every entry only once, so the new state must contain all entries that were applied, not only those that were flushed.
    */
-  async repair(reason: unknown): Promise<void> {
-    const { applier, flusher, snapshots, ports } = this.options
-    ports.logger.error({ reason: messageOf(reason) }, 'state damaged: fetching it from a peer')
+  repair(reason: unknown): Promise<void> {
+    this.options.ports.logger.error({ reason: messageOf(reason) }, 'state damaged: fetching it from a peer')
+    return this.fetchAnew()
+  }
+
+  /** Drops the machine from memory, and fetches the state from a peer. */
+  async fetchAnew(): Promise<void> {
+    const { applier, flusher, snapshots } = this.options
     const reached = Math.max(applier.machine?.appliedIndex ?? 0, flusher.durable.index)
     applier.abandonEntry()
     applier.exchange(undefined)
@@ -81,7 +91,9 @@ export class StateExchange {
     await this.enqueue(async () => {
       await paused
       // A snapshot that was on its way may have replaced the damaged state already.
-      if (applier.machine === undefined) snapshots.fetch(reached)
+      if (applier.machine !== undefined) return
+      flusher.release()
+      snapshots.fetch(reached)
     })
   }
 }

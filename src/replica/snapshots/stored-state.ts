@@ -99,6 +99,7 @@ export class StoredState {
       snapshots: this.snapshots,
       exchanged: (machine, repaired) => {
         if (machine.appliedIndex >= this.restoringTo) this.restoringTo = 0
+        parts.machine = undefined
         options.exchanged(machine, repaired)
       },
     })
@@ -150,7 +151,19 @@ export class StoredState {
 
   /** Fetches the state from a peer, because it is damaged here. */
   repair(reason: unknown): Promise<void> {
+    this.options.parts.machine = undefined
     return this.exchange.repair(reason)
+  }
+
+  /** Drops the state from memory, and with `fromDisk` also from the disk, to make room for that of a peer. */
+  async drop(fromDisk: boolean): Promise<void> {
+    const { applier, parts } = this.options
+    while (!applier.atBoundary) await applier.boundary()
+    parts.machine = undefined
+    if (applier.machine !== undefined) await this.exchange.fetchAnew()
+    else await this.exchange.idle()
+    // A snapshot that was complete already may have taken the place of the state.
+    if (fromDisk && applier.machine === undefined) await this.snapshots.emptyDatabase()
   }
 
   private flushed(): void {

@@ -16,6 +16,7 @@ import type { DrawPorts } from '../ports/draw-ports.ts'
 import { simulatedFolding } from '../ports/folding.ts'
 import type { FoldSizes } from '../ports/folding.ts'
 import { simulatedSecrets } from '../ports/secrets.ts'
+import { VirtualMemory } from '../ports/memory.ts'
 import { VirtualDisk, fullError, syncError } from '../disk/disk.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import { VirtualProcess } from '../runtime/process.ts'
@@ -96,6 +97,7 @@ export class Member {
   readonly address: string
   readonly process: VirtualProcess
   disk: VirtualDisk
+  readonly memory: VirtualMemory = new VirtualMemory(() => this.node?.status().keys ?? 0)
   /** The running node; undefined while it is down or opening. */
   node: Node | undefined
   running = false
@@ -174,6 +176,7 @@ export class Member {
       listen: this.address,
       ...this.entry,
       ...flags,
+      ...(open === openNode ? { watchMemory: 'dedicated' } : {}),
       programs,
       sizes,
       limits,
@@ -203,6 +206,7 @@ export class Member {
         }),
         logger: world.logger(name),
         metrics: silentMetrics,
+        memory: this.memory,
         observer: world.observer(name),
         folding: simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference)),
         hooks: (point) => this.passed(point, number),

@@ -1,0 +1,208 @@
+/**
+ * The member's side of running short: it watches disk and memory, warns, reports, and carries out the steps of a
+ * suspension. The manual has the rules, in `docs/operating/space.md`.
+ */
+import { NitroError } from '../../../base/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
+import type { Health } from '../health/health.ts'
+import type { MemoryMode } from '../ports/memory.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+import type { StoredState } from '../snapshots/stored-state.ts'
+import { levels, sizeOf } from './levels.ts'
+import type { Level, Resource, StateSize } from './levels.ts'
+import { MemoryWatch } from './memory-watch.ts'
+import { PeerStatuses } from './peer-statuses.ts'
+import type { PeerStatusesOptions } from './peer-statuses.ts'
+import { Reporter } from './reporter.ts'
+import type { ReporterOptions } from './reporter.ts'
+import { decodeStatus } from './status-frame.ts'
+import type { SpaceStatus } from './status-frame.ts'
+import { Suspension } from './suspension.ts'
+import type { Situation } from './suspension.ts'
+import { Warnings, suspensionReason } from './warnings.ts'
+
+export interface MemberSpaceOptions
+  extends
+    Pick<PeerStatusesOptions, 'configuration' | 'peers' | 'quorumOf'>,
+    Pick<ReporterOptions, 'memberStatus' | 'submitFirst'> {
+  readonly ports: ReplicaPorts
+  readonly watchMemory: MemoryMode
+  readonly isBft: boolean
+  readonly disk: DiskSpace
+  readonly health: Health
+  readonly stored: StoredState
+  /** Fails the requests that wait at this member. */
+  readonly refuseRequests: (error: NitroError) => void
+  /** Applying may go on. */
+  readonly resumed: () => void
+  readonly failed: (error: unknown) => void
+}
+
+/** How long a member that starts full waits to hear whether it is needed, before it applies more of its log. */
+const startWaitMs = 3_000
+
+export class MemberSpace {
+  /** Whether applying has to wait. */
+  mustWait = false
+  private readonly options: MemberSpaceOptions
+  private readonly memory: MemoryWatch | undefined
+  private readonly statuses: PeerStatuses
+  private readonly reporter: Reporter
+  private readonly warnings: Warnings
+  private readonly suspension = new Suspension()
+  private readonly startedMs: number
+  private suspendedMs = 0
+  private receivingSinceMs: number | undefined
+  /** The resource for which the state was dropped. The shortage lasts until the member has a state again. */
+  private droppedFor: Resource | undefined
+  private isDropping = false
+  private hasStoredState = true
+  private reviewedDiskLevel: Level = levels.ok
+
+  constructor(options: MemberSpaceOptions) {
+    this.options = options
+    const { clock, logger, memory, metrics } = options.ports
+    this.startedMs = clock.monotonicMs()
+    this.memory = memory && new MemoryWatch({ memory, mode: options.watchMemory, clock, metrics })
+    this.statuses = new PeerStatuses({ ...options, clock, selfId: options.memberStatus.selfId })
+    this.reporter = new Reporter({ ...options, clock, statuses: this.statuses })
+    this.warnings = new Warnings(logger, clock)
+  }
+
+  tick(): void {
+    const { disk, memberStatus, stored } = this.options
+    if (memberStatus.halted) return
+    this.memory?.tick(stored.snapshots.isReceiving ? undefined : this.size)
+    this.statuses.expire()
+    this.review()
+    this.warnings.tick(disk, this.memory)
+  }
+
+  /** Call in each turn of consensus, before waiting requests are taken. */
+  turn(): void {
+    const { health, peers, refuseRequests } = this.options
+    if (peers.isWithdrawn) refuseRequests(new NitroError('Unavailable', health.reason ?? '', { executed: 'no' }))
+  }
+
+  /** Reacts to a new level of the disk without waiting for the tick, since a fast network fills a disk within one. */
+  checkDisk(): void {
+    if (this.diskLevel > this.reviewedDiskLevel && !this.options.memberStatus.halted) this.review()
+  }
+
+  /** Takes a peer's status. Throws `MalformedFrame`. */
+  message(from: number, payload: Uint8Array): void {
+    const { memberStatus, peers } = this.options
+    const { purpose, status } = decodeStatus(payload)
+    this.statuses.add(from, status)
+    if (purpose === 'answer' || memberStatus.halted) return
+    const own = this.status()
+    if (purpose === 'question') this.statuses.send(from, 'answer', own)
+    else if (own.isLeader) this.reporter.propose(peers.nameOf(from), status)
+  }
+
+  private get size(): StateSize | undefined {
+    return sizeOf(this.options.memberStatus.machine)
+  }
+
+  private get diskLevel(): Level {
+    const { availableBytes, level, limits } = this.options.disk
+    return availableBytes < limits.reserveBytes / 4 ? levels.exhausted : levels[level]
+  }
+
+  private get memoryLevel(): Level {
+    return this.memory?.level ?? levels.ok
+  }
+
+  private get resource(): Resource | undefined {
+    const { diskLevel, memoryLevel } = this
+    const measured = diskLevel >= memoryLevel ? 'disk' : 'memory'
+    return this.suspension.resource ?? (Math.max(diskLevel, memoryLevel) > levels.ok ? measured : this.droppedFor)
+  }
+
+  private status(): SpaceStatus {
+    const { memberStatus, stored } = this.options
+    const { isLeader, machine } = memberStatus
+    const { resource } = this
+    const isSuspended = this.suspension.resource !== undefined
+    return {
+      resource,
+      // A peer's status is what it reports, and arrives sooner than its report.
+      blocksGrowth: resource !== undefined && !this.statuses.areQuorum((peer) => peer?.resource === undefined),
+      isFull: isSuspended || Math.max(this.diskLevel, this.memoryLevel) >= levels.full,
+      isSuspended,
+      isLeader: isLeader && !isSuspended && machine !== undefined,
+      appliedIndex: machine?.appliedIndex ?? stored.flusher.durable.index,
+      size: this.size,
+    }
+  }
+
+  private review(): void {
+    const { memberStatus, ports, stored } = this.options
+    const nowMs = ports.clock.monotonicMs()
+    this.reviewedDiskLevel = this.diskLevel
+    this.receivingSinceMs = stored.snapshots.isReceiving ? (this.receivingSinceMs ?? nowMs) : undefined
+    if (memberStatus.machine !== undefined && !this.isDropping) {
+      this.droppedFor = undefined
+      this.hasStoredState = true
+    }
+    if (this.resource !== undefined && !this.isDropping) this.step(nowMs)
+    const own = this.status()
+    this.statuses.announce(own)
+    this.reporter.tick(own)
+    this.restrict(own, nowMs)
+  }
+
+  private situation(nowMs: number): Situation {
+    const { receivingSinceMs, statuses } = this
+    const { appliedIndex, size } = this.status()
+    return {
+      nowMs,
+      disk: this.diskLevel,
+      memory: this.memoryLevel,
+      size,
+      hasStoredState: this.hasStoredState,
+      clusterSize: statuses.size,
+      isGrowthBlocked: this.options.memberStatus.machine?.space.shortages.blocking !== undefined,
+      receivingMs: receivingSinceMs === undefined ? undefined : nowMs - receivingSinceMs,
+      othersHaveRoom: statuses.areQuorum((peer) => peer?.isFull === false),
+      othersGoOn: statuses.areQuorum((peer) => peer?.isSuspended !== true),
+      othersHaveState: statuses.areQuorum(
+        (peer) => peer?.size !== undefined && !peer.isFull && peer.appliedIndex >= appliedIndex,
+      ),
+    }
+  }
+
+  private step(nowMs: number): void {
+    const { failed, health, stored } = this.options
+    const step = this.suspension.next(this.situation(nowMs))
+    if (step === undefined) return
+    if (step === 'unload' || step === 'discard') return void this.dropState(step === 'discard').catch(failed)
+    const { resource } = this.suspension
+    this.suspendedMs = nowMs
+    stored.snapshots.setSuspended(step === 'suspend')
+    health.set('space', resource && suspensionReason(resource))
+  }
+
+  private async dropState(fromDisk: boolean): Promise<void> {
+    const { disk, ports, stored } = this.options
+    this.isDropping = true
+    this.droppedFor = fromDisk ? 'disk' : 'memory'
+    ports.logger.warn({ from: this.droppedFor }, "dropping this member's outdated state to make room for a peer's")
+    await stored.drop(fromDisk)
+    if (fromDisk) this.hasStoredState = false
+    await disk.refresh()
+    if (this.memoryLevel > levels.ok) this.memory?.collect()
+    this.isDropping = false
+  }
+
+  /** Keeps a suspended member out of consensus, to which it then looks like a member that is cut off. */
+  private restrict({ isFull, isSuspended }: SpaceStatus, nowMs: number): void {
+    const { configuration, health, isBft, memberStatus, peers, resumed } = this.options
+    const isHandingOver = !isBft && memberStatus.isLeader && nowMs - this.suspendedMs < health.stallMs
+    peers.isWithdrawn = isSuspended && !isHandingOver
+    const isUndecided = isFull && nowMs - this.startedMs < startWaitMs && configuration().members.length > 1
+    const hasWaited = this.mustWait
+    this.mustWait = peers.isWithdrawn || isUndecided
+    if (hasWaited && !this.mustWait) resumed()
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * Keeps what a member knows of its peers' room. A member that is short sends its status to all peers, and they answer
+ * with theirs; nothing is sent while all have room. The log cannot serve here, since a suspended member does not read it.
+ */
+import { capabilities } from '../../../base/index.ts'
+import type { Clock } from '../../../base/index.ts'
+import { frameKinds } from '../../wire/index.ts'
+import type { Configuration } from '../members/configuration.ts'
+import type { Peers } from '../members/peers.ts'
+import type { StateSize } from './levels.ts'
+import { encodeStatus } from './status-frame.ts'
+import type { Purpose, SpaceStatus } from './status-frame.ts'
+
+const repeatMs = 500
+/** Long enough for a peer that pauses to collect its garbage. */
+const statusTtlMs = 10_000
+
+export interface PeerStatusesOptions {
+  readonly selfId: number
+  readonly clock: Clock
+  readonly peers: Peers
+  /** The newest member table that is known. */
+  readonly configuration: () => Configuration
+  readonly quorumOf: (voters: number) => number
+}
+
+export class PeerStatuses {
+  private readonly options: PeerStatusesOptions
+  private readonly heard = new Map<number, { readonly status: SpaceStatus; readonly atMs: number }>()
+  private sent: SpaceStatus | undefined
+  private sentMs = -Infinity
+
+  constructor(options: PeerStatusesOptions) {
+    this.options = options
+  }
+
+  add(from: number, status: SpaceStatus): void {
+    this.heard.set(from, { status, atMs: this.options.clock.monotonicMs() })
+    this.options.peers.setSuspended(from, status.isSuspended)
+  }
+
+  /** Forgets the statuses that are old, or whose peers are gone. */
+  expire(): void {
+    const { clock, peers } = this.options
+    for (const [id, { atMs }] of this.heard) {
+      if (peers.linked(id) && clock.monotonicMs() - atMs < statusTtlMs) continue
+      this.heard.delete(id)
+      peers.setSuspended(id, false)
+    }
+  }
+
+  /** Tells all peers of a change in this member's status, and repeats it while the member is short. */
+  announce(own: SpaceStatus): void {
+    const { clock, configuration, selfId } = this.options
+    const { sent } = this
+    if (own.resource === undefined && sent?.resource === undefined) return
+    const isSame =
+      own.resource === sent?.resource && own.isFull === sent?.isFull && own.isSuspended === sent.isSuspended
+    if (isSame && clock.monotonicMs() - this.sentMs < repeatMs) return
+    this.sent = own
+    this.sentMs = clock.monotonicMs()
+    for (const { id } of configuration().members) if (id !== selfId) this.send(id, 'question', own)
+  }
+
+  /** Returns false if the peer has no link, or is of a release without these frames. */
+  send(to: number, purpose: Purpose, own: SpaceStatus): boolean {
+    const { peers } = this.options
+    if (peers.helloOf(to)?.capabilities?.includes(capabilities.space) !== true) return false
+    return peers.send(to, 'control', frameKinds.space, encodeStatus(purpose, own))
+  }
+
+  /** Whether the other voters that are linked with this member and pass a test are a quorum. */
+  areQuorum(passes: (status: SpaceStatus | undefined, id: number) => boolean): boolean {
+    const { configuration, peers, quorumOf, selfId } = this.options
+    const { voters, votersOutgoing } = configuration().confState
+    const counts = (id: number): boolean => id !== selfId && peers.linked(id) && passes(this.heard.get(id)?.status, id)
+    const isQuorum = (ids: readonly number[]): boolean => ids.filter(counts).length >= quorumOf(ids.length)
+    // A member that was just admitted may not know the voters yet, and is none of them.
+    return [voters, votersOutgoing].every((ids) => ids.length === 0 || isQuorum(ids))
+  }
+
+  /** The peers that can propose commands. */
+  get leaders(): readonly number[] {
+    return [...this.heard].filter(([, { status }]) => status.isLeader).map(([id]) => id)
+  }
+
+  /** The size of the state at the peers that follow the log. It is the median, so that no single peer decides it. */
+  get size(): StateSize | undefined {
+    const sizes = [...this.heard.values()].flatMap(({ status }) => (status.isSuspended ? [] : (status.size ?? [])))
+    return sizes.toSorted((a, b) => a.bytes - b.bytes)[sizes.length >> 1]
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * Writes a member's shortage to the log, renews it, and withdraws it.
+ *
+ * Forwarded commands share a link and a queue with the writes that cause the shortage. So a member that cannot propose
+ * sends its report over the control link to a member that can, which puts it at the head of its queue.
+ */
+import { ByteWriter } from '../../../base/index.ts'
+import type { Clock } from '../../../base/index.ts'
+import { authFlag, encodeCommand, encodeShortageReport, settingsFlag, shortageTtlMs } from '../../../execution/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { MemberStatus } from '../members/member-status.ts'
+import type { PeerStatuses } from './peer-statuses.ts'
+import type { SpaceStatus } from './status-frame.ts'
+
+const renewMs = shortageTtlMs / 5
+const retryMs = 500
+/** Bounds the reports of one member that wait for a stalled log, and what a Byzantine peer can have proposed. */
+const pendingMax = 4
+
+export interface ReporterOptions {
+  readonly clock: Clock
+  readonly memberStatus: MemberStatus
+  readonly statuses: PeerStatuses
+  /** Queues a command before all others. */
+  readonly submitFirst: (command: Uint8Array, owner: CommandOwner) => void
+}
+
+type Content = Pick<SpaceStatus, 'resource' | 'blocksGrowth'>
+
+const noShortage: Content = { resource: undefined, blocksGrowth: false }
+
+export class Reporter {
+  private readonly options: ReporterOptions
+  private readonly pending = new Map<string, number>()
+  private sent = noShortage
+  private sentMs = -Infinity
+  private attempts = 0
+
+  constructor(options: ReporterOptions) {
+    this.options = options
+  }
+
+  /** Reports at once if the status has changed, and again if the log does not show it or it is due for renewal. */
+  tick(own: SpaceStatus): void {
+    const { clock, memberStatus } = this.options
+    const { machine, selfName } = memberStatus
+    const logged =
+      own.isSuspended || machine === undefined
+        ? this.sent
+        : (machine.space.shortages.all.find(({ member }) => member === selfName) ?? noShortage)
+    const restMs = own.resource === undefined ? Infinity : renewMs
+    const waitMs = isSame(own, logged) ? restMs : retryMs
+    if (isSame(own, this.sent) && (waitMs === Infinity || clock.monotonicMs() - this.sentMs < waitMs)) return
+    if (!(own.isLeader ? this.propose(selfName, own) : this.relay(own))) return
+    this.sent = own
+    this.sentMs = clock.monotonicMs()
+  }
+
+  private relay(own: SpaceStatus): boolean {
+    const { memberStatus, statuses } = this.options
+    const { leaderId, selfId } = memberStatus
+    const leaders = own.isSuspended || leaderId === 0 || leaderId === selfId ? statuses.leaders : [leaderId]
+    // On BFT every peer can propose. They take turns, since one of them may drop the report.
+    const to = leaders[this.attempts++ % leaders.length]
+    return to !== undefined && statuses.send(to, 'report', own)
+  }
+
+  /** Proposes the report of this member or of a peer. Returns false if that is not possible now. */
+  propose(member: string, { resource, blocksGrowth }: Content): boolean {
+    const { memberStatus, submitFirst } = this.options
+    const activation = memberStatus.machine?.activation
+    const pending = this.pending.get(member) ?? 0
+    if (activation?.flagOn(settingsFlag) !== true || pending >= pendingMax) return false
+    const args = encodeShortageReport(resource === undefined ? { member } : { member, resource, blocksGrowth })
+    const writer = new ByteWriter(args.length + 16)
+    const caller = activation.flagOn(authFlag) ? 'owner' : undefined
+    encodeCommand(writer, { program: 'nitro cluster', method: 'report', args, caller })
+    const ended = (): void => void this.pending.set(member, (this.pending.get(member) ?? 1) - 1)
+    this.pending.set(member, pending + 1)
+    submitFirst(writer.take(), { completed: ended, failed: ended })
+    return true
+  }
+}
+
+function isSame(one: Content, other: Content): boolean {
+  return one.resource === other.resource && one.blocksGrowth === other.blocksGrowth
+}

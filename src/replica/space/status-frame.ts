@@ -1,0 +1,40 @@
+/** The frame in which members tell each other how much room they have. It is a canonical value. */
+import { Fields, decodeValue, encodeValue } from '../../../base/index.ts'
+import type { Resource, StateSize } from './levels.ts'
+
+export interface SpaceStatus {
+  /** The resource that the member is short of. */
+  readonly resource: Resource | undefined
+  readonly blocksGrowth: boolean
+  readonly isFull: boolean
+  readonly isSuspended: boolean
+  /** Whether the member can propose commands itself. */
+  readonly isLeader: boolean
+  readonly appliedIndex: number
+  /** Undefined while the member has no state. */
+  readonly size: StateSize | undefined
+}
+
+/** A `question` asks for the receiver's status. A `report` also asks the receiver to write the sender's shortage to the log. */
+const purposes = ['answer', 'question', 'report'] as const
+
+export type Purpose = (typeof purposes)[number]
+
+export function encodeStatus(purpose: Purpose, { resource, size, ...rest }: SpaceStatus): Uint8Array {
+  return encodeValue({ purpose, ...rest, ...size, ...(resource === undefined ? {} : { resource }) })
+}
+
+/** Throws `MalformedFrame`. */
+export function decodeStatus(payload: Uint8Array): { readonly purpose: Purpose; readonly status: SpaceStatus } {
+  const fields = new Fields(decodeValue(payload), "a member's status")
+  const status: SpaceStatus = {
+    resource: fields.has('resource') ? fields.oneOf('resource', ['disk', 'memory'] as const) : undefined,
+    blocksGrowth: fields.isTrue('blocksGrowth'),
+    isFull: fields.isTrue('isFull'),
+    isSuspended: fields.isTrue('isSuspended'),
+    isLeader: fields.isTrue('isLeader'),
+    appliedIndex: fields.count('appliedIndex'),
+    size: fields.has('bytes') ? { bytes: fields.count('bytes'), keys: fields.count('keys') } : undefined,
+  }
+  return { purpose: fields.oneOf('purpose', purposes), status }
+}

@@ -1,0 +1,50 @@
+/** Logs what a member is short of and what to do about it: at the start of a shortage, and then once a minute. */
+import type { Clock, Logger } from '../../../base/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
+import { levels } from './levels.ts'
+import type { Resource } from './levels.ts'
+import type { MemoryWatch } from './memory-watch.ts'
+
+const repeatMs = 60_000
+const nouns = { disk: 'disk space', memory: 'memory' } as const
+
+/** Why a suspended member is not ready. */
+export function suspensionReason(resource: Resource): string {
+  return `this member is suspended for lack of ${nouns[resource]}: give it more, or delete data and compact the history`
+}
+
+export class Warnings {
+  private readonly logger: Logger
+  private readonly clock: Clock
+  private readonly warnedMs = new Map<Resource, number>()
+
+  constructor(logger: Logger, clock: Clock) {
+    this.logger = logger
+    this.clock = clock
+  }
+
+  tick({ directory, freeBytes, level, totalBytes }: DiskSpace, memory: MemoryWatch | undefined): void {
+    if (this.isDue('disk', level !== 'ok')) {
+      const message = 'this member is short of disk space: delete data, remove other files, or enlarge the disk'
+      this.logger.warn({ directory, freeBytes, totalBytes }, message)
+    }
+    if (memory !== undefined && this.isDue('memory', memory.level > levels.ok)) {
+      const remedy = memory.isHeapShort
+        ? 'enlarge its heap with NODE_OPTIONS=--max-old-space-size=MEGABYTES'
+        : 'give its container or machine more memory'
+      this.logger.warn({ ...memory.usage }, `this member is short of memory: delete keys, or ${remedy}`)
+    }
+  }
+
+  /** Also logs the end of a shortage. */
+  private isDue(resource: Resource, isShort: boolean): boolean {
+    if (!isShort) {
+      if (this.warnedMs.delete(resource)) this.logger.info({}, `this member has enough ${nouns[resource]} again`)
+      return false
+    }
+    const nowMs = this.clock.monotonicMs()
+    if (nowMs - (this.warnedMs.get(resource) ?? -Infinity) < repeatMs) return false
+    this.warnedMs.set(resource, nowMs)
+    return true
+  }
+}

@@ -1,0 +1,100 @@
+import { describe, expect, test } from 'vitest'
+import { silentMetrics } from '../../base/index.ts'
+import { oldGenerationLimit } from '../../src/node/process-memory.ts'
+import type { MemoryMode } from '../../src/replica/index.ts'
+import { levels } from '../../src/replica/space/levels.ts'
+import { MemoryWatch } from '../../src/replica/space/memory-watch.ts'
+
+const mebibyte = 1 << 20
+
+/** A process whose memory is given in percent of its limits. */
+function setUp({ mode = 'dedicated' as MemoryMode, limitMb = 100, collectMs = 10 } = {}) {
+  const limitBytes = limitMb * mebibyte
+  const self = { live: 10, garbage: 0, process: 10, keys: 1_000, collections: 0, nowMs: 0 }
+  const memory = {
+    usage: () => ({
+      heapUsedBytes: ((self.live + self.garbage) / 100) * limitBytes,
+      heapLimitBytes: limitBytes,
+      usedBytes: (self.process / 100) * limitBytes,
+      limitBytes,
+    }),
+    collect() {
+      self.garbage = 0
+      self.collections++
+      self.nowMs += collectMs
+    },
+  }
+  const clock = { monotonicMs: () => self.nowMs, wallMs: () => self.nowMs }
+  const watch = new MemoryWatch({ memory, mode, clock, metrics: silentMetrics })
+  const levelAfter = (changes: Partial<typeof self>, ms = 100) => {
+    Object.assign(self, changes)
+    for (const endMs = self.nowMs + ms; self.nowMs < endMs; self.nowMs += 50)
+      watch.tick({ keys: self.keys, bytes: 100 * self.keys })
+    return watch.level
+  }
+  return { self, levelAfter }
+}
+
+describe('the level of memory', () => {
+  test('ends below the point at which it begins', () => {
+    const { levelAfter } = setUp()
+    const seen = [53, 58, 70, 75, 70, 60, 53, 49].map((live) => levelAfter({ live }))
+    const { ok, short, full } = levels
+    expect(seen).toEqual([ok, short, short, full, full, short, short, ok])
+  })
+
+  test('is not raised by garbage', () => {
+    expect(setUp().levelAfter({ garbage: 85 })).toBe(levels.ok)
+  })
+
+  test('falls soon after deletes in a process that never collects by itself', () => {
+    const { levelAfter } = setUp()
+    expect(levelAfter({ live: 60 }, 40_000)).toBe(levels.short)
+    expect(levelAfter({ live: 10, garbage: 50, keys: 0 }, 1_100)).toBe(levels.ok)
+  })
+
+  test('counts memory outside the heap, unless it is freed just after the collection', () => {
+    const { levelAfter } = setUp()
+    expect(levelAfter({ process: 90 }, 1)).toBe(levels.ok)
+    expect(levelAfter({ process: 30 })).toBe(levels.ok)
+    expect(levelAfter({ process: 80 })).toBe(levels.short)
+  })
+
+  test('costs a large heap no forced collection until the state grows', () => {
+    const { self, levelAfter } = setUp({ limitMb: 4_096, collectMs: 2_000 })
+    for (const garbage of [0, 25, 0, 25]) levelAfter({ live: 45, garbage }, 60_000)
+    expect(self.collections).toBe(0)
+    expect(levelAfter({ live: 60, garbage: 0, keys: 1_333 })).toBe(levels.short)
+  })
+
+  test('rises in a large heap that something other than the state fills', () => {
+    const { levelAfter } = setUp({ limitMb: 4_096 })
+    levelAfter({ live: 20 })
+    expect(levelAfter({ live: 70 })).toBe(levels.short)
+  })
+
+  test('of an embedded node does not blame a small state for the application', () => {
+    const { self, levelAfter } = setUp({ mode: 'shared' })
+    expect(levelAfter({ live: 85, process: 95 })).toBe(levels.ok)
+    expect(self.collections).toBe(0)
+    expect(levelAfter({ live: 75, process: 50, keys: 100_000 })).toBe(levels.short)
+  })
+
+  test('stays ok when watching is off', () => {
+    expect(setUp({ mode: 'off' }).levelAfter({ live: 95, keys: 100_000 })).toBe(levels.ok)
+  })
+})
+
+test.each([
+  [256, '--max-old-space-size=64', 0, 64],
+  [112, '--max-old-space-size=32 --max_old_space_size=64', 0, 64],
+  [1_072, '--max-semi-space-size=16', 0, 1_024],
+  [4_288, '', 0, 4_096],
+  [4_288, '--max-old-space-size=64', 0, 4_096],
+  [148, '', 100, 100],
+])(
+  'a heap of %i MiB with flags "%s" and a worker limit of %i has an old generation of %i',
+  (all, flags, worker, old) => {
+    expect(oldGenerationLimit(all * mebibyte, flags, worker)).toBe(old * mebibyte)
+  },
+)

@@ -1,0 +1,146 @@
+/** Members of a virtual cluster that run short of memory or disk: their reports, their suspension and their return. */
+import { afterEach, describe, expect, test } from 'vitest'
+import type { Node } from '../../src/node/index.ts'
+import { cluster } from '../../src/testing/index.ts'
+import type { Cluster } from '../../src/testing/index.ts'
+
+let all: Cluster
+let lines: string[]
+
+afterEach(() => expect(all.violations.all).toEqual([]))
+
+const node = (name: string) => all.node(name) as Node
+const put = (name: string, key = 'k', value = 'v') => all.answer(node(name).store.put(key, value))
+const shortages = async (name: string) => (await all.answer(node(name).admin.usage())).shortages
+const isSuspended = (name: string) => JSON.stringify(node(name).status()).includes('is suspended')
+const converges = () => all.until(() => all.converged(), 60_000)
+
+/** Sets the percentage of each member's heap that is used by something other than keys. */
+async function useHeap(names: readonly string[], percent: number) {
+  for (const name of names)
+    Object.assign(all.member(name).memory, { capacityBytes: 100, foreignBytes: percent, bytesPerKey: 0 })
+  await all.run(1_000)
+}
+
+async function deleteAndCompact(name: string) {
+  await all.answer(node(name).store.deleteRange({ prefix: 'k' }))
+  await all.answer(node(name).store.compact((await put(name)).revision))
+}
+
+describe.each([
+  ['raft', 3],
+  ['bft', 4],
+] as const)('on %s', (consensus, members) => {
+  async function start(size: number = members, flagsUpTo?: number) {
+    lines = []
+    all = cluster(size, { seed: 1, consensus, log: (line) => lines.push(line) })
+    all.member('n1').flagsUpTo = flagsUpTo
+    all.startAll()
+    await all.run(2_000)
+    if (consensus === 'raft' && all.leader() !== 'n1')
+      await all.answer(node(all.leader() as string).admin.transferLeadership('n1'))
+    await put('n1')
+  }
+
+  test('one short member stops nothing, two stop growth, and the refusal ends by itself', async () => {
+    await start()
+    await useHeap(['n2'], 60)
+    expect(await shortages('n1')).toEqual([{ member: 'n2', resource: 'memory', blocksGrowth: false }])
+    await put('n2')
+    await useHeap(['n3'], 60)
+    await all.run(20_000)
+    await expect(put('n1')).rejects.toMatchObject({ code: 'NoSpace', details: { resource: 'memory' } })
+    await useHeap(['n2', 'n3'], 10)
+    expect(await shortages('n1')).toEqual([])
+  })
+
+  test('the report of a member that is gone lapses, and one that restarts with room withdraws its own', async () => {
+    await start()
+    await useHeap(['n2'], 60)
+    all.kill('n2')
+    await useHeap(['n2'], 10)
+    all.start('n2')
+    await all.run(3_000)
+    expect(await shortages('n1')).toEqual([])
+    await useHeap(['n2'], 60)
+    all.kill('n2')
+    await all.run(17_000)
+    expect(await shortages('n1')).toEqual([])
+  })
+
+  test('before flag 10 is on, a short member only warns', async () => {
+    await start(members, 9)
+    await converges()
+    const { commitIndex } = node('n1').status()
+    await useHeap(all.names, 60)
+    expect(node('n1').status().commitIndex).toBe(commitIndex)
+    expect(lines.filter((line) => /short of memory.*max-old-space-size/.test(line))).toHaveLength(members)
+  })
+
+  test('a full member takes no entries, stays reported, holds back no log, and resumes when it has room', async () => {
+    await start()
+    await useHeap(['n1'], 80)
+    const { lastIndex } = node('n1').status()
+    for (let at = 0; at < 100; at++) await put('n2', `k${at}`)
+    await expect(put('n1')).rejects.toThrow(/suspended for lack of memory/)
+    await all.run(10_000)
+    expect(node('n1').status()).toMatchObject({ lastIndex, ready: false })
+    expect(await shortages('n2')).toEqual([{ member: 'n1', resource: 'memory', blocksGrowth: false }])
+    if (consensus === 'raft') expect(node('n2').status().firstIndex).toBeGreaterThan(lastIndex)
+    expect(lines.filter((line) => line.includes('sending a snapshot'))).toEqual([])
+    await useHeap(['n1'], 10)
+    expect(await converges()).toBe(true)
+    expect(await shortages('n1')).toEqual([])
+  })
+
+  test.each(['memory', 'disk'])(
+    'a member with too little %s survives a restart, and returns after deletes',
+    async (resource) => {
+      await start()
+      if (resource === 'memory') all.member('n1').memory.capacityBytes = 8_000
+      else all.member('n1').disk.space.capacityBytes = 1 << 20
+      await all.run(1_500)
+      for (let at = 0; at < 130; at++) await put('n2', `k${at}`, 'v'.repeat(8_000))
+      expect(isSuspended('n1')).toBe(true)
+      all.kill('n1')
+      all.start('n1')
+      await all.run(5_000)
+      await deleteAndCompact('n2')
+      expect(await converges()).toBe(true)
+      expect(all.member('n1').lives).toBe(2)
+    },
+  )
+
+  test('a suspended member takes part again when the cluster needs it, and stops growth', async () => {
+    await start()
+    await useHeap(['n1'], 80)
+    expect(isSuspended('n1')).toBe(true)
+    for (let at = 0; at < 30; at++) await put('n2', `k${at}`)
+    all.kill('n3')
+    await all.run(10_000)
+    await expect(put('n2')).rejects.toMatchObject({ code: 'NoSpace', details: { member: 'n1' } })
+    expect(await all.answer(node('n2').store.delete('k'))).toMatchObject({ deleted: 1 })
+  })
+
+  test.each([1, members])('deletes get through when all of %i members become full at once', async (size) => {
+    await start(size)
+    await useHeap(all.names, 90)
+    await all.run(3_000)
+    await expect(put('n1')).rejects.toMatchObject({ code: 'NoSpace' })
+    expect(await all.answer(node('n1').store.delete('k'))).toMatchObject({ deleted: 1 })
+  })
+
+  if (consensus === 'raft') {
+    test('a suspended member can be removed, but does not count when another one is', async () => {
+      await start()
+      await useHeap(['n3'], 80)
+      await expect(all.answer(node('n1').admin.removeMember('n2'))).rejects.toMatchObject({
+        code: 'UnsafeMembershipChange',
+      })
+      all.release('n3')
+      await all.answer(node('n1').admin.removeMember('n3'))
+      await all.run(17_000)
+      expect(await shortages('n1')).toEqual([])
+    })
+  }
+})
