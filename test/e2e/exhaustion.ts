@@ -16,7 +16,7 @@ import type { Layout } from './exhaustion/small-cluster.ts'
 import { chosenParts, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 
-const small = { heapMb: 64, diskMb: 192 }
+const small = { heapMb: 64, diskMb: 160 }
 const large = { heapMb: 512, diskMb: 1024 }
 const contained = { ...large, containerMb: 320 }
 const three: Layout = { members: [small, small, small] }

@@ -10,7 +10,7 @@ const mebibyte = 1 << 20
 /** A process whose memory is given in percent of its limits. */
 function setUp({ mode = 'dedicated' as MemoryMode, limitMb = 100, collectMs = 10 } = {}) {
   const limitBytes = limitMb * mebibyte
-  const self = { live: 10, garbage: 0, process: 10, keys: 1_000, collections: 0, nowMs: 0 }
+  const self = { live: 10, garbage: 0, process: 10, keys: 200 * limitMb, collections: 0, nowMs: 0 }
   const memory = {
     usage: () => ({
       heapUsedBytes: ((self.live + self.garbage) / 100) * limitBytes,
@@ -50,7 +50,7 @@ describe('the level of memory', () => {
   test('falls soon after deletes in a process that never collects by itself', () => {
     const { levelAfter } = setUp()
     expect(levelAfter({ live: 60 }, 40_000)).toBe(levels.short)
-    expect(levelAfter({ live: 10, garbage: 50, keys: 0 }, 1_100)).toBe(levels.ok)
+    expect(levelAfter({ live: 10, garbage: 50, keys: 10_000 }, 1_100)).toBe(levels.ok)
   })
 
   test('counts memory outside the heap, unless it is freed just after the collection', () => {
@@ -64,7 +64,7 @@ describe('the level of memory', () => {
     const { self, levelAfter } = setUp({ limitMb: 4_096, collectMs: 2_000 })
     for (const garbage of [0, 25, 0, 25]) levelAfter({ live: 45, garbage }, 60_000)
     expect(self.collections).toBe(0)
-    expect(levelAfter({ live: 60, garbage: 0, keys: 1_333 })).toBe(levels.short)
+    expect(levelAfter({ live: 60, garbage: 0, keys: (self.keys * 4) / 3 })).toBe(levels.short)
   })
 
   test('rises in a large heap that something other than the state fills', () => {
@@ -78,6 +78,11 @@ describe('the level of memory', () => {
     expect(levelAfter({ live: 85, process: 95 })).toBe(levels.ok)
     expect(self.collections).toBe(0)
     expect(levelAfter({ live: 75, process: 50, keys: 100_000 })).toBe(levels.short)
+  })
+
+  test('falls when all data is deleted, even if the allocator keeps the memory', () => {
+    const { levelAfter } = setUp()
+    expect([levelAfter({ process: 80 }), levelAfter({ keys: 0 })]).toEqual([levels.short, levels.ok])
   })
 
   test('stays ok when watching is off', () => {

@@ -14,6 +14,8 @@ export interface MemoryUsage {
 
 /** The memory of a process. */
 export interface Memory {
+  /** The part of the heap that code takes in any case. Levels are shares of the rest. Default 0. */
+  readonly codeBytes?: number
   /** Called on every tick, so it must be cheap. */
   usage(): MemoryUsage
   /** Collects all garbage. It blocks the thread for a time that grows with the heap. */

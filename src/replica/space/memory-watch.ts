@@ -26,8 +26,8 @@ const margin = 0.02
 const smallHeapBytes = 128 << 20
 /** The memory of a key beside its own bytes. */
 const bytesPerKey = 200
-/** In a shared process, a state below this share of the limit is not the cause of a shortage, and refusing it would not help. */
-const blamelessShare = 0.1
+/** A state below this share of the limit is not the cause of a shortage, and refusing it would not help. */
+const blamelessShares = { dedicated: 0.02, shared: 0.1 }
 /** The pauses between collections, as multiples of the time that the last one took. */
 const pauseToRaise = 3
 const pauseToLower = 20
@@ -102,7 +102,7 @@ export class MemoryWatch {
   tick(size: StateSize | undefined): void {
     this.read()
     this.lastSize = size ?? this.lastSize
-    if (this.isExempt) {
+    if (this.isExempt(size)) {
       this.heap.lower(0)
       this.process.lower(0)
       return
@@ -133,7 +133,8 @@ export class MemoryWatch {
   }
 
   private get heapShare(): number {
-    return this.usage.heapUsedBytes / this.usage.heapLimitBytes
+    const { codeBytes = 0 } = this.options.memory
+    return Math.max(0, this.usage.heapUsedBytes - codeBytes) / (this.usage.heapLimitBytes - codeBytes)
   }
 
   private get processShare(): number {
@@ -151,11 +152,12 @@ export class MemoryWatch {
     metrics.set('nitrostate_memory_limit_bytes', this.usage.limitBytes)
   }
 
-  private get isExempt(): boolean {
+  private isExempt(size: StateSize | undefined): boolean {
     const { mode } = this.options
-    if (mode !== 'shared') return mode === 'off'
+    if (mode === 'off') return true
+    if (mode === 'dedicated' && size === undefined) return false
     const { bytes, keys } = this.lastSize
-    return bytes + keys * bytesPerKey < blamelessShare * Math.min(this.usage.heapLimitBytes, this.usage.limitBytes)
+    return bytes + keys * bytesPerKey < blamelessShares[mode] * Math.min(this.usage.heapLimitBytes, this.usage.limitBytes)
   }
 
   /** The reading of the heap, without the part of a large heap that the growth of the state cannot explain. */

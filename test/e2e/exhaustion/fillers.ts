@@ -18,7 +18,7 @@ const longValue = randomBytes(500_000)
 
 function putKeys(client: Client, portion: number, count: number, keyBytes: number, lease?: number): Promise<unknown> {
   const puts = Array.from({ length: count }, (_, at) =>
-    put(`${prefix}${`${portion}.${at}`.padStart(keyBytes, '0')}`, 'v', { lease }),
+    put(prefix.padEnd(keyBytes, `${portion}.${at}/`), 'v', { lease }),
   )
   return client.store
     .txn()
@@ -38,7 +38,7 @@ export const fillers = {
   longKeys: {
     name: 'long keys',
     resource: 'memory',
-    write: (client, portion) => putKeys(client, portion, 20, 4_000),
+    write: (client, portion) => putKeys(client, portion, 50, 4_000),
     remove: removeKeys,
   },
   values: {
@@ -57,9 +57,9 @@ export const fillers = {
     name: 'events',
     resource: 'disk',
     write: (client, portion) =>
-      client.streams.append(`fill-${portion % 8}`, [{ value: longValue.subarray(0, 200_000) }]),
+      client.streams.append(`fill/s${portion % 8}`, [{ value: longValue.subarray(0, 200_000) }]),
     async remove(client) {
-      for await (const { name } of client.streams.list({ prefix: 'fill-' })) await client.streams.remove(name)
+      for await (const { name } of client.streams.list({ prefix })) await client.streams.remove(name)
     },
   },
   documents: {
