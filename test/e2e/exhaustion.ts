@@ -16,9 +16,10 @@ import type { Layout } from './exhaustion/small-cluster.ts'
 import { chosenParts, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 
-const small = { heapMb: 64, diskMb: 160 }
+const small = { heapMb: 64, diskMb: 80 }
 const large = { heapMb: 512, diskMb: 1024 }
-const contained = { ...large, containerMb: 320 }
+const smallHeap = { heapMb: small.heapMb, diskMb: 160 }
+const contained = { ...large, containerMb: 256 }
 const three: Layout = { members: [small, small, small] }
 
 type Check = (report: Report, servers: SmallCluster, filler: Filler) => Promise<void>
@@ -30,8 +31,8 @@ const parts: Readonly<Record<string, readonly [Layout, Check, ...Filler[]]>> = {
   events: [three, fillAndFree, fillers.events],
   documents: [three, fillAndFree, fillers.documents],
   leases: [three, fillAndFree, fillers.leases],
-  upkeep: [{ ...three }, upkeep, fillers.longKeys],
-  'small-heap': [{ members: [{ ...large, heapMb: small.heapMb }, large, large] }, oneSmallMember, fillers.longKeys],
+  upkeep: [{ members: [smallHeap, smallHeap, smallHeap] }, upkeep, fillers.longKeys],
+  'small-heap': [{ members: [smallHeap, large, large] }, oneSmallMember, fillers.longKeys],
   'small-disk': [{ members: [{ ...large, diskMb: small.diskMb }, large, large] }, oneSmallMember, fillers.values],
   container: [{ members: [contained] }, fillAndFree, fillers.longKeys],
   bft: [{ members: [small, small, small, small], consensus: 'bft' }, fillAndFree, fillers.longKeys, fillers.values],

@@ -11,7 +11,7 @@ import {
 import { del as remove, put as write } from '../../src/store/index.ts'
 import { activateCommand } from '../support/activation.ts'
 import { DocumentHarness, Writer, merge } from './documents-harness.ts'
-import { call, codeOf, del, deleteRange, errorOf, payloadOf, put } from './harness.ts'
+import { call, codeOf, del, errorOf, payloadOf, put } from './harness.ts'
 import { StreamHarness } from './streams-harness.ts'
 
 const configure = (changes) => call('nitro cluster', 'configure', encodeValue(changes))
@@ -172,7 +172,7 @@ describe('shortages', () => {
     const harness = configured()
     for (let count = 0; count < 300; count++) harness.run(put(`k${count}`.padEnd(4000, '.'), 'v'))
     harness.run(diskIsShort)
-    payloadOf(harness.run(deleteRange('k', 'l')))
+    payloadOf(harness.run(del({ start: utf8('k'), end: utf8('l') })))
     idleUntil(harness, 3000)
     harness.flush()
     harness.restart()

@@ -189,6 +189,7 @@ test('only what was given is passed to the node', async () => {
     listen: '127.0.0.1:7401',
     peers: { n1: '127.0.0.1:7401', n2: '127.0.0.1:7402', n3: '127.0.0.1:7403' },
     learner: false,
+    watchMemory: 'dedicated',
     insecure: false,
     tickMs: 20,
     programs: [],

@@ -157,7 +157,9 @@ export class MemoryWatch {
     if (mode === 'off') return true
     if (mode === 'dedicated' && size === undefined) return false
     const { bytes, keys } = this.lastSize
-    return bytes + keys * bytesPerKey < blamelessShares[mode] * Math.min(this.usage.heapLimitBytes, this.usage.limitBytes)
+    return (
+      bytes + keys * bytesPerKey < blamelessShares[mode] * Math.min(this.usage.heapLimitBytes, this.usage.limitBytes)
+    )
   }
 
   /** The reading of the heap, without the part of a large heap that the growth of the state cannot explain. */

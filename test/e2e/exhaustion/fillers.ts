@@ -70,7 +70,9 @@ export const fillers = {
       await document.exclusive((doc) => doc.register('data').set(new Uint8Array(longValue.subarray(0, 200_000))))
     },
     async remove(client) {
-      for await (const { key } of client.store.docs({ prefix })) await client.store.deleteDoc(key)
+      const keys: string[] = []
+      for await (const { key } of client.store.docs({ prefix })) keys.push(key)
+      await Promise.all(keys.map((key) => client.store.deleteDoc(key)))
     },
   },
   leases: {
@@ -81,7 +83,7 @@ export const fillers = {
       Promise.all(
         Array.from({ length: 50 }, async (_, at) => {
           const { id } = await client.leases.grant({ ttlMs: 3_600_000 })
-          await putKeys(client, 50 * portion + at, 1, 400, id)
+          await putKeys(client, 50 * portion + at, 1, 2_000, id)
         }),
       ),
     async remove(client) {
