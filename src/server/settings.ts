@@ -198,6 +198,12 @@ export const settings = {
     'NITROSTATE_HISTORY_BYTES',
     'first value of how much history the cluster keeps (default: 256M in a new cluster)',
   ),
+  watchMemory: setting(
+    'text',
+    '--watch-memory <mode>',
+    'NITROSTATE_WATCH_MEMORY',
+    'when this member is short of memory: dedicated (at 55 % of its heap), shared (at 70 %) or off (default: dedicated)',
+  ),
   flagsUpTo: setting(
     'count',
     '--flags-up-to <n>',

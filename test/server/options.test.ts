@@ -99,6 +99,7 @@ test('every setting can be given in each of its three ways', () => {
     quotaBytes: '2G',
     historyRevisions: '500',
     historyBytes: '64M',
+    watchMemory: 'shared',
     flagsUpTo: '1',
     tickMs: '20',
     electionTimeoutMs: '300',

@@ -6,14 +6,12 @@ import type { Group, Replica } from '../../replica/index.ts'
 
 type ResourceStatus = Pick<NodeStatus, 'space' | 'disk' | 'memory'>
 
-export function resourceStatus({ group, dataDirectory }: Replica): ResourceStatus {
+export function resourceStatus({ group, dataDirectory, ports }: Replica): ResourceStatus {
   const { freeBytes, totalBytes } = dataDirectory.space
-  const disk = totalBytes === Infinity ? {} : { disk: { freeBytes, totalBytes } }
-  if (group === undefined) return disk
-  const { machine } = group.applier
   return {
-    ...(machine === undefined ? {} : { space: spaceStatus(machine, group) }),
-    ...disk,
+    ...(group?.machine === undefined ? {} : { space: spaceStatus(group.machine, group) }),
+    ...(totalBytes === Infinity ? {} : { disk: { freeBytes, totalBytes } }),
+    ...(ports.memory === undefined ? {} : { memory: ports.memory.usage() }),
   }
 }
 
