@@ -43,7 +43,7 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
     await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
     const problems = await tab.page.locator('.problems strong').allInnerTexts()
     expect(
-      problems.every((one) => /ticks|does not answer this page/.test(one)),
+      problems.every((one) => /event loop|does not answer this page/.test(one)),
       problems.join('\n'),
     )
     await audit('overview')
