@@ -33,7 +33,9 @@ const allowed: Readonly<Record<string, string>> = {
   'src/node':
     'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
     // The last two stand in the program that runs a thread from sources.
-    'net/gossip types:node:http types:node:net node:worker_threads node:module node:url',
+    'net/gossip types:node:http types:node:net node:worker_threads node:module node:url ' +
+    // The adapter of the port for memory.
+    'node:fs node:os node:v8 node:vm',
   'net/grpc': 'base net/http2 types:node:stream',
   'src/platform/gateway/etcd':
     'base src/waiting types:execution net types:net/http2 src/api src/store net/grpc protobufjs node:',

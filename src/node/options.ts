@@ -115,7 +115,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   /** Bounds of memory and disk. */
   readonly sizes?: Partial<ReplicaSizes> | undefined
   /**
-   * When this node counts as short of memory. `shared` is for a process that also runs an application: only if the heap is 70 % full and
+   * When this node counts as short of memory. `shared` is for a process that also runs an application: only if the heap is 65 % full and
    * the state is large enough to be a cause. `dedicated` leaves more room, as a server does. `off`: never. Default `shared`.
    */
   readonly watchMemory?: MemoryMode | undefined

@@ -29,7 +29,7 @@ export function processMemory(): Memory {
   let usedBytes = 0
   let heapUsedBytes = 0
   return {
-    codeBytes: Math.min(16 * mebibyte, heapLimitBytes / 2),
+    codeBytes: Math.min(8 * mebibyte, heapLimitBytes / 2),
     usage() {
       try {
         heapUsedBytes = oldGenerationBytes()

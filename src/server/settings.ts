@@ -184,7 +184,7 @@ export const settings = {
     'text',
     '--watch-memory <mode>',
     'NITROSTATE_WATCH_MEMORY',
-    'when this member is short of memory: dedicated (at 55 % of its heap), shared (at 70 %) or off (default: dedicated)',
+    'when this member is short of memory: dedicated (at 55 % of its heap), shared (at 65 %) or off (default: dedicated)',
   ),
   flagsUpTo: setting(
     'count',

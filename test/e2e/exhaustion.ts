@@ -16,7 +16,7 @@ import type { Layout } from './exhaustion/small-cluster.ts'
 import { chosenParts, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 
-const small = { heapMb: 64, diskMb: 80 }
+const small = { heapMb: 80, diskMb: 96 }
 const large = { heapMb: 512, diskMb: 1024 }
 const smallHeap = { heapMb: small.heapMb, diskMb: 160 }
 const contained = { ...large, containerMb: 256 }

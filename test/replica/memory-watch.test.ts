@@ -38,7 +38,7 @@ function setUp({ mode = 'dedicated' as MemoryMode, limitMb = 100, collectMs = 10
 describe('the level of memory', () => {
   test('ends below the point at which it begins', () => {
     const { levelAfter } = setUp()
-    const seen = [53, 58, 70, 75, 70, 60, 53, 49].map((live) => levelAfter({ live }))
+    const seen = [53, 58, 63, 68, 63, 58, 53, 49].map((live) => levelAfter({ live }))
     const { ok, short, full } = levels
     expect(seen).toEqual([ok, short, short, full, full, short, short, ok])
   })
@@ -70,14 +70,14 @@ describe('the level of memory', () => {
   test('rises in a large heap that something other than the state fills', () => {
     const { levelAfter } = setUp({ limitMb: 4_096 })
     levelAfter({ live: 20 })
-    expect(levelAfter({ live: 70 })).toBe(levels.short)
+    expect(levelAfter({ live: 70 })).toBe(levels.full)
   })
 
   test('of an embedded node does not blame a small state for the application', () => {
     const { self, levelAfter } = setUp({ mode: 'shared' })
     expect(levelAfter({ live: 85, process: 95 })).toBe(levels.ok)
     expect(self.collections).toBe(0)
-    expect(levelAfter({ live: 75, process: 50, keys: 100_000 })).toBe(levels.short)
+    expect(levelAfter({ live: 70, process: 50, keys: 100_000 })).toBe(levels.short)
   })
 
   test('falls when all data is deleted, even if the allocator keeps the memory', () => {

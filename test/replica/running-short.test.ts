@@ -31,10 +31,10 @@ describe.each([
   ['raft', 3],
   ['bft', 4],
 ] as const)('on %s', (consensus, members) => {
-  async function start(size: number = members, flagsUpTo?: number) {
+  async function start(size: number = members, prepare?: (first: ReturnType<Cluster['member']>) => unknown) {
     lines = []
     all = cluster(size, { seed: 1, consensus, log: (line) => lines.push(line) })
-    all.member('n1').flagsUpTo = flagsUpTo
+    prepare?.(all.member('n1'))
     all.startAll()
     await all.run(2_000)
     if (consensus === 'raft' && all.leader() !== 'n1')
@@ -69,7 +69,7 @@ describe.each([
   })
 
   test('before flag 10 is on, a short member only warns', async () => {
-    await start(members, 9)
+    await start(members, (first) => (first.flagsUpTo = 9))
     await converges()
     const { commitIndex } = node('n1').status()
     await useHeap(all.names, 60)
@@ -79,7 +79,7 @@ describe.each([
 
   test('a full member takes no entries, stays reported, holds back no log, and resumes when it has room', async () => {
     await start()
-    await useHeap(['n1'], 80)
+    await useHeap(['n1'], 70)
     const { lastIndex } = node('n1').status()
     for (let at = 0; at < 100; at++) await put('n2', `k${at}`)
     await expect(put('n1')).rejects.toThrow(/suspended for lack of memory/)
@@ -96,10 +96,10 @@ describe.each([
   test.each(['memory', 'disk'])(
     'a member with too little %s survives a restart, and returns after deletes',
     async (resource) => {
-      await start()
-      if (resource === 'memory') all.member('n1').memory.capacityBytes = 8_000
-      else all.member('n1').disk.space.capacityBytes = 1 << 20
-      await all.run(1_500)
+      await start(members, ({ disk, memory }) => {
+        if (resource === 'memory') memory.capacityBytes = 8_000
+        else disk.space.capacityBytes = 1 << 20
+      })
       for (let at = 0; at < 130; at++) await put('n2', `k${at}`, 'v'.repeat(8_000))
       expect(isSuspended('n1')).toBe(true)
       all.kill('n1')
@@ -113,7 +113,7 @@ describe.each([
 
   test('a suspended member takes part again when the cluster needs it, and stops growth', async () => {
     await start()
-    await useHeap(['n1'], 80)
+    await useHeap(['n1'], 70)
     expect(isSuspended('n1')).toBe(true)
     for (let at = 0; at < 30; at++) await put('n2', `k${at}`)
     all.kill('n3')
@@ -133,7 +133,7 @@ describe.each([
   if (consensus === 'raft') {
     test('a suspended member can be removed, but does not count when another one is', async () => {
       await start()
-      await useHeap(['n3'], 80)
+      await useHeap(['n3'], 70)
       await expect(all.answer(node('n1').admin.removeMember('n2'))).rejects.toMatchObject({
         code: 'UnsafeMembershipChange',
       })

@@ -107,7 +107,7 @@ export class Group implements MemberStatus {
       applied: (entry) => this.applied(entry),
       done: (run) => this.ordering.applied(run),
       failed: (error) => this.fail(error),
-      mustWait: () => this.stored.mustWait || this.space.mustWait,
+      mustWait: () => this.stored.mustWait || this.space.mustWait(),
     })
     this.applier.machine = machine
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
@@ -322,7 +322,8 @@ export class Group implements MemberStatus {
     const { log } = this.parts
     // On BFT, commits wait for the vote log, and entries are written afterwards.
     const [foreground, background] = ordering.isBft ? [ordering, log] : [log, ordering]
-    const shouldKeepUp = machine !== undefined && !this.space.mustWait && this.catchUp.wasDone && this.modules.areReady
+    const shouldKeepUp =
+      machine !== undefined && !this.space.mustWait() && this.catchUp.wasDone && this.modules.areReady
     return {
       commitWrite: foreground.pendingWrite,
       backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],

@@ -198,7 +198,7 @@ export class Snapshots {
 
   /** Asks peers for their state, again and again, until a state at or above `minIndex` is here. */
   fetch(minIndex: number): void {
-    this.wanted = Math.max(minIndex, this.wanted ?? 0)
+    this.wanted = minIndex
     this.ask()
   }
 

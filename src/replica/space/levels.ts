@@ -1,5 +1,6 @@
 /** The levels of a member's disk and memory, and the size of a state as far as it decides them. */
 import type { Machine, Shortage } from '../../../execution/index.ts'
+import type { DiskSpace } from '../../storage/index.ts'
 
 export type Resource = Shortage['resource']
 
@@ -7,6 +8,18 @@ export type Resource = Shortage['resource']
 export const levels = { ok: 0, short: 1, full: 2, exhausted: 3 } as const
 
 export type Level = (typeof levels)[keyof typeof levels]
+
+/**
+ * The level of a disk. It is full sooner than storage says, because entries that were received are still to be written
+ * to the log and the state. It stays full until there is room for the burst of entries with which a member catches up.
+ */
+export function diskLevelOf(disk: DiskSpace, before: Level): Level {
+  if (disk.level === 'ok') return levels.ok
+  const { reserveBytes, shortBytes } = disk.limits
+  if (disk.availableBytes < reserveBytes / 4) return levels.exhausted
+  const beyondBytes = before >= levels.full ? Math.min(reserveBytes, shortBytes / 2) : -reserveBytes / 8
+  return disk.availableBytes < reserveBytes + beyondBytes ? levels.full : levels.short
+}
 
 export interface StateSize {
   /** With the history. */

@@ -8,7 +8,7 @@ import type { Health } from '../health/health.ts'
 import type { MemoryMode } from '../ports/memory.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { StoredState } from '../snapshots/stored-state.ts'
-import { levels, sizeOf } from './levels.ts'
+import { diskLevelOf, levels, sizeOf } from './levels.ts'
 import type { Level, Resource, StateSize } from './levels.ts'
 import { MemoryWatch } from './memory-watch.ts'
 import { PeerStatuses } from './peer-statuses.ts'
@@ -42,8 +42,6 @@ export interface MemberSpaceOptions
 const startWaitMs = 3_000
 
 export class MemberSpace {
-  /** Whether applying has to wait. */
-  mustWait = false
   private readonly options: MemberSpaceOptions
   private readonly memory: MemoryWatch | undefined
   private readonly statuses: PeerStatuses
@@ -56,8 +54,10 @@ export class MemberSpace {
   /** The resource for which the state was dropped. The shortage lasts until the member has a state again. */
   private droppedFor: Resource | undefined
   private isDropping = false
+  private isPaused = false
   private hasStoredState = true
-  private reviewedDiskLevel: Level = levels.ok
+  /** A member that starts may have been suspended before, and has to catch up like one that resumes. */
+  private reviewedDiskLevel: Level = levels.full
 
   constructor(options: MemberSpaceOptions) {
     this.options = options
@@ -67,6 +67,12 @@ export class MemberSpace {
     this.statuses = new PeerStatuses({ ...options, clock, selfId: options.memberStatus.selfId })
     this.reporter = new Reporter({ ...options, clock, statuses: this.statuses })
     this.warnings = new Warnings(logger, clock)
+  }
+
+  /** Whether applying has to wait. A backlog must not fill the disk before its new level is reviewed. */
+  mustWait(): boolean {
+    this.isPaused ||= this.diskLevel > this.reviewedDiskLevel
+    return this.isPaused
   }
 
   tick(): void {
@@ -105,8 +111,7 @@ export class MemberSpace {
   }
 
   private get diskLevel(): Level {
-    const { availableBytes, level, limits } = this.options.disk
-    return availableBytes < limits.reserveBytes / 4 ? levels.exhausted : levels[level]
+    return diskLevelOf(this.options.disk, this.reviewedDiskLevel)
   }
 
   private get memoryLevel(): Level {
@@ -201,8 +206,8 @@ export class MemberSpace {
     const isHandingOver = !isBft && memberStatus.isLeader && nowMs - this.suspendedMs < health.stallMs
     peers.isWithdrawn = isSuspended && !isHandingOver
     const isUndecided = isFull && nowMs - this.startedMs < startWaitMs && configuration().members.length > 1
-    const hasWaited = this.mustWait
-    this.mustWait = peers.isWithdrawn || isUndecided
-    if (hasWaited && !this.mustWait) resumed()
+    const hasWaited = this.isPaused
+    this.isPaused = peers.isWithdrawn || isUndecided
+    if (hasWaited && !this.isPaused) resumed()
   }
 }

@@ -15,8 +15,8 @@ import type { Level, StateSize } from './levels.ts'
 type Thresholds = readonly [short: number, full: number, exhausted: number]
 
 /** V8 gives up when collections above 80 % of the heap take most of the time. Deletes and a restart need room below that. */
-const dedicatedHeap: Thresholds = [0.55, 0.72, 0.82]
-const sharedHeap: Thresholds = [0.7, 0.8, 0.88]
+const dedicatedHeap: Thresholds = [0.55, 0.65, 0.73]
+const sharedHeap: Thresholds = [0.65, 0.72, 0.76]
 const wholeProcess: Thresholds = [0.75, 0.87, 0.93]
 /** A level ends this far below its threshold. */
 const hysteresis = 0.05

@@ -35,7 +35,7 @@ export interface Situation {
 export type Step = 'suspend' | 'resume' | 'unload' | 'discard'
 
 /** Another attempt is worth while when the cluster's state is below this share of the size that did not fit. */
-const shrunkShare = 0.75
+const shrunkShare = 0.9
 /** After a snapshot that did not fit, the member waits ten times as long as that took, and at least this long. */
 const retryMsMin = 10_000
 const retryFactor = 10
