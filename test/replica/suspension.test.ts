@@ -52,7 +52,7 @@ test.each([{ nowMs: 50_000 }, { clusterSize: smaller }])(
   'a snapshot that does not fit at all is tried again at %o',
   (change) => {
     const steps = stepsAfter(
-      { receivingMs: 5_000, memory: levels.short },
+      { receivingMs: 50_000, memory: levels.short },
       { size: undefined, memory: levels.full },
       { receivingMs: undefined, memory: levels.ok, nowMs: 49_000 },
       change,
@@ -64,4 +64,22 @@ test.each([{ nowMs: 50_000 }, { clusterSize: smaller }])(
 test('a member that the cluster needs gives up a snapshot only to stay alive', () => {
   const steps = stepsAfter({ receivingMs: 1, disk: levels.full, othersGoOn: false }, { disk: levels.exhausted })
   expect(steps).toEqual([undefined, 'suspend'])
+})
+
+test('keys that are deleted but not compacted are no reason to fetch the state', () => {
+  const steps = stepsAfter(
+    { memory: levels.full },
+    { clusterSize: { bytes: 2_000, keys: 0 } },
+    { clusterSize: smaller },
+  )
+  expect(steps).toEqual(['suspend', undefined, 'unload'])
+})
+
+test('a state that has shrunk during a failed transfer is fetched again at once', () => {
+  const steps = stepsAfter(
+    { receivingMs: 1, size: undefined },
+    { memory: levels.full, clusterSize: smaller },
+    { receivingMs: undefined, memory: levels.ok },
+  )
+  expect(steps).toEqual([undefined, 'suspend', 'resume'])
 })

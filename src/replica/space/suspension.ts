@@ -36,15 +36,18 @@ export type Step = 'suspend' | 'resume' | 'unload' | 'discard'
 
 /** Another attempt is worth while when the cluster's state is below this share of the size that did not fit. */
 const shrunkShare = 0.9
-/** After a snapshot that did not fit, the member waits ten times as long as that took, and at least this long. */
+/** After a snapshot that did not fit, the member waits a multiple of the time that it took, which doubles. */
 const retryMsMin = 10_000
-const retryFactor = 10
+const retryFactorMax = 16
 
 export class Suspension {
   /** The resource for lack of which the member is suspended; undefined while it takes part. */
   resource: Resource | undefined
   /** The snapshot that filled the member, if one did. */
   private failed: { readonly size: StateSize | undefined; readonly retryAtMs: number } | undefined
+  /** The cluster's size when the arriving snapshot began. It may shrink during the transfer. */
+  private arrivingSize: StateSize | undefined
+  private retryFactor = 1
 
   /** Returns the step that the member has to take now, if any. */
   next(now: Situation): Step | undefined {
@@ -54,15 +57,23 @@ export class Suspension {
   private whileActive(now: Situation): Step | undefined {
     const { receivingMs } = now
     if (receivingMs === undefined) {
+      this.arrivingSize = undefined
+      if (now.size !== undefined && now.size.bytes > 0) this.retryFactor = 1
       if (!now.othersHaveRoom) return undefined
       if (now.disk >= levels.full) return this.suspend('disk')
       return now.memory >= levels.full && !now.isGrowthBlocked ? this.suspend('memory') : undefined
     }
+    this.arrivingSize ??= now.clusterSize
     // An arriving snapshot builds a second state in memory. The first one is outdated, and stays on disk.
     if (now.memory >= levels.short && (now.size?.bytes ?? 0) > 0) return 'unload'
     const limit = now.othersGoOn ? levels.full : levels.exhausted
     if (now.disk < limit && now.memory < limit) return undefined
-    this.failed = { size: now.clusterSize, retryAtMs: now.nowMs + Math.max(retryMsMin, retryFactor * receivingMs) }
+    this.failed = {
+      size: this.arrivingSize,
+      retryAtMs: now.nowMs + Math.max(retryMsMin, this.retryFactor * receivingMs),
+    }
+    this.arrivingSize = undefined
+    this.retryFactor = Math.min(2 * this.retryFactor, retryFactorMax)
     return this.suspend(now.disk >= limit ? 'disk' : 'memory')
   }
 
@@ -95,5 +106,7 @@ export class Suspension {
 }
 
 function isSmaller(size: StateSize | undefined, tooLarge: StateSize | undefined): boolean {
-  return size !== undefined && tooLarge !== undefined && hasShrunk(size, tooLarge, shrunkShare)
+  if (size === undefined || tooLarge === undefined) return false
+  // Deleted keys take room until they are compacted.
+  return size.bytes <= tooLarge.bytes && hasShrunk(size, tooLarge, shrunkShare)
 }
