@@ -8,7 +8,7 @@ import { MemoryWatch } from '../../src/replica/space/memory-watch.ts'
 const mebibyte = 1 << 20
 
 /** A process whose memory is given in percent of its limits. */
-function setUp({ mode = 'dedicated' as MemoryMode, limitMb = 100, collectMs = 10 } = {}) {
+function setUp({ mode = 'dedicated', limitMb = 100, collectMs = 10 } = {}) {
   const limitBytes = limitMb * mebibyte
   const self = { live: 10, garbage: 0, process: 10, keys: 200 * limitMb, collections: 0, nowMs: 0 }
   const memory = {
@@ -25,7 +25,7 @@ function setUp({ mode = 'dedicated' as MemoryMode, limitMb = 100, collectMs = 10
     },
   }
   const clock = { monotonicMs: () => self.nowMs, wallMs: () => self.nowMs }
-  const watch = new MemoryWatch({ memory, mode, clock, metrics: silentMetrics })
+  const watch = new MemoryWatch({ memory, mode: mode as MemoryMode, clock, metrics: silentMetrics })
   const levelAfter = (changes: Partial<typeof self>, ms = 100) => {
     Object.assign(self, changes)
     for (const endMs = self.nowMs + ms; self.nowMs < endMs; self.nowMs += 50)

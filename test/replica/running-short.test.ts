@@ -1,5 +1,5 @@
 /** Members of a virtual cluster that run short of memory or disk: their reports, their suspension and their return. */
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, assert, describe, expect, test } from 'vitest'
 import type { Node } from '../../src/node/index.ts'
 import { cluster } from '../../src/testing/index.ts'
 import type { Cluster } from '../../src/testing/index.ts'
@@ -7,7 +7,7 @@ import type { Cluster } from '../../src/testing/index.ts'
 let all: Cluster
 let lines: string[]
 
-afterEach(() => expect(all.violations.all).toEqual([]))
+afterEach(() => assert.deepEqual(all.violations.found, []))
 
 const node = (name: string) => all.node(name) as Node
 const put = (name: string, key = 'k', value = 'v') => all.answer(node(name).store.put(key, value))
@@ -27,20 +27,26 @@ async function deleteAndCompact(name: string) {
   await all.answer(node(name).store.compact((await put(name)).revision))
 }
 
+async function startCluster(
+  consensus: 'raft' | 'bft',
+  size: number,
+  prepare?: (first: ReturnType<Cluster['member']>) => unknown,
+) {
+  lines = []
+  all = cluster(size, { seed: 1, consensus, log: (line) => lines.push(line) })
+  prepare?.(all.member('n1'))
+  all.startAll()
+  await all.run(2_000)
+  if (consensus === 'raft' && all.leader() !== 'n1')
+    await all.answer(node(all.leader() as string).admin.transferLeadership('n1'))
+  await put('n1')
+}
+
 describe.each([
   ['raft', 3],
   ['bft', 4],
 ] as const)('on %s', (consensus, members) => {
-  async function start(size: number = members, prepare?: (first: ReturnType<Cluster['member']>) => unknown) {
-    lines = []
-    all = cluster(size, { seed: 1, consensus, log: (line) => lines.push(line) })
-    prepare?.(all.member('n1'))
-    all.startAll()
-    await all.run(2_000)
-    if (consensus === 'raft' && all.leader() !== 'n1')
-      await all.answer(node(all.leader() as string).admin.transferLeadership('n1'))
-    await put('n1')
-  }
+  const start = (size: number = members, prepare?) => startCluster(consensus, size, prepare)
 
   test('one short member stops nothing, two stop growth, and the refusal ends by itself', async () => {
     await start()
@@ -129,18 +135,16 @@ describe.each([
     await expect(put('n1')).rejects.toMatchObject({ code: 'NoSpace' })
     expect(await all.answer(node('n1').store.delete('k'))).toMatchObject({ deleted: 1 })
   })
+})
 
-  if (consensus === 'raft') {
-    test('a suspended member can be removed, but does not count when another one is', async () => {
-      await start()
-      await useHeap(['n3'], 70)
-      await expect(all.answer(node('n1').admin.removeMember('n2'))).rejects.toMatchObject({
-        code: 'UnsafeMembershipChange',
-      })
-      all.release('n3')
-      await all.answer(node('n1').admin.removeMember('n3'))
-      await all.run(17_000)
-      expect(await shortages('n1')).toEqual([])
-    })
-  }
+test('a suspended member can be removed, but does not count when another one is', async () => {
+  await startCluster('raft', 3)
+  await useHeap(['n3'], 70)
+  await expect(all.answer(node('n1').admin.removeMember('n2'))).rejects.toMatchObject({
+    code: 'UnsafeMembershipChange',
+  })
+  all.release('n3')
+  await all.answer(node('n1').admin.removeMember('n3'))
+  await all.run(17_000)
+  expect(await shortages('n1')).toEqual([])
 })
