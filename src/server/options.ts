@@ -63,6 +63,7 @@ export interface ServerOptions {
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
+  readonly minFreeDiskBytes?: number | undefined
   readonly logLevel: (typeof logLevels)[number]
   readonly logFormat: (typeof logFormats)[number]
   readonly shutdownGraceMs: number
@@ -134,6 +135,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
+    minFreeDiskBytes: readCount(given.minFreeDiskBytes, Number.MAX_SAFE_INTEGER),
     logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
     logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',
     shutdownGraceMs: readMilliseconds(given.shutdownGraceMs, 1, 600_000) ?? 10_000,

@@ -143,6 +143,7 @@ function nodeOptionsOf(
     ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
+    minFreeDiskBytes: options.minFreeDiskBytes,
     ...(hooks === undefined ? {} : { ports: { hooks } }),
     ...rest,
   }

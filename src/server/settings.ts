@@ -198,6 +198,12 @@ export const settings = {
     'NITROSTATE_ELECTION_TIMEOUT_MS',
     'milliseconds without a leader before an election, at least 3 ticks (default: 500)',
   ),
+  minFreeDiskBytes: setting(
+    'count',
+    '--min-free-disk-bytes <bytes>',
+    'NITROSTATE_MIN_FREE_DISK_BYTES',
+    'free room below which the disk is short (default: 480 MiB, less on a small disk)',
+  ),
   logLevel: setting(
     'text',
     '--log-level <level>',

@@ -99,6 +99,7 @@ test('every setting can be given in each of its three ways', () => {
     flagsUpTo: '1',
     tickMs: '20',
     electionTimeoutMs: '300',
+    minFreeDiskBytes: '1000000',
     logLevel: 'debug',
     logFormat: 'json',
     shutdownGraceMs: '1000',
