@@ -33,7 +33,9 @@ const allowed: Readonly<Record<string, string>> = {
   'src/node':
     'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
     // The last two stand in the program that runs a thread from sources.
-    'net/gossip types:node:http types:node:net node:worker_threads node:module node:url',
+    'net/gossip types:node:http types:node:net node:worker_threads node:module node:url ' +
+    // The adapter of the port for memory.
+    'node:fs node:os node:v8 node:vm',
   'net/grpc': 'base net/http2 types:node:stream',
   'src/platform/gateway/etcd':
     'base src/waiting types:execution net types:net/http2 src/api src/store net/grpc protobufjs node:',
@@ -121,7 +123,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
     'format keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
-  'src/replica': 'ports members data commands health snapshots raft simplex watch documents draws modules group',
+  'src/replica': 'ports members data commands health snapshots raft simplex watch documents draws modules space group',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',
   'src/platform/gateway/http': 'catalog sites dashboard',

@@ -88,6 +88,17 @@ export class History {
     this.bytes = this.bytesUpTo(Infinity)
   }
 
+  /** The length of the tombstones at the compact revision. They are still events, so only a later compaction frees them. */
+  get oldestTombstoneBytes(): number {
+    const { compactRevision, events, records } = this
+    const end = events.placeOf(compactRevision + 1)
+    let bytes = 0
+    for (let at = events.placeOf(compactRevision); at < end; at++) {
+      if (records.kind(events.at(at)) !== recordKinds.put) bytes += records.length(events.at(at))
+    }
+    return bytes
+  }
+
   /** Compacts as little as is needed to keep at most `bytesMax`, but not beyond `revisionMax`. */
   compactToSize(bytesMax: number, revisionMax: number): void {
     const { events, records } = this
