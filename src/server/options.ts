@@ -145,7 +145,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
-    minFreeDiskBytes: readCount(given.minFreeDiskBytes, Number.MAX_SAFE_INTEGER),
+    minFreeDiskBytes: readSize(given.minFreeDiskBytes),
     logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
     logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',
     shutdownGraceMs: readMilliseconds(given.shutdownGraceMs, 1, 600_000) ?? 10_000,

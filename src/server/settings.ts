@@ -223,7 +223,7 @@ export const settings = {
     'milliseconds without a leader before an election, at least 3 ticks (default: 500)',
   ),
   minFreeDiskBytes: setting(
-    'count',
+    'size',
     '--min-free-disk-bytes <bytes>',
     'NITROSTATE_MIN_FREE_DISK_BYTES',
     'free room below which the disk is short (default: 480 MiB, less on a small disk)',
