@@ -67,3 +67,4 @@ export {
   type ListenOptions,
   type Transport,
 } from './link/transport.ts'
+export { NameResolver } from './link/name-resolver.ts'

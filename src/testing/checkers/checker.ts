@@ -105,6 +105,8 @@ export const properties = [
   'modules keep to their folder',
   'queries of modules change nothing',
   'modules answer',
+  'requests end in time',
+  'refusals match shortages',
   'progress',
   'convergence',
   'nodes stay up',

@@ -8,6 +8,7 @@ import { connect } from '../../client/index.ts'
 import type { Client, ClientPorts, Identity, IdentityContent } from '../../client/index.ts'
 import type { ClusterClient, Login } from './cluster-options.ts'
 import type { DeviceDisk } from '../disk/device-disk.ts'
+import type { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life, Skew } from '../runtime/process.ts'
 import type { SeededRandom } from '../runtime/random.ts'
@@ -25,6 +26,7 @@ export interface ClientWorld extends Inviters {
   readonly time: VirtualTime
   readonly trace: Trace
   readonly network: MemoryNetwork
+  readonly nameServer: NameServer
 }
 
 export interface ClientTraits {
@@ -104,7 +106,7 @@ export class ClientProcess implements ClusterClient {
     const { name, life, random, world } = this
     const { time, trace, network } = world
     const log = { name, trace, nowMs: () => time.nowMs }
-    const transport = socketTransport(network.transport(name), life, log)
+    const transport = socketTransport(world.nameServer.resolving(network.transport(name), life), life, log)
     return { clock: life.clock, scheduler: life.scheduler, random, transport }
   }
 

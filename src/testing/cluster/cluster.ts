@@ -33,6 +33,7 @@ import { Adversary } from '../byzantine/adversary.ts'
 import { Member, addressOf } from './member.ts'
 import type { MemberEntry, MemberContext } from './member.ts'
 import { defaultElectionTimeoutMs, defaultSkew, memberContext, recentMsOf } from './member-context.ts'
+import { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
 import { SeededRandom } from '../runtime/random.ts'
@@ -79,6 +80,8 @@ export class Cluster {
   readonly trace: Trace
   readonly time: VirtualTime
   readonly network: MemoryNetwork
+  /** Answers the look-ups of host names, or lets them hang. */
+  readonly nameServer: NameServer = new NameServer()
   /** The nodes that should currently be part of the cluster, without the Byzantine members. */
   names: readonly string[]
   readonly liars: readonly string[]
@@ -338,6 +341,7 @@ export class Cluster {
   /** Heals the network and disks. Resumes and starts all clients and apps, and all nodes or only the nodes in `names`. */
   healAll(names: readonly string[] = this.names): void {
     this.network.healAll()
+    this.nameServer.resume()
     for (const from of this.hosts())
       for (const to of this.hosts()) if (from !== to) this.network.delay(from, to, ...this.delayMs)
     for (const name of this.names) {

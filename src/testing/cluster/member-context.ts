@@ -50,6 +50,7 @@ export function memberContext(cluster: Cluster, options: ClusterOptions): Member
   return {
     time,
     network,
+    nameServer: cluster.nameServer,
     programs: options.programs ?? [],
     older: options.older,
     consensus: options.consensus ?? 'raft',

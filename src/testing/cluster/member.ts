@@ -18,6 +18,7 @@ import type { FoldSizes } from '../ports/folding.ts'
 import { simulatedSecrets } from '../ports/secrets.ts'
 import { VirtualDisk, fullError, syncError } from '../disk/disk.ts'
 import type { DiskTiming } from '../disk/disk.ts'
+import type { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
 import { operatorKey, simulatedKeys } from '../ports/keys.ts'
@@ -36,6 +37,7 @@ import type { VirtualTime } from '../runtime/virtual-time.ts'
 export interface MemberContext {
   readonly time: VirtualTime
   readonly network: MemoryNetwork
+  readonly nameServer: NameServer
   readonly programs: readonly Program[]
   readonly older: OlderRelease | undefined
   readonly consensus: 'raft' | 'bft'
@@ -196,7 +198,7 @@ export class Member {
         keys: consensus === 'bft' ? (byzantine?.keys ?? simulatedKeys) : keys,
         sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
-        transport: socketTransport(network.transport(name), life, log, {
+        transport: socketTransport(world.nameServer.resolving(network.transport(name), life), life, log, {
           mischief: () => this.mischief,
           onSent: this.frameListener(life),
           interceptor: byzantine ?? (consensus === 'bft' ? world.honestObserver(name) : interceptor),
@@ -273,7 +275,8 @@ export class Member {
     const number = this.lives
     this.node = undefined
     this.stopping = true
-    const { network } = this.world
+    const { network, time } = this.world
+    const askedMs = time.nowMs
     this.trace('stop')
     void node.close().then(() => {
       if (number !== this.lives || !this.running) return
@@ -287,8 +290,10 @@ export class Member {
     })
     this.process.outside(patienceMs, () => {
       if (number !== this.lives || !this.running) return
-      if (!this.process.paused) this.world.ended(this.name, `did not stop within ${patienceMs} ms`)
+      const wasHeldUp = this.process.paused || this.disk.hungUntilMs > askedMs
+      if (!wasHeldUp) this.world.ended(this.name, `did not stop within ${patienceMs} ms`)
       this.kill()
+      if (this.startAfterStop) this.start()
     })
   }
 
@@ -357,7 +362,8 @@ export class Member {
   private endedBy(reason: string): void {
     const damaged = /\b(LogDamaged|IdentityLost)\b/.exec(reason)?.[1]
     if (damaged !== undefined) this.world.failed(this.name, damaged)
-    // The disk may have room again when the node has closed, so the error text is checked. Only a full simulated disk gives this text.
+    // The disk may have room again when the node has closed, so the error text is checked. A disk that fills up visibly
+    // gives another text, since it is no reason to end.
     if (reason.includes(syncError) || reason.includes(fullError)) {
       this.world.gaveUp(this.name, reason.includes(syncError) ? 'sync' : 'full')
       this.crash()

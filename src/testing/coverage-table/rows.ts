@@ -6,6 +6,7 @@
  * needs only a line in {@link rowsByLogMessage}; a row that comes from reported events needs a handler in `node-coverage.ts`.
  */
 import { drawRows } from './draw-rows.ts'
+import { grayFaultKinds, grayRows } from './gray-rows.ts'
 import { moduleRows } from './module-rows.ts'
 
 /** The named durability points of nodes. A run may cut a node's power there. */
@@ -62,6 +63,7 @@ export const faultKinds = [
   'lost last batches',
   'short iterator',
   'empty database',
+  ...grayFaultKinds,
 ] as const
 
 export type FaultKind = (typeof faultKinds)[number]
@@ -317,6 +319,7 @@ export const coverageRows = [
   ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...drawRows,
   ...moduleRows,
+  ...grayRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),
   ...behaviourNames.map((name) => `liar: ${name}` as const),
 ] as const

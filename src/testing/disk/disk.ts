@@ -34,7 +34,7 @@ export type HangingOperations = 'all' | 'syncs'
 
 export const syncError = 'input/output error'
 
-export const fullError = 'no space left on device'
+export const fullError = 'disk quota exceeded'
 
 const syncs = new Set(['sync', 'syncDirectory', 'batch'])
 const growing = new Set(['write', 'batch', 'makeDirectory', 'truncate'])
@@ -56,7 +56,12 @@ export class VirtualDisk {
   private readonly held: (() => void)[] = []
   /** Whether the next sync fails. */
   failing = false
+  /** Whether writes fail although the disk reports free room, as under a quota of the file system. */
   full = false
+  /** Whether syncs stall now and then, as the timing says. */
+  stalls = true
+  /** When the last hang ended, in true time; `Infinity` while it lasts. */
+  hungUntilMs = 0
 
   constructor(name: string, time: VirtualTime, random: SeededRandom, timing: DiskTiming = defaultDiskTiming) {
     this.name = name
@@ -96,11 +101,13 @@ export class VirtualDisk {
   /** Makes operations hang until {@link resume}, also those that have begun and those of a later process. */
   hang(operations: HangingOperations): void {
     this.hanging = operations
+    this.hungUntilMs = Infinity
   }
 
   /** Completes the operations that hang, unless their process has ended. */
   resume(): void {
     this.hanging = undefined
+    this.hungUntilMs = Math.min(this.hungUntilMs, this.time.nowMs)
     for (const complete of this.held.splice(0)) complete()
   }
 
@@ -129,7 +136,7 @@ export class VirtualDisk {
     const sync = syncs.has(kind)
     const [min, max] = sync ? timing.syncMs : timing.plainMs
     let ms = random.between(min, max) + bytes / 200_000
-    if (sync && random.chance(timing.stallRate)) ms += below(random, timing.stallMs)
+    if (sync && this.stalls && random.chance(timing.stallRate)) ms += below(random, timing.stallMs)
     const fails = sync && this.failing
     if (fails) this.failing = false
     return new Promise((resolve, reject) => {

@@ -1,6 +1,7 @@
 /** Derives the options of a simulation's cluster (limits, sizes, certificate lifetime) from its knobs. */
 import type { MachineLimits } from '../../../execution/index.ts'
 import type { ReplicaSizes } from '../../replica/index.ts'
+import { spaceFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { Knobs } from './knobs.ts'
 
 /** With a greater skew, clocks drift apart during a run by more than the shortest certificate lifetime. */
@@ -10,6 +11,13 @@ const apartTtlMs = 180_000
 /** The same knobs without apps, devices, runners, draws and modules. */
 export function withoutOptionalWorkloads(knobs: Knobs): Knobs {
   return { ...knobs, instances: 0, streamApps: 0, devices: 0, runners: 0, drawers: 0, moduleCallers: 0 }
+}
+
+/** The same knobs without the faults that only members with settings in their log can withstand. */
+export function withoutSpaceAndLastingFaults(knobs: Knobs): Knobs {
+  const weights = { ...knobs.weights }
+  for (const kind of spaceFaultKinds) weights[kind] = 0
+  return { ...knobs, weights, lastingFaults: [] }
 }
 
 export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): Partial<MachineLimits> {

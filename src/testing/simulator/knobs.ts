@@ -23,6 +23,8 @@ import type {
   BehaviourName,
   RunnerFaultKind,
 } from '../coverage-table/rows.ts'
+import { grayFaultKinds, lastingFaultKinds } from '../coverage-table/gray-rows.ts'
+import type { LastingFaultKind } from '../coverage-table/gray-rows.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import { knobsOfDraws } from './workloads/draws/knobs.ts'
 import type { DrawKnobs } from './workloads/draws/knobs.ts'
@@ -60,6 +62,8 @@ export interface Knobs extends DrawKnobs, ModuleKnobs {
   readonly operatorPauseMs: readonly [min: number, max: number]
   /** Whether the run first requires progress of a bare majority, while the other nodes stay down. */
   readonly coreFirst: boolean
+  /** The faults of which the gray phase picks one; empty for a run without that phase. */
+  readonly lastingFaults: readonly LastingFaultKind[]
   /** Whether all nodes lose power once more at the end. */
   readonly blackoutAtEnd: boolean
   readonly clients: number
@@ -192,11 +196,12 @@ export function pickKnobs(random: SeededRandom): Knobs {
   const nodes = size < 0.85 ? 3 : size < 0.95 ? 5 : 1
   const lot = random.between(0, 1)
   const damage = lot < 0.3 ? 'none' : lot < 0.9 ? 'minority' : 'any'
+  const hasGrayPhase = random.split('gray phase').chance(0.6)
   const knobs: Knobs = {
     nodes,
     consensus: 'raft',
     liars: {},
-    faultsMs: 60_000,
+    faultsMs: hasGrayPhase ? 52_000 : 60_000,
     formFirst: random.chance(0.8),
     firstCrash: random.chance(0.25) ? random.pick(formingPoints) : undefined,
     pauseMs: random.pick(faultPauses),
@@ -209,6 +214,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
       [4_000, 15_000],
     ]),
     coreFirst: random.chance(0.5),
+    lastingFaults: hasGrayPhase ? lastingFaultKinds : [],
     blackoutAtEnd: random.chance(0.3),
     clients: 3,
     workers: 2,
@@ -300,9 +306,10 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
   }
 }
 
-function pickWeights(random: SeededRandom, damage: DamageRule): Record<FaultKind, number> {
+function pickWeights(source: SeededRandom, damage: DamageRule): Record<FaultKind, number> {
   const weights: Partial<Record<FaultKind, number>> = {}
   for (const kind of faultKinds) {
+    const random = grayFaultKinds.some((gray) => gray === kind) ? source.split(kind) : source
     const absent = random.chance(absentRate) || (damage === 'none' && damagingKinds.has(kind))
     const most = commonness[kind] ?? (damagingKinds.has(kind) ? 0.5 : 1)
     const weight = random.between(most / 5, most)
@@ -411,7 +418,7 @@ export function describeKnobs(knobs: Knobs): string[] {
 
 function shown(value: unknown): string {
   if (typeof value === 'number') return String(Math.round(value * 1000) / 1000)
-  if (Array.isArray(value)) return value.map(shown).join(' to ')
+  if (Array.isArray(value)) return value.map(shown).join(typeof value[0] === 'number' ? ' to ' : ', ')
   if (typeof value !== 'object' || value === null) return String(value)
   return Object.entries(value)
     .filter(([, one]) => one !== 0)

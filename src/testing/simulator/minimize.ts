@@ -17,6 +17,7 @@ const simpler: readonly Partial<Knobs>[] = [
   { operatorPauseMs: [1e9, 1e9] },
   { cancelRate: 0, hurryRate: 0 },
   { coreFirst: false },
+  { lastingFaults: [] },
   { blackoutAtEnd: false },
   { skew: 0 },
   { sessions: 10_000 },

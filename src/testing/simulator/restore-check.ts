@@ -83,6 +83,9 @@ export async function checkRestored(
   }
   for (const what of await world.answer(wrongEvents(client, run.watched.streams.log)))
     run.violations.add('no event is lost', `restored: ${what}`)
+  // Settings are part of a backup.
+  if (run.coverage.count('fault: quota') > 0)
+    await world.answer(client.admin.configure({ quotaBytes: null, quotaKeys: null }))
   const { revision: next } = await world.answer(client.store.put('new', 'value'))
   if (next <= revision + 1_000_000_000) report(`revision ${next} follows a backup of revision ${revision}`)
   await world.answer(drawWork.restored(client, revision)).catch((error: unknown) => {

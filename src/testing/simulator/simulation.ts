@@ -1,7 +1,7 @@
 /**
  * Runs one whole simulation from a seed. In the safety phase a cluster and its clients work under faults. In the
- * liveness phase the cluster is healed and must make progress. The final checks come last. The knobs, derived from the
- * seed, configure the run.
+ * liveness phase the cluster is healed and must make progress. In the gray phase it must do so under one lasting fault.
+ * The final checks come last. The knobs, derived from the seed, configure the run.
  */
 import { OptionRules, assert, flagNumbers } from '../../../base/index.ts'
 import type { Final } from '../checkers/checker.ts'
@@ -22,7 +22,10 @@ import { planDrawFaults } from './faults/draws.ts'
 import { planRunnerFaults } from './faults/runners.ts'
 import { FaultInjector, planFaults } from './faults/schedule.ts'
 import type { PlannedFault } from './faults/schedule.ts'
+import { SettingsClient } from './faults/settings-client.ts'
 import { planTrustFaults } from './faults/trust.ts'
+import { GrayPhase } from './gray-phase.ts'
+import { checkGrowth } from './growth-check.ts'
 import { pickKnobs, pickBftKnobs } from './knobs.ts'
 import type { Knobs } from './knobs.ts'
 import { moduleCallersOf } from './workloads/modules/knobs.ts'
@@ -30,10 +33,17 @@ import { ModuleWorkload } from './workloads/modules/workload.ts'
 import { Operator } from './operator.ts'
 import { SeededRandom } from '../runtime/random.ts'
 import type { CoverageList } from '../coverage-table/coverage.ts'
+import { spaceFaultKinds } from '../coverage-table/gray-rows.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
 import { watchRejections } from '../runtime/event-loop.ts'
 import { checkRestored } from './restore-check.ts'
-import { certificateTtlMs, limitsOf, sizesOf, withoutOptionalWorkloads } from './cluster-settings.ts'
+import {
+  certificateTtlMs,
+  limitsOf,
+  sizesOf,
+  withoutOptionalWorkloads,
+  withoutSpaceAndLastingFaults,
+} from './cluster-settings.ts'
 import type { Trace } from '../runtime/trace.ts'
 import { standardOperations, standardPrograms, stateOperations } from './workloads/store/standard.ts'
 import type { WorkloadOperation } from './workloads/store/operation.ts'
@@ -103,7 +113,7 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
   if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
-  if (knobs.sessions < fewSessions) return withoutOptionalWorkloads(knobs)
+  if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
   return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
 }
 
@@ -126,10 +136,16 @@ function withMilderBehaviours(knobs: Knobs): Knobs {
 export async function simulate(seed: number, options: SimulationOptions = {}): Promise<Simulation> {
   simulationRules.check(options, 'simulate')
   const drawn = knobsOf(seed, options.knobs)
-  const knobs = options.older === undefined ? drawn : withMilderBehaviours(drawn)
+  const mild = options.older === undefined ? drawn : withMilderBehaviours(drawn)
+  const knobs = lacks(options.older, flagNumbers.settings) ? withoutSpaceAndLastingFaults(mild) : mild
   // Apps and devices use documents, streams, draws and modules, of which modules have the highest flag.
   const run = new Run(seed, lacks(options.older, flagNumbers.wasm) ? withoutOptionalWorkloads(knobs) : knobs, options)
   return run.whole()
+}
+
+/** The names of the nodes that the operator may add. */
+function laterNodes({ reconfigure, nodes }: Knobs): string[] {
+  return reconfigure ? Array.from({ length: 60 }, (_, i) => `n${nodes + 1 + i}`) : []
 }
 
 /** Whether the run has an older release that does not know this flag. */
@@ -152,6 +168,7 @@ class Run {
   private readonly drawWork: DrawWorkload
   private readonly moduleWork: ModuleWorkload
   private readonly damageBudget: DamageBudget
+  private readonly settings: SettingsClient
   private readonly faults: FaultInjector
   private readonly planned: readonly PlannedFault[]
   private readonly operator: Operator
@@ -202,7 +219,8 @@ class Run {
     this.drawWork = new DrawWorkload(this.world, knobs)
     this.moduleWork = new ModuleWorkload(this.world, knobs)
     this.damageBudget = new DamageBudget(this.world, knobs.damage)
-    this.faults = new FaultInjector(this.world, this.damageBudget)
+    this.settings = new SettingsClient(this.world, laterNodes(knobs))
+    this.faults = new FaultInjector(this.world, this.damageBudget, this.settings)
     const all = planFaults(this.world, knobs)
     for (const plan of plans) all.push(...plan(this.world, knobs, all.length))
     this.planned = only === undefined ? all : all.filter(({ number }) => only.has(number))
@@ -271,7 +289,7 @@ class Run {
     if (knobs.formFirst) await world.until(() => world.converged(), formMs)
     const untilMs = world.time.nowMs + knobs.faultsMs
     const enough = (): boolean => world.time.nowMs >= untilMs && history.operations.length >= knobs.operations
-    const later = knobs.reconfigure ? Array.from({ length: 60 }, (_, i) => `n${knobs.nodes + 1 + i}`) : []
+    const later = laterNodes(knobs)
     const clients = world.random.split('clients')
     for (let i = 1; i <= knobs.clients; i++) {
       const client = world.client(`c${i}`, later, clients.chance(knobs.followRate))
@@ -298,6 +316,7 @@ class Run {
   private async livenessPhase(): Promise<Finals | undefined> {
     const { world, workload, operator, knobs } = this
     operator.end()
+    this.settings.liftQuotas()
     this.syncWork.hurry = true
     for (const work of [this.streamWork, this.drawWork, this.moduleWork]) work.endFaults()
     const kept = knobs.coreFirst ? this.bareMajority() : undefined
@@ -312,6 +331,7 @@ class Run {
     this.faults.end()
     const healedMs = world.time.nowMs
     await this.awaitOperator()
+    await this.awaitRoom()
     await this.progress()
     await this.syncWork.settle()
     await this.serviceWork.settle(healedMs)
@@ -319,9 +339,28 @@ class Run {
       await work.settle()
     await this.convergence('')
     await this.stateSettles()
+    await this.grayPhase()
     const finals = workload.busy === 0 ? await this.finals('late') : undefined
     if (knobs.blackoutAtEnd && finals !== undefined) await this.blackout(finals)
     return finals
+  }
+
+  /** Waits until quotas are lifted and the cluster takes new data, if a fault may have left it short. */
+  private async awaitRoom(): Promise<void> {
+    const { world, settings } = this
+    if (spaceFaultKinds.every((kind) => world.coverage.count(`fault: ${kind}`) === 0)) return
+    await checkGrowth(world)
+    if (await world.until(() => settings.isIdle, progressMs)) return
+    world.violations.add('progress', `a change of settings does not end: ${describeNodes(world)}`)
+  }
+
+  private async grayPhase(): Promise<void> {
+    const { world, knobs, faults, damageBudget } = this
+    if (knobs.lastingFaults.length === 0 || world.violations.all.length > 0) return
+    // Damage that a member has not noticed yet could become a second fault.
+    await new GrayPhase(world, knobs, faults).run(damageBudget.spare - damageBudget.broken().length)
+    await this.awaitOperator()
+    await this.convergence(' after the gray phase')
   }
 
   /** Waits until the operator's task is done and every lost member is replaced, even if a loss shows only when the member starts. */

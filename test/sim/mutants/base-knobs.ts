@@ -20,6 +20,7 @@ export const dense: Partial<Knobs> = {
   faultsMs: 12_000,
   everyMs: 250,
   pauseMs: [200, 1_500],
+  lastingFaults: [],
   blackoutAtEnd: false,
   tls: 'off',
 }

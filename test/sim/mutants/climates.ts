@@ -4,6 +4,7 @@
  */
 import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
 import { drawClimates } from './draw-climates.ts'
+import { grayClimates } from './gray-climates.ts'
 import { moduleClimates } from './module-climates.ts'
 import { appClimates } from './app-climates.ts'
 import { runnerClimates } from './runner-climates.ts'
@@ -357,6 +358,7 @@ export const climates = {
   ...appClimates,
   ...runnerClimates,
   ...drawClimates,
+  ...grayClimates,
   ...moduleClimates,
   /** Responses to clients are late or lost, but sessions rarely expire. */
   callers,

@@ -18,6 +18,7 @@ export const drawClimates = {
     everyMs: 2_000,
     tickMs: 100,
     drawers: 2,
+    lastingFaults: [],
     faultsMs: 20_000,
     operatorPauseMs: [500, 4_000],
   },

@@ -18,6 +18,7 @@ const modules = {
   tickMs: 100,
   moduleCallers: 2,
   moduleEveryMs: 150,
+  lastingFaults: [],
   faultsMs: 20_000,
   operatorPauseMs: [500, 4_000],
 } satisfies Partial<Knobs>

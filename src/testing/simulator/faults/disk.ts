@@ -15,7 +15,7 @@ export const failedSync: Fault = ({ cluster, name }) => {
   return true
 }
 
-/** Fills the disk for a while, so that nothing more can be written. */
+/** Makes all writes fail for a while, without a warning and in spite of the reserve. The node may end. */
 export const fullDisk: Fault = ({ cluster, random, name, after }) => {
   const { disk } = cluster.member(name)
   disk.full = true

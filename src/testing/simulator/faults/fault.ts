@@ -5,11 +5,13 @@
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { SeededRandom } from '../../runtime/random.ts'
 import type { DamageBudget } from './damage-budget.ts'
+import type { SettingsClient } from './settings-client.ts'
 
 /** The context of one fault. All its random numbers come from `random`, which belongs to this fault alone. */
 export interface FaultContext {
   readonly cluster: Cluster
   readonly damageBudget: DamageBudget
+  readonly settings: SettingsClient
   readonly random: SeededRandom
   /** The node that the fault hits. */
   readonly name: string

@@ -8,7 +8,7 @@ import type { Fault, FaultContext } from './fault.ts'
 
 const modeOf = (random: SeededRandom): PartitionMode => (random.chance(0.5) ? 'cut' : 'blackhole')
 
-const lengthMs = (random: SeededRandom): number => random.between(100, random.chance(0.2) ? 12_000 : 3_000)
+export const lengthMs = (random: SeededRandom): number => random.between(100, random.chance(0.2) ? 12_000 : 3_000)
 
 /** Cuts one node off from all hosts. */
 export const partition: Fault = ({ cluster, random, name, after }) => {

@@ -10,6 +10,7 @@ import type { Knobs } from '../knobs.ts'
 import { VirtualProcess } from '../../runtime/process.ts'
 import type { SeededRandom } from '../../runtime/random.ts'
 import type { DrawFaultKind } from '../../coverage-table/draw-rows.ts'
+import type { LastingFaultKind } from '../../coverage-table/gray-rows.ts'
 import type {
   AppFaultKind,
   ClientFaultKind,
@@ -25,7 +26,9 @@ import { clientFaults } from './clients.ts'
 import { deviceFaults } from './devices.ts'
 import { drawFaults } from './draws.ts'
 import type { FaultContext } from './fault.ts'
+import { lastingFaults } from './lasting.ts'
 import { runnerFaults } from './runners.ts'
+import type { SettingsClient } from './settings-client.ts'
 import { standardFaults } from './standard.ts'
 import { trustFaults } from './trust.ts'
 import { Intruder } from './intruder.ts'
@@ -70,10 +73,12 @@ export function planFaults(cluster: Cluster, knobs: Knobs): PlannedFault[] {
 export class FaultInjector {
   private readonly cluster: Cluster
   private readonly damageBudget: DamageBudget
+  private readonly settings: SettingsClient
   private readonly process: VirtualProcess
   private intruder: Intruder | undefined
 
-  constructor(cluster: Cluster, damageBudget: DamageBudget) {
+  constructor(cluster: Cluster, damageBudget: DamageBudget, settings: SettingsClient) {
+    this.settings = settings
     this.cluster = cluster
     this.damageBudget = damageBudget
     this.process = new VirtualProcess('faults', cluster.time)
@@ -85,10 +90,24 @@ export class FaultInjector {
     for (const fault of planned) after(fault.atMs, () => this.inject(fault, after))
   }
 
+  /** Injects the one fault of the gray phase, which lasts until {@link end}. */
+  beginLasting(kind: LastingFaultKind, name: string): void {
+    const { cluster, damageBudget, settings } = this
+    const { scheduler } = this.process.begin()
+    const after = (delayMs: number, run: () => void): void => void scheduler.after(delayMs, run)
+    const random = cluster.random.split('lasting fault')
+    lastingFaults[kind].inject({ cluster, damageBudget, settings, random, name, after })
+    cluster.note(name, `lasting fault: ${kind}`)
+    cluster.coverage.hit(`gray phase: ${kind}`)
+  }
+
   /** Ends the fault phase. The effects of faults end for all nodes, or only for the nodes in `names`. */
   end(names?: readonly string[]): void {
     this.process.end()
-    for (const name of this.cluster.names) this.cluster.crashAtPoint(name, 0)
+    for (const name of this.cluster.names) {
+      this.cluster.crashAtPoint(name, 0)
+      this.cluster.member(name).disk.space.foreignBytes = 0
+    }
     this.cluster.healAll(names)
   }
 
@@ -96,13 +115,13 @@ export class FaultInjector {
     { number, kind, atLeader, lot }: PlannedFault,
     after: (delayMs: number, run: () => void) => void,
   ): void {
-    const { cluster, damageBudget } = this
+    const { cluster, damageBudget, settings } = this
     const random = cluster.random.split(`fault ${number}`)
     if (kind in clientFaults || kind in appFaults || kind in deviceFaults || kind in runnerFaults)
       return this.injectIntoProcess(number, kind, lot, random, after)
     const leader = atLeader ? cluster.leader() : undefined
     const name = leader ?? present(cluster.names[Math.floor(lot * cluster.names.length)], 'a node')
-    const strike: FaultContext = { cluster, damageBudget, random, name, after }
+    const strike: FaultContext = { cluster, damageBudget, settings, random, name, after }
     const struck =
       kind in trustFaults
         ? trustFaults[kind as TrustFaultKind]({ ...strike, intruder: (this.intruder ??= new Intruder(cluster)) })

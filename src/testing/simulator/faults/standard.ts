@@ -17,8 +17,10 @@ import {
   wrongStateValue,
 } from './disk.ts'
 import type { Fault } from './fault.ts'
+import { clientsOneWay, hungDisk, hungLookup, silentLinks } from './gray.ts'
 import { duplicates, oneWay, pair, partition, slowRoute, split } from './network.ts'
 import { blackout, crash, crashAtPoint, kill, stop } from './power.ts'
+import { allDisksFill, diskFills, historySettings, quota } from './space.ts'
 
 export const standardFaults: Readonly<Record<FaultKind, Fault>> = {
   crash,
@@ -48,4 +50,12 @@ export const standardFaults: Readonly<Record<FaultKind, Fault>> = {
   'lost last batches': lostLastBatches,
   'short iterator': shortIterator,
   'empty database': emptyDatabase,
+  'hung disk': hungDisk,
+  'silent links': silentLinks,
+  'clients one way': clientsOneWay,
+  'hung look-up': hungLookup,
+  'disk fills': diskFills,
+  'all disks fill': allDisksFill,
+  quota,
+  'history settings': historySettings,
 }

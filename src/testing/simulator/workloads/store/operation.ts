@@ -121,6 +121,8 @@ export class OperationContext {
     if (error.code === 'Timeout') coverage.hit('client: timed out')
     else if (error.code === 'Cancelled') coverage.hit('client: cancelled')
     else if (error.code === 'SessionEvicted' && fewSessions) coverage.hit('client: session evicted')
+    else if (error.code === 'NoSpace' && error.executed === 'no')
+      coverage.hit(`space: refused for a ${error.details['resource'] === 'disk' ? 'disk' : 'quota'}`)
     // Another worker of the same client has opened a new session meanwhile.
     else if (error.code === 'Closed') coverage.hit('client: refused')
     else violations.add('progress', `${what} failed: ${error.code} (${error.executed}): ${error.message}`)

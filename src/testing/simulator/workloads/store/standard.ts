@@ -11,14 +11,16 @@ import { reconnectOperation } from './sessions.ts'
 import { transactionOperation } from './transactions.ts'
 import { watchOperation } from './watchers.ts'
 
-/** The operations of normal clients. New operations are added here. */
-export const standardOperations: readonly WorkloadOperation[] = [
+/** The operations on one key, which the history records. */
+export const keyOperations: readonly WorkloadOperation[] = [
   putOperation,
   deleteOperation,
   getOperation,
   incrementOperation,
-  reconnectOperation,
 ]
+
+/** The operations of normal clients. New operations are added here. */
+export const standardOperations: readonly WorkloadOperation[] = [...keyOperations, reconnectOperation]
 
 /** The operations of clients of the state engine. */
 export const stateOperations: readonly WorkloadOperation[] = [

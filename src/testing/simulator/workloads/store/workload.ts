@@ -37,6 +37,8 @@ interface ClientState {
 export class StoreWorkload {
   /** The number of workers that are not done. */
   busy = 0
+  /** The number of clients that have never been connected. */
+  connecting = 0
   private readonly random: SeededRandom
   private readonly options: WorkloadOptions
   readonly shared: SharedState
@@ -64,7 +66,7 @@ export class StoreWorkload {
           undefined,
           `${key} ${outcome} ${result ?? ''} ${revision ?? ''}`,
         ),
-      freshValue: () => `${name === 'workload' ? 'v' : 's'}${this.nextValue++}`,
+      freshValue: () => `${name === 'workload' ? 'v' : name.charAt(0)}${this.nextValue++}`,
       shared: this.shared,
       tell: (fact) => this.shared.tell(fact),
       nowMs: () => cluster.time.nowMs,
@@ -74,7 +76,9 @@ export class StoreWorkload {
   /** Starts a client with some workers. They stop when `enough` returns true. */
   start(client: ClusterClient, workers: number, enough: () => boolean): void {
     this.busy += workers
+    this.connecting++
     void this.connected(client).then((connection) => {
+      this.connecting--
       const state: ClientState = { client, connection, coming: undefined }
       for (let i = 0; i < workers; i++) void this.work(state, enough)
     })
