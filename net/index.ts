@@ -65,6 +65,7 @@ export {
   type LinkLimits,
   type Listener,
   type ListenOptions,
+  type Provisional,
   type Transport,
 } from './link/transport.ts'
 export { NameResolver } from './link/name-resolver.ts'
