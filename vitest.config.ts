@@ -7,7 +7,7 @@ const engine = { lines: 95, branches: 90 }
 
 /** `npm run test:long`: whole simulated runs, long random histories, clusters that sign, and programs in processes of their own. */
 const long = [
-  'test/sim/{cluster,activation,byzantine}.test.ts',
+  'test/sim/{cluster,activation,byzantine,gray}.test.ts',
   'test/sim/mesh/*.test.ts',
   'test/consensus/simplex/simplex.test.ts',
   'test/replica/watch/guarantees.test.ts',

@@ -68,4 +68,3 @@ export {
   type Provisional,
   type Transport,
 } from './link/transport.ts'
-export { NameResolver } from './link/name-resolver.ts'

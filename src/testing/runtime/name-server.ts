@@ -3,8 +3,9 @@
  * time. The product's `NameResolver` schedules them, as it does for real sockets.
  */
 import { NitroError } from '../../../base/index.ts'
-import { NameResolver, parseAddress } from '../../../net/index.ts'
+import { parseAddress } from '../../../net/index.ts'
 import type { DialOptions, Transport } from '../../../net/index.ts'
+import { NameResolver } from '../../../net/link/name-resolver.ts'
 import type { Life } from './process.ts'
 
 /** libuv gives two of its four threads to look-ups. */

@@ -35,7 +35,9 @@ export class SeededRandom implements Random {
   }
 
   bytes(length: number): Uint8Array {
-    return Uint8Array.from({ length }, () => this.u32() & 0xff)
+    const bytes = new Uint8Array(length)
+    for (let at = 0; at < length; at++) bytes[at] = this.u32()
+    return bytes
   }
 
   /** A random source for one part of the run. The same label gives the same source, whatever was drawn before. */

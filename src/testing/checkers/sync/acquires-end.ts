@@ -8,8 +8,8 @@ import type { Fact } from '../facts.ts'
 import { describeAcquisition, isUnreported } from './log.ts'
 import type { Acquisition, SyncLog } from './log.ts'
 
-/** The errors with which a request without an answer may end. */
-const failures: ReadonlySet<string> = new Set(['Timeout', 'Unavailable', 'Closed', 'SessionEvicted'])
+/** The errors with which a request may end that got no answer, or found no room. */
+const failures: ReadonlySet<string> = new Set(['Timeout', 'Unavailable', 'Closed', 'SessionEvicted', 'NoSpace'])
 
 /** Keeps the acquisitions that clients want. */
 export class EveryAcquireEnds implements Checker {

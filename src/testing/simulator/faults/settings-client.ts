@@ -1,7 +1,6 @@
 /** The client through which faults change the settings of the cluster. */
 import { isNitroError } from '../../../../base/index.ts'
 import type { SettingChanges } from '../../../../execution/index.ts'
-import { pause } from '../../../waiting/index.ts'
 import type { ClusterClient } from '../../cluster/cluster-options.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 
@@ -43,7 +42,7 @@ export class SettingsClient {
         this.queue.shift()
       } catch (error) {
         if (!isNitroError(error)) throw error
-        await pause(process.life.scheduler, retryMs)
+        await new Promise<void>((resolve) => process.life.scheduler.after(retryMs, resolve))
       }
     }
   }

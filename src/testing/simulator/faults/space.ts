@@ -22,7 +22,8 @@ export function fillDisk({ cluster, random, after }: FaultContext, name: string,
   let wantedBytes = Math.floor(space.capacityBytes * (1 - random.pick(leftShares))) - dataBytes
   const fill = (): void => {
     if (space.foreignBytes >= wantedBytes) return
-    space.foreignBytes = Math.min(wantedBytes, space.capacityBytes - space.usedBytes)
+    // A batch that loses its room while it is written cannot be repeated, and ends the member, as under `full disk`.
+    if (disk.pendingBatches === 0) space.foreignBytes = Math.min(wantedBytes, space.capacityBytes - space.usedBytes)
     after(fillEveryMs, fill)
   }
   after(delayMs, fill)

@@ -34,6 +34,7 @@ const transientCodes: ReadonlySet<string> = new Set([
   'Conflict',
   'DocumentGone',
   'LeaseNotFound',
+  'NoSpace',
   'Overloaded',
   'Timeout',
   'Unavailable',
