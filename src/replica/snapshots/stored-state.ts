@@ -14,6 +14,8 @@ import { Reclaimer } from '../data/reclaimer.ts'
 import type { StateView } from '../data/state-checks.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts, ReplicaSizes } from '../ports/ports.ts'
+import { LogHolds } from './log-holds.ts'
+import { OwnState } from './own-state.ts'
 import { Snapshots } from './snapshots.ts'
 import { StateExchange } from './state-exchange.ts'
 
@@ -29,6 +31,8 @@ export interface StoredStateOptions {
   /** Ids of all members. */
   readonly members: () => readonly number[]
   readonly ordering: Ordering
+  /** Whether this member is short of disk or memory. The retained log takes both. */
+  readonly isShort: () => boolean
   /** Another machine is in place; `repaired` if the core does not know of the new state. */
   readonly exchanged: (machine: Machine, repaired: boolean) => void
   readonly failed: (error: unknown) => void
@@ -37,6 +41,8 @@ export interface StoredStateOptions {
 export class StoredState {
   readonly flusher: Flusher
   readonly snapshots: Snapshots
+  readonly holds: LogHolds
+  private readonly ownState: OwnState
   private readonly options: StoredStateOptions
   private readonly compactor: Compactor
   private readonly reclaimer: Reclaimer
@@ -72,10 +78,20 @@ export class StoredState {
         else this.exchange.install(state).catch(failed)
       },
       finished: (to, ok) => ordering.snapshotSent(to, ok),
+      delivered: (to, index) => this.holds.hold(to, index),
+      isShort: options.isShort,
       term: () => ordering.term,
       unable: failed,
       checks: ordering.states,
     })
+    this.holds = new LogHolds({
+      ports,
+      sizes,
+      log: parts.log,
+      connected: (id) => peers.connected(id),
+      matchOf: (id) => (ordering.isBft ? undefined : ordering.view().progress(id)?.match),
+    })
+    this.ownState = new OwnState({ ports, state: parts.state, snapshots: this.snapshots, newMachine })
     this.exchange = new StateExchange({
       ports,
       applier,
@@ -86,6 +102,12 @@ export class StoredState {
         options.exchanged(machine, repaired)
       },
     })
+  }
+
+  tick(): void {
+    this.snapshots.tick()
+    this.ownState.tick()
+    this.holds.tick()
   }
 
   /** Whether applying has to wait: for the disk, or for a state that replaces this one. */
@@ -139,10 +161,16 @@ export class StoredState {
     this.compactLog(this.compactableIndex)
   }
 
+  private get neededByPeers(): number {
+    const { isShort, ordering } = this.options
+    if (isShort()) return Infinity
+    return Math.min(this.snapshots.neededFrom, this.holds.neededFrom, ordering.states?.neededFrom ?? Infinity)
+  }
+
   private compactLog(done: number): void {
     const { ordering, parts, sizes, space } = this.options
     // Entries that are held for peers must not make the disk short.
     const mayHold = parts.log.retainedBytes < Math.max(2 * sizes.logRetainBytes, space.spareBytes)
-    this.compactor.run(done, mayHold ? Math.min(this.snapshots.neededFrom, ordering.neededFrom) : Infinity)
+    this.compactor.run(done, mayHold ? Math.min(this.neededByPeers, ordering.neededFrom) : Infinity)
   }
 }
