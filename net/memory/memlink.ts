@@ -149,6 +149,12 @@ export class MemoryLink implements Link {
     this.end(error, false)
   }
 
+  /** Calls {@link break} on both ends. */
+  breakPair(error: NitroError): void {
+    this.break(error)
+    this.peer?.break(error)
+  }
+
   /** This end's process dies; `keep` chooses how many of the items in flight still arrive. */
   die(keep: (queued: number) => number): void {
     if (this.dead) return

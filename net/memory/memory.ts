@@ -140,14 +140,19 @@ export class MemoryNetwork {
 
   /**
    * Stops traffic from one host to the other on their existing links, or on those that `choose` accepts, as a firewall
-   * does that has forgotten a connection. New links work. No keepalive ends a silent link, and only {@link healAll} heals
-   * it. Returns the number of links that fell silent.
+   * does that has forgotten a connection. New links work. A silent link breaks after `keepaliveMs`, by default never, and
+   * only {@link healAll} heals it. Returns the number of links that fell silent.
    */
-  silence(from: string, to: string, choose: (index: number) => boolean = () => true): number {
+  silence(from: string, to: string, choose: (index: number) => boolean = () => true, keepaliveMs?: number): number {
     const ends = this.linksBetween(from, to).filter((link) => link.host === from)
     const chosen = ends.filter((_, index) => choose(index))
     for (const link of chosen) link.isSilent = true
     this.silentLinks.push(...chosen)
+    if (keepaliveMs !== undefined && chosen.length > 0) {
+      this.options.scheduler.after(keepaliveMs, () => {
+        for (const link of chosen) if (link.isSilent) link.breakPair(broken(`no sign of life for ${keepaliveMs} ms`))
+      })
+    }
     return chosen.length
   }
 

@@ -8,6 +8,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { LastingFaultKind } from '../coverage-table/gray-rows.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 import { describeNodes } from './describe-nodes.ts'
+import { clientKeepaliveMs } from './faults/gray.ts'
 import { lastingFaults } from './faults/lasting.ts'
 import type { FaultInjector } from './faults/schedule.ts'
 import { reserveMs } from './faults/space.ts'
@@ -21,7 +22,7 @@ const faultMs = 4_000
 /** Within this time a change of free room must decide the answers. Requests are then checked for `steadyMs`. */
 const noticeMs = 2_000
 const steadyMs = 1_500
-/** That of real sockets. The shorter one of a virtual cluster would do the product's work. */
+/** That of the sockets of real members. The shorter one of a virtual cluster would do the product's work. */
 const keepaliveMs = 15_000
 
 /** The time within which a request must end: 5 s with the default election timeout, exact clocks and honest members. */
@@ -60,7 +61,8 @@ export class GrayPhase {
   }
 
   private async check(kind: LastingFaultKind, name: string): Promise<void> {
-    const { world, faults, boundMs } = this
+    const { world, faults } = this
+    const boundMs = this.boundMs + (kind === 'silent client links' ? clientKeepaliveMs : 0)
     const { checkers, time, violations } = world
     const late = (what: string): void =>
       violations.add('requests end in time', `${kind} at ${name}: ${what}; ${describeNodes(world)}`)
@@ -83,7 +85,7 @@ export class GrayPhase {
     world.coverage.hit('gray phase: request ended in time', requests.inTime)
   }
 
-  /** Starts a client that follows the leader, one at the member that will fail, and one at any member. */
+  /** Starts a client that reaches the leader, and two that at first reach only the member that will fail, or any one. */
   private async startClients(failing: string): Promise<void> {
     const { world, workload, random } = this
     workload.start(world.client('g1'), 2, () => this.isOver)
@@ -92,7 +94,7 @@ export class GrayPhase {
         client,
         world.names.filter((name) => name !== member),
       )
-      workload.start(world.client(client, [], false), 1, () => this.isOver)
+      workload.start(world.client(client), 1, () => this.isOver)
     }
     await world.run(warmUpMs)
     world.heal()

@@ -3,6 +3,7 @@ import { disk } from './disk.ts'
 import { documents } from './documents.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
+import { gray } from './gray.ts'
 import { holders } from './holders.ts'
 import { bft } from './bft.ts'
 import { locks } from './locks.ts'
@@ -45,4 +46,5 @@ export const mutants: readonly Mutant[] = [
   ...mesh,
   ...bft,
   ...stateTransfer,
+  ...gray,
 ]

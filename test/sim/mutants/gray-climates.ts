@@ -25,7 +25,7 @@ export const grayClimates = {
   'gray bft': grayBft,
   'hung disk': { ...gray, lastingFaults: ['hung disk'] },
   'silent peers': { ...gray, lastingFaults: ['silent peer links'] },
-  'silent clients': { ...gray, lastingFaults: ['silent client links'] },
+  'cut off': { ...gray, lastingFaults: ['member cut off from peers'] },
   'hung look-up': { ...gray, lastingFaults: ['hung look-up'] },
   'cut off bft': { ...grayBft, lastingFaults: ['member cut off from peers'] },
   'one disk fills': { ...gray, lastingFaults: ['disk fills'] },

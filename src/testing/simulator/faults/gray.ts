@@ -2,6 +2,9 @@
 import type { Fault, FaultContext } from './fault.ts'
 import { lengthMs } from './network.ts'
 
+/** A real client's transport ends a connection whose pings have had no answer for this long. */
+export const clientKeepaliveMs = 4_000
+
 type Way = readonly [from: string, to: string]
 
 /** The ways from the fault's node to some hosts, or the ways back, or both. */
@@ -21,8 +24,9 @@ export function blackhole(context: FaultContext, hosts: readonly string[]): void
 export function silence(context: FaultContext, hosts: readonly string[]): boolean {
   const { cluster, random } = context
   const share = random.pick([0.5, 1])
+  const keepaliveMs = hosts.some((host) => cluster.clientNames.includes(host)) ? clientKeepaliveMs : undefined
   const counts = someWays(context, hosts).map(([from, to]) =>
-    cluster.network.silence(from, to, () => random.chance(share)),
+    cluster.network.silence(from, to, () => random.chance(share), keepaliveMs),
   )
   return counts.some((count) => count > 0)
 }
@@ -32,7 +36,7 @@ export const hungDisk: Fault = ({ cluster, random, name, after }) => {
   after(2 * lengthMs(random), () => cluster.resumeDisk(name))
 }
 
-/** The links stay silent until the end of the phase, and then deliver what has waited in them. */
+/** Links between members stay silent until the end of the phase, and then deliver what has waited in them. */
 export const silentLinks: Fault = (context) => {
   const { cluster, random } = context
   return silence(context, random.pick([cluster.names, cluster.clientNames]))
