@@ -43,8 +43,21 @@ export class HistoryTrimmer {
         history?.compactToSize(this.boundOf(history), pending.revision)
       }
     }
+    if (this.parts.shortages.blocking !== undefined) this.passLargeDelete()
     const isTooLarge = this.isTooLarge(state.history) || this.isTooLarge(documents.state?.history)
     this.pending = isTooLarge ? { revision: state.revision, dueMs: logTime + delayMs } : undefined
+  }
+
+  /**
+   * A delete at the compact revision keeps all its keys in memory. If it is the newest revision, the shortage prevents the
+   * write that would allow compacting beyond it, so a revision without changes is added.
+   */
+  private passLargeDelete(): void {
+    const { state } = this.parts
+    const { history } = state
+    if (history.oldestTombstoneBytes <= leastBytes) return
+    if (history.compactRevision === state.revision) state.revision++
+    history.compact(history.compactRevision + 1)
   }
 
   private isTooLarge(history: History | undefined): boolean {

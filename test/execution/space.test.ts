@@ -168,6 +168,17 @@ describe('shortages', () => {
     expect(tryPut()).toBe('ok')
   })
 
+  test('a shortage frees the keys of a large delete, although no write can follow it', () => {
+    const harness = configured()
+    for (let count = 0; count < 300; count++) harness.run(put(`k${count}`.padEnd(4000, '.'), 'v'))
+    harness.run(diskIsShort)
+    payloadOf(harness.run(del({ start: utf8('k'), end: utf8('l') })))
+    idleUntil(harness, 3000)
+    harness.flush()
+    harness.restart()
+    expect([harness.machine.revision, harness.machine.compactRevision]).toEqual([302, 302])
+  })
+
   test('a shortage halves the history every second while it lasts', () => {
     const harness = configured()
     for (let count = 0; count <= 16; count++) harness.run(put('a', sized(500_000 - 57)))

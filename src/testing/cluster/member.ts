@@ -16,6 +16,7 @@ import type { DrawPorts } from '../ports/draw-ports.ts'
 import { simulatedFolding } from '../ports/folding.ts'
 import type { FoldSizes } from '../ports/folding.ts'
 import { simulatedSecrets } from '../ports/secrets.ts'
+import { VirtualMemory } from '../ports/memory.ts'
 import { VirtualDisk, fullError, syncError } from '../disk/disk.ts'
 import type { DiskTiming } from '../disk/disk.ts'
 import type { NameServer } from '../runtime/name-server.ts'
@@ -98,6 +99,7 @@ export class Member {
   readonly address: string
   readonly process: VirtualProcess
   disk: VirtualDisk
+  readonly memory: VirtualMemory = new VirtualMemory(() => this.node?.status().keys ?? 0)
   /** The running node; undefined while it is down or opening. */
   node: Node | undefined
   running = false
@@ -176,6 +178,7 @@ export class Member {
       listen: this.address,
       ...this.entry,
       ...flags,
+      ...(open === openNode ? { watchMemory: 'dedicated' } : {}),
       programs,
       sizes,
       limits,
@@ -205,6 +208,7 @@ export class Member {
         }),
         logger: world.logger(name),
         metrics: silentMetrics,
+        memory: this.memory,
         observer: world.observer(name),
         folding: simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference)),
         hooks: (point) => this.passed(point, number),
