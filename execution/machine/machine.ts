@@ -311,12 +311,13 @@ export class Machine {
 
   /**
    * Raises the revision, so that a state restored from a backup reuses no revision that the old cluster assigned after
-   * the backup. All older history is compacted. Call it between entries, with the same amount on every member of the
-   * new cluster.
+   * the backup. All older history is compacted, and the shortages of the old cluster's members are dropped. Call it
+   * between entries, with the same amount on every member of the new cluster.
    */
   raiseRevision(by: number): void {
     assert(this.entry === undefined && this.loader === undefined, 'the revision is raised between entries')
     raiseRevision(this.parts, by)
+    this.space.shortages.load([])
     this.changed = true
   }
 

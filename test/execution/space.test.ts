@@ -168,6 +168,13 @@ describe('shortages', () => {
     expect(tryPut()).toBe('ok')
   })
 
+  test('a backup that was saved during a shortage takes writes as soon as it is restored', () => {
+    const harness = configured()
+    harness.run(diskIsShort)
+    harness.machine.raiseRevision(1_000)
+    expect(codeOf(harness.run(put('a', '1')))).toBe('ok')
+  })
+
   test('a shortage frees the keys of a large delete, although no write can follow it', () => {
     const harness = configured()
     for (let count = 0; count < 300; count++) harness.run(put(`k${count}`.padEnd(4000, '.'), 'v'))
