@@ -50,6 +50,8 @@ export interface ReplicaObserver {
   noted?(notes: readonly Note[]): void
   /** A machine was read from disk or taken from a snapshot. */
   loaded(machine: Machine): void
+  /** This member is about to remove its state from a full disk, to make room for a peer's. */
+  discards?(): void
   /** The machine has just applied this entry, and nothing after it. */
   applied(entry: Entry, machine: Machine): void
 }

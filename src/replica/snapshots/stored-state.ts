@@ -163,7 +163,9 @@ export class StoredState {
     if (applier.machine !== undefined) await this.exchange.fetchAnew()
     else await this.exchange.idle()
     // A snapshot that was complete already may have taken the place of the state.
-    if (fromDisk && applier.machine === undefined) await this.snapshots.emptyDatabase()
+    if (!fromDisk || applier.machine !== undefined) return
+    this.options.ports.observer?.discards?.()
+    await this.snapshots.emptyDatabase()
   }
 
   private flushed(): void {

@@ -141,6 +141,7 @@ export interface Observations {
   sent(node: string, message: Message): void
   leads(node: string, term: number): void
   loaded(node: string, machine: Machine): void
+  discards?(node: string): void
   applied(node: string, entry: Entry, machine: Machine): void
   /** A node of a BFT cluster sends a vote of its own. */
   voted(node: string, vote: Vote): void
@@ -178,7 +179,9 @@ export type Picture = Partial<Observations>
 /** Records a violation of a property. */
 export type Report = (what: string) => void
 
-type Listeners = { readonly [Name in keyof Observations]: Observations[Name][] }
+type Handlers = Required<Observations>
+
+type Listeners = { readonly [Name in keyof Handlers]: Handlers[Name][] }
 
 /**
  * Dispatches every event to all listeners in the order in which they were added. Add a shared model before the checkers
@@ -193,6 +196,7 @@ export class Checkers {
     sent: [],
     leads: [],
     loaded: [],
+    discards: [],
     applied: [],
     voted: [],
     acted: [],
@@ -220,7 +224,7 @@ export class Checkers {
 
   private listen<Name extends keyof Observations>(name: Name, one: Picture): void {
     const handler = one[name]
-    if (handler !== undefined) this.listeners[name].push(handler.bind(one) as Observations[Name])
+    if (handler !== undefined) this.listeners[name].push(handler.bind(one) as Handlers[Name])
   }
 
   /** The function with which a checker of this property reports violations. */
@@ -230,7 +234,7 @@ export class Checkers {
 
   /** Makes the observer of one node. */
   observer(node: string): ReplicaObserver {
-    const { opened, received, handsOut, written, sent, leads, loaded, applied } = this.listeners
+    const { opened, received, handsOut, written, sent, leads, loaded, discards, applied } = this.listeners
     return {
       opened: (member) => {
         for (const each of opened) each(node, member)
@@ -253,6 +257,9 @@ export class Checkers {
       noted: (notes) => this.acted(node, { kind: 'noted', notes }),
       loaded: (machine) => {
         for (const each of loaded) each(node, machine)
+      },
+      discards: () => {
+        for (const each of discards) each(node)
       },
       applied: (entry, machine) => {
         for (const each of applied) each(node, entry, machine)

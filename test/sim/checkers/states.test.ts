@@ -68,3 +68,13 @@ test('a member that lost its state in a crash is found, unless its disk was dama
   expect(run('loaded', 'opened', 'down', 'down', 'opened')).toBe(0)
   expect(run('opened', 'down', 'opened')).toBe(0)
 })
+
+test.each([
+  [['loaded', 'opened', 'discards', 'down', 'opened'], 0],
+  [['loaded', 'opened', 'discards', 'loaded', 'down', 'opened'], 1],
+] as const)('a discarded state may be missing after a crash, but not its successor: %j', (events, count) => {
+  const found: string[] = []
+  const checker = new StateSurvivesCrashes((what) => found.push(what))
+  for (const event of events) checker[event]('n1')
+  expect(found).toHaveLength(count)
+})

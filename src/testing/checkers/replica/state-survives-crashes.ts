@@ -29,6 +29,11 @@ export class StateSurvivesCrashes implements Checker {
     this.lifeOf(node).loaded = true
   }
 
+  /** A member that gives its state up on purpose has none to lose until it loads another. */
+  discards(node: string): void {
+    this.lifeOf(node).loaded = false
+  }
+
   opened(node: string): void {
     const life = this.lifeOf(node)
     life.opened = true
