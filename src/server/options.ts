@@ -10,6 +10,7 @@ import {
   readList,
   readMilliseconds,
   readPeers,
+  readSize,
   readText,
   type SettingValue,
 } from './setting-values.ts'
@@ -61,9 +62,14 @@ export interface ServerOptions {
   /** An address, or `off`. */
   readonly dashboardListen: string
   readonly dashboardReadOnly: boolean
+  /** The first values of the cluster's settings. */
+  readonly quotaBytes: number | undefined
+  readonly historyRevisions: number | undefined
+  readonly historyBytes: number | undefined
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
+  readonly minFreeDiskBytes?: number | undefined
   readonly logLevel: (typeof logLevels)[number]
   readonly logFormat: (typeof logFormats)[number]
   readonly shutdownGraceMs: number
@@ -133,9 +139,13 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     operator: readText(given.operator),
     watchMemory: readChoice(given.watchMemory, memoryModes),
     ...readServices(given),
+    quotaBytes: readSize(given.quotaBytes),
+    historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
+    historyBytes: readSize(given.historyBytes),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
+    minFreeDiskBytes: readCount(given.minFreeDiskBytes, Number.MAX_SAFE_INTEGER),
     logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
     logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',
     shutdownGraceMs: readMilliseconds(given.shutdownGraceMs, 1, 600_000) ?? 10_000,

@@ -118,6 +118,8 @@ function nodeOptionsOf(
     options
   const { tls, invite, foundingSecret, certificateTtlMs, certFile, keyFile, trustedCaFile, allowOrigin } = options
   const { consensus, operator, oidcIssuer: issuer, oidcAudience: audience } = options
+  const { quotaBytes, historyRevisions, historyBytes } = options
+  const initialSettings = { quotaBytes, historyRevisions, historyBytes }
   return {
     name,
     dataDir,
@@ -141,9 +143,11 @@ function nodeOptionsOf(
     ...(join === undefined ? {} : { join }),
     ...(consensus === undefined ? {} : { consensus }),
     ...(operator === undefined ? {} : { operator }),
+    ...((quotaBytes ?? historyRevisions ?? historyBytes) === undefined ? {} : { initialSettings }),
     ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
+    minFreeDiskBytes: options.minFreeDiskBytes,
     ...(hooks === undefined ? {} : { ports: { hooks } }),
     ...rest,
   }

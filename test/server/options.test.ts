@@ -96,9 +96,14 @@ test('every setting can be given in each of its three ways', () => {
     servicesListen: '127.0.0.1:3',
     dashboardListen: '127.0.0.1:4',
     dashboardReadOnly: 'true',
+    quotaBytes: '2G',
+    historyRevisions: '500',
+    historyBytes: '64M',
+    watchMemory: 'shared',
     flagsUpTo: '1',
     tickMs: '20',
     electionTimeoutMs: '300',
+    minFreeDiskBytes: '1000000',
     logLevel: 'debug',
     logFormat: 'json',
     shutdownGraceMs: '1000',
@@ -214,4 +219,16 @@ test('a configuration file that is missing or no JSON is refused by name', async
   } finally {
     await rm(directory, { recursive: true })
   }
+})
+
+test('sizes are bytes or have a unit, in flags, the environment and the file', () => {
+  const file = { path: 'c.json', content: { historyBytes: 5000 } }
+  const environment = { NITROSTATE_HISTORY_REVISIONS: '0' }
+  expect(resolveServerOptions({ flags: { dataDir, quotaBytes: '2GiB' }, environment, file })).toMatchObject({
+    quotaBytes: 2 ** 31,
+    historyRevisions: 0,
+    historyBytes: 5000,
+  })
+  for (const quotaBytes of ['much', '-1', '0.1B', 1.5, [5], null])
+    expect(() => resolveServerOptions({ flags: { dataDir, quotaBytes } })).toThrow('--quota-bytes: expected a size')
 })

@@ -43,10 +43,21 @@ export async function incident(report: Report, fixture: Fixture): Promise<void> 
     await tab.shows(/(?:n[123]\s+(?:leader|follower)[^]*){3}/)
     const problems = await tab.page.locator('.problems strong').allInnerTexts()
     expect(
-      problems.every((one) => /ticks|does not answer this page/.test(one)),
+      problems.every((one) => /event loop|does not answer this page/.test(one)),
       problems.join('\n'),
     )
     await audit('overview')
+  })
+
+  await report.check('it shows disks and memory, and a full quota is a sentence', async () => {
+    await tab.shows(/(?:n[123](?:\s+[\d.,]+ \w+ of [\d.,]+ \w+){3}\s+[\d,]+ ms\s*){3}/)
+    const took = await sentence(
+      () => client.admin.configure({ quotaKeys: 1 }),
+      /The state is at its quota of keys since/,
+    )
+    await audit('overview with a full quota')
+    await client.admin.configure({ quotaKeys: null })
+    return took
   })
 
   await report.check('a crashing service is a sentence', () =>
