@@ -61,6 +61,8 @@ test('each promise about nodes and clients has a checker', () => {
     'progress',
     'convergence',
     'nodes stay up',
+    'requests end in time',
+    'refusals match shortages',
     'nothing left behind',
     'permissions hold',
     'folds are right',

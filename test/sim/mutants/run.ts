@@ -125,7 +125,7 @@ function conclude(outcomes: readonly Outcome[], broken: ReadonlyMap<Climate, rea
   const width = Math.max(...rows.map((row) => row.mutant.name.length))
   let passed = 0
   print('')
-  print(`${'mutant'.padEnd(width)}  climate    seeds  caught by`)
+  print(`${'mutant'.padEnd(width)}  climate         seeds  caught by`)
   for (const { mutant, caught, others, error } of rows) {
     const fair = caught !== undefined && broken.get(mutant.climate)?.some((seed) => seed <= caught.seed) === false
     if (fair) passed++
@@ -136,7 +136,7 @@ function conclude(outcomes: readonly Outcome[], broken: ReadonlyMap<Climate, rea
         : `${caught.what.split(':')[0]}${fair ? '' : ' (but the unpatched product fails these seeds)'}`
     const needed = caught === undefined ? '-' : String(caught.seed - from + 1)
     const seen = before === '' ? '' : ` [seen before: ${before}]`
-    print([mutant.name.padEnd(width), mutant.climate.padEnd(9), needed.padStart(5), verdict + seen].join('  '))
+    print([mutant.name.padEnd(width), mutant.climate.padEnd(14), needed.padStart(5), verdict + seen].join('  '))
   }
   print(`${passed} passed, ${rows.length - passed} failed`)
   process.exitCode = passed === rows.length ? 0 : 1
