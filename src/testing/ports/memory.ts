@@ -9,6 +9,7 @@ export class VirtualMemory implements Memory {
   foreignBytes = 0
   bytesPerKey = 200
   private readonly keys: () => number
+  private isCounting = false
 
   constructor(keys: () => number) {
     this.keys = keys
@@ -16,8 +17,17 @@ export class VirtualMemory implements Memory {
 
   usage(): MemoryUsage {
     const { bytesPerKey, capacityBytes, foreignBytes } = this
-    const usedBytes = capacityBytes === Infinity ? 0 : foreignBytes + bytesPerKey * this.keys()
+    const usedBytes = capacityBytes === Infinity ? 0 : foreignBytes + bytesPerKey * this.countKeys()
     return { heapUsedBytes: usedBytes, heapLimitBytes: capacityBytes, usedBytes, limitBytes: Infinity }
+  }
+
+  /** The count comes from the node's status, which reads the memory in turn. That inner reading is not used. */
+  private countKeys(): number {
+    if (this.isCounting) return 0
+    this.isCounting = true
+    const keys = this.keys()
+    this.isCounting = false
+    return keys
   }
 
   collect(): void {
