@@ -20,15 +20,6 @@ export function withoutSpaceAndLastingFaults(knobs: Knobs): Knobs {
   return { ...knobs, weights, lastingFaults: [] }
 }
 
-/** The same knobs without disks that fill. */
-export function withoutFillingDisks(knobs: Knobs): Knobs {
-  return {
-    ...knobs,
-    weights: { ...knobs.weights, 'disk fills': 0, 'all disks fill': 0 },
-    lastingFaults: knobs.lastingFaults.filter((kind) => kind !== 'disk fills' && kind !== 'all disks fill'),
-  }
-}
-
 export function limitsOf({ sessions, historyRevisions, leaseExpiries }: Knobs): Partial<MachineLimits> {
   return { sessions, historyRevisions, leaseExpiriesPerEntry: leaseExpiries }
 }

@@ -41,7 +41,6 @@ import {
   certificateTtlMs,
   limitsOf,
   sizesOf,
-  withoutFillingDisks,
   withoutOptionalWorkloads,
   withoutSpaceAndLastingFaults,
 } from './cluster-settings.ts'
@@ -113,8 +112,6 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
   if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
-  // Beside a Byzantine member, an honest one may end because its vote log finds no room.
-  if (Object.keys(knobs.liars).length > 0) Object.assign(knobs, withoutFillingDisks(knobs), given)
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
   return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
