@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, ExpectedState, atExit, expect } from '../harness/index.ts'
+import { Cluster, ExpectedState, atExit, expect, until } from '../harness/index.ts'
 import type { ScenarioContext } from '../harness/index.ts'
 import { filledByAnother } from './reserve.ts'
 
@@ -61,32 +61,32 @@ async function smallDisk(report: ScenarioContext['report'], small: string, mount
   try {
     await cluster.startWhole(names)
     const client = await cluster.client()
-    await report.check('a node whose disk fills up says DiskFull and ends with 1', async () => {
-      for (let at = 0; cluster.server('n3').running; at++) {
-        expect(at * valueBytes < 4 * smallMb * (1 << 20), 'the disk never filled up')
+    const saysFull = async (): Promise<boolean> => {
+      expect(cluster.server('n3').running, () => cluster.server('n3').tail())
+      const response = await fetch(`http://${cluster.at('n3').address}/readyz?verbose`)
+      const said = await response.text()
+      return response.status === 503 && said.includes('lack of disk space')
+    }
+    await report.check('a node whose disk fills up keeps running, and says why it is not ready', async () => {
+      for (let at = 0; at * valueBytes < smallMb * (1 << 20); at++) {
         await promises.put(client, `fill/${at}`, `${at} `.padEnd(valueBytes, 'x'))
       }
-      const { code } = await cluster.server('n3').end()
-      const said = /^error: DiskFull: .*/m.exec(cluster.server('n3').stderr)?.[0]
-      expect(code === 1 && said !== undefined, () => `exit code ${code}\n${cluster.server('n3').tail()}`)
-      return said
+      await until('n3 says that its disk is full', saysFull)
     })
     await report.check('the others go on, every write is acknowledged', async () => {
       for (let at = 0; at < 20; at++) await promises.put(client, `more/${at}`, `more ${at}`)
       await cluster.whole(['n1', 'n2'])
       expect(promises.doubtful.size + promises.refused.size === 0, 'writes failed')
     })
-    await report.check('started on a disk without a free block it ends again, without damage', async () => {
+    await report.check('it starts on a disk without a free block, and says so again', async () => {
+      await cluster.server('n3').kill()
       fillUp(join(mount, 'ballast'))
-      const { code } = await cluster.start('n3').end()
-      const said = /^error: (?:DiskFull): .*/m.exec(cluster.server('n3').stderr)?.[0]
-      expect(code === 1 && said !== undefined, () => `exit code ${code}\n${cluster.server('n3').tail()}`)
-      return said
+      cluster.start('n3')
+      await until('n3 says that its disk is full', saysFull)
     })
     await report.check('with more space it is a member like before, and nothing is lost', async () => {
       const grown = spawnSync('mount', ['-o', 'remount,size=512m', mount], { encoding: 'utf8' })
       expect(grown.status === 0, grown.stderr)
-      cluster.start('n3')
       await cluster.whole(names)
       await cluster.hashesAgree(names)
       return promises.verify('n3', await cluster.contents('n3'))
@@ -96,9 +96,7 @@ async function smallDisk(report: ScenarioContext['report'], small: string, mount
   }
 }
 
-/**
- * Writes a file until the disk has no free block. Otherwise a node that has exited may find enough room to start again.
- */
+/** Writes a file until the disk has no free block. */
 function fillUp(path: string): void {
   const file = openSync(path, 'w')
   for (const size of [1 << 20, 4096]) {
