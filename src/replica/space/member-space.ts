@@ -55,6 +55,7 @@ export class MemberSpace {
   private droppedFor: Resource | undefined
   private isDropping = false
   private isPaused = false
+  private isFullSinceStart = true
   private hasStoredState = true
   /** A member that starts may have been suspended before, and has to catch up like one that resumes. */
   private reviewedDiskLevel: Level = levels.full
@@ -87,7 +88,10 @@ export class MemberSpace {
   /** Call in each turn of consensus, before waiting requests are taken. */
   turn(): void {
     const { health, peers, refuseRequests } = this.options
-    if (peers.isWithdrawn) refuseRequests(new NitroError('Unavailable', health.reason ?? '', { executed: 'no' }))
+    if (peers.isWithdrawn)
+      refuseRequests(
+        new NitroError('Unavailable', health.reason ?? 'this member has started without room', { executed: 'no' }),
+      )
   }
 
   /** Reacts to a new level of the disk without waiting for the tick, since a fast network fills a disk within one. */
@@ -204,8 +208,10 @@ export class MemberSpace {
   private restrict({ isFull, isSuspended }: SpaceStatus, nowMs: number): void {
     const { configuration, health, isBft, memberStatus, peers, resumed } = this.options
     const isHandingOver = !isBft && memberStatus.isLeader && nowMs - this.suspendedMs < health.stallMs
-    peers.isWithdrawn = isSuspended && !isHandingOver
     const isUndecided = isFull && nowMs - this.startedMs < startWaitMs && configuration().members.length > 1
+    this.isFullSinceStart &&= isFull
+    // The entries that the member has missed would arrive in one burst, before it can be suspended.
+    peers.isWithdrawn = (isSuspended && !isHandingOver) || (isUndecided && this.isFullSinceStart)
     const hasWaited = this.isPaused
     this.isPaused = peers.isWithdrawn || isUndecided
     if (hasWaited && !this.isPaused) resumed()
