@@ -27,7 +27,11 @@ class DrawsHarness {
   /** The code of the error, or `ok`. */
   run(method: keyof typeof drawsTable.commands, args: Uint8Array): string {
     try {
-      drawsTable.commands[method].handler({ draws: this.draws } as BuiltinContext, new ByteReader(args), false)
+      drawsTable.commands[method].handler(
+        { draws: this.draws, space: { growth: () => undefined } } as BuiltinContext,
+        new ByteReader(args),
+        false,
+      )
       return 'ok'
     } catch (error) {
       if (isNitroError(error)) return error.code

@@ -28,7 +28,7 @@ describe.each(['raft', 'bft'] as const)('on %s, each member and its clients', (c
       await using client = await clientOf(names[at])
       for (const { store } of [node, client]) {
         expect(await refusalOf(store.deleteRange({ prefix: 'k' }))).toBe(
-          'LimitExceeded: too many keys changed by one request: the limit transactionKeys is 1',
+          'LimitExceeded: too many keys changed by one request: the limit transactionKeys is 1; { atomic: false } deletes them in several revisions',
         )
         expect(await refusalOf(store.put('k', '123456789'))).toBe(
           'ValueTooLarge: the value has 9 bytes; the limit is 8',
