@@ -364,8 +364,9 @@ export const climates = {
   forgetful: { ...steady, sessions: 4, weights: only({ pause: 1, partition: 1, crash: 1, 'slow route': 1 }) },
   /**
    * Many clients read from followers that are far from the leader, and messages are duplicated, delayed and reordered.
+   * Each keeps its session: at this distance four clients that share two would evict each other before any command arrives.
    */
-  far: { ...readers, delayMs: [10, 120] },
+  far: { ...readers, delayMs: [10, 120], sessions: 10_000 },
   /** The same at a distance at which most barriers need one attempt only. */
   near: { ...readers, delayMs: [3, 40] },
   /** Leaders pause or are cut off from the other members, and reading clients stay connected to them. */
