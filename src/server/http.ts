@@ -171,9 +171,15 @@ function checks(status: NodeStatus | undefined): readonly Check[] {
   const member = !['bootstrapping', 'joining', 'stopped'].includes(status.role)
   return [
     { name: 'member', problem: member ? undefined : `the node is ${status.role}: ${status.waiting}` },
-    { name: 'leader', problem: status.leader === '' ? 'no leader is known' : undefined },
+    { name: 'leader', problem: status.leader === '' ? whyLeaderless(status) : undefined },
     { name: 'serving', problem: status.ready ? undefined : status.waiting || 'not caught up yet' },
   ]
+}
+
+/** A member that is suspended or stalled may know no leader for that very reason, so its own reason is added. */
+function whyLeaderless({ waiting }: NodeStatus): string {
+  const problem = 'no leader is known'
+  return waiting === '' || waiting.startsWith(problem) ? problem : `${problem}: ${waiting}`
 }
 
 /** Why a node is not ready; undefined if it is. */

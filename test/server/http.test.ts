@@ -76,6 +76,11 @@ test('a node without a leader is live but not ready, and says why', async () => 
   )
 })
 
+test('a suspended node names its suspension, although it knows no leader either', async () => {
+  status = nodeStatus({ role: 'follower', leader: '', ready: false, waiting: 'this member is suspended' })
+  expect(await ask('/readyz')).toMatchObject({ status: 503, body: 'no leader is known: this member is suspended\n' })
+})
+
 test('a node that is still being opened is live but not ready', async () => {
   status = undefined
   expect(await ask('/livez')).toMatchObject({ status: 200 })
