@@ -2,7 +2,7 @@
  * Applies a remote update to a document. The whole update is validated before any of it is applied, so a refused update
  * changes nothing. Events that are already known are skipped individually.
  */
-import { ByteReader, NitroError } from '../../base/index.ts'
+import { ByteReader, NitroError, assert } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
 import type { Row } from '../codec/rows.ts'
 import { fenceKind } from '../codec/rows.ts'
@@ -289,6 +289,8 @@ function addSpan(state: DocState, segment: Segment): void {
   const lvs = known > 0 ? [graph.lvOf(rid, seq + known - 1)] : parents.map((dot) => graph.lvOf(dot.rid, dot.seq))
   if (lvs.length > 1) lvs.sort((a, b) => a - b)
   const named = (lvs[0] as number) < graph.base ? collapseSnapshotParents(lvs, graph.base) : lvs
+  // A walk through the graph from an unknown event would never end.
+  assert(named[0] !== -1, 'the parents of an event arrive before it')
   segment.parents = parentsFor(graph, rid, seq + known, named)
   if (segment.parents !== named && !sameFrontier(segment.parents, named)) state.amended = true
   segment.whole = graph.isFrontier(segment.parents)
