@@ -127,6 +127,11 @@ export const ledgerLaws: readonly Law[] = [
           log.offer(bytes)
         }
         log.finish()
+        // Without one update, others lack just the event that follows the last known one.
+        const lost = dice(bundles.length + 1)
+        const gapped = new UpdateLog()
+        for (const { bytes } of bundles.toSpliced(lost, 1)) gapped.offer(bytes)
+        gapped.finish()
       }),
   },
   {
