@@ -83,6 +83,8 @@ async function read(): Promise<void> {
   const online = await openDevice('ann', [], addresses)
   const note = await members[0].store.doc(key)
   await hasEdits(note, 5)
+  // The member may relay the edits before they are committed.
+  await until('the edits are committed', async () => Number((await note.read()).counter('edits').value) >= 5)
   print('in the cluster', contents(await note.read()))
   await Promise.all([note.close(), online.close()])
   await closeMembers(members)
