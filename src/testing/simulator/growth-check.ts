@@ -1,5 +1,6 @@
 /** The simulator's check that a refusal of growth ends by itself once there is room again. */
 import { isNitroError, messageOf } from '../../../base/index.ts'
+import type { Client } from '../../client/index.ts'
 import { shortageTtlMs } from '../../../execution/index.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 
@@ -15,7 +16,7 @@ export async function checkGrowth(world: Cluster): Promise<void> {
   while (world.time.nowMs < untilMs) {
     try {
       const client = await world.answer(process.connect())
-      await world.answer(client.store.put('growth', 'accepted').finally(() => client.close()))
+      await world.answer(putAndClose(client))
       return world.coverage.hit('space: growth accepted again')
     } catch (error) {
       if (!isNitroError(error)) throw error
@@ -24,4 +25,12 @@ export async function checkGrowth(world: Cluster): Promise<void> {
     await world.run(retryMs)
   }
   world.violations.add('refusals match shortages', `a put fails ${limitMs} ms after room came back: ${refusal}`)
+}
+
+async function putAndClose(client: Client): Promise<void> {
+  try {
+    await client.store.put('growth', 'accepted')
+  } finally {
+    await client.close()
+  }
 }
