@@ -56,11 +56,7 @@ export class EtcdWriter {
     } catch (error) {
       const message = messageOf(error)
       const endedMs = performance.now()
-      // etcdctl repeats a read until its deadline, and then names the state of a connection that could not be made.
-      if (
-        /unavailable|circuit breaker is open|TransientFailure/i.test(message) &&
-        this.options.wasAway(startedMs, endedMs)
-      )
+      if (/unavailable|circuit breaker is open/i.test(message) && this.options.wasAway(startedMs, endedMs))
         this.refused++
       else this.wrong('requests', `${what} failed after ${(endedMs - startedMs).toFixed(0)} ms: ${message}`)
     }
