@@ -15,6 +15,7 @@ export const flagNumbers = {
   wasm: 8,
   programOptions: 9,
   settings: 10,
+  programs: 11,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */
@@ -65,6 +66,8 @@ export const memberFrames = {
   draws: 25,
   fold: 26,
   health: 27,
+  interruptedCalls: 28,
+  divergence: 29,
   space: 30,
   linkHeartbeat: 31,
 } as const
@@ -135,6 +138,8 @@ export const capabilities = {
   errorMessages: 4,
   healthReports: 5,
   linkHeartbeats: 6,
+  interruptedCalls: 7,
+  divergence: 8,
   space: 9,
 } as const
 

@@ -39,6 +39,7 @@ export {
   drawsFlag,
   flagsUpTo,
   knownFlags,
+  programsFlag,
   settingsFlag,
   streamsFlag,
   trustFlag,
@@ -100,3 +101,4 @@ export type {
   Transaction,
 } from './user-programs/program.ts'
 export { encodeShortageReport, shortageTtlMs } from './format/cluster-codec.ts'
+export type { CallObserver, CallOutcome, MethodCall } from './user-programs/call-observer.ts'

@@ -40,6 +40,9 @@ export const wasmFlag = flagNumbers.wasm
 /** Settings of the cluster, quotas, and shortages of disk or memory. */
 export const settingsFlag = flagNumbers.settings
 
+/** Changes in how methods of programs and modules run. */
+export const programsFlag = flagNumbers.programs
+
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
@@ -59,6 +62,11 @@ export const knownFlags: readonly Flag[] = [
   {
     number: settingsFlag,
     summary: 'The log takes the settings of the cluster, and reports of members that run short.',
+  },
+  {
+    number: programsFlag,
+    summary:
+      'Methods may log, are guarded further and can be skipped; modules are initialized, and their fuel is a setting.',
   },
 ]
 

@@ -61,6 +61,8 @@ export class State {
   takesProductKeys = (): boolean => false
   /** Whether the options that programs give to puts and ranges are checked. */
   checksProgramOptions = (): boolean => false
+  /** Whether `programsFlag` is on. */
+  hasProgramsFlag = (): boolean => false
   /** The optional parts of a transaction that are enabled. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */

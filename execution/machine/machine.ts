@@ -48,6 +48,7 @@ import type { Sessions } from '../sessions/sessions.ts'
 import { loadSpaceMetadata } from '../space/metadata.ts'
 import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
+import type { CallObserver } from '../user-programs/call-observer.ts'
 import { NamedPrograms } from './named-programs.ts'
 import { FailureTrackingReader } from '../keys/failure-tracking-reader.ts'
 
@@ -144,6 +145,7 @@ export class Machine {
     this.activation = new Activation(offer, (active) => programs.use(active))
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
     this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
+    this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
     this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases)
     const { activation, auth, trust } = this
@@ -177,6 +179,11 @@ export class Machine {
     this.configuration = metadata.configuration
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
     if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
+  }
+
+  /** Sets who is told of the calls of programs in code. */
+  observeCalls(observers: readonly CallObserver[]): void {
+    this.programs.observe(observers)
   }
 
   /** The revision of the last change. */

@@ -6,6 +6,7 @@ import { latin1 } from '../../base/index.ts'
 import type { CommandHeader } from '../format/command.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import type { Modules } from '../modules/modules.ts'
+import type { CallObserver } from '../user-programs/call-observer.ts'
 import type { ViewTimes } from '../user-programs/transaction.ts'
 import { UserPrograms } from '../user-programs/user-programs.ts'
 import type { MachineOptions } from './machine-types.ts'
@@ -20,6 +21,10 @@ export class NamedPrograms {
     this.inCode = new UserPrograms(programs, parts, { guard, twice })
     this.modules = parts.modules
     this.modules.isInCode = (name) => this.inCode.has(name)
+  }
+
+  observe(observers: readonly CallObserver[]): void {
+    this.inCode.observers = observers
   }
 
   use(active: ProgramSet): void {

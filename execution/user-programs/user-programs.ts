@@ -7,6 +7,7 @@ import {
   ByteWriter,
   NitroError,
   assert,
+  checksum32,
   decodeValue,
   encodeValue,
   encodeValueTo,
@@ -16,6 +17,7 @@ import {
 import type { Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import type { CallObserver, MethodCall } from './call-observer.ts'
 import { ProgramError } from './program.ts'
 import type { Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
@@ -37,6 +39,7 @@ const reservedNames: ReadonlySet<string> = new Set(['call', 'query', 'then'])
 
 /** The user programs of a machine: several versions of each may be registered, one is active. */
 export class UserPrograms {
+  observers: readonly CallObserver[] = []
   /** Every version that is registered, by name and version. */
   private readonly registered = new Map<string, Program>()
   /** The active version of each program, by name. */
@@ -80,6 +83,19 @@ export class UserPrograms {
     if (program === undefined) return unknownProgram(name)
     const run = ownOf(program.methods, method)
     if (run === undefined) return unknownMethod(name, method)
+    const call = { program: name, version: program.version, method, index: times.index, position: times.position }
+    for (const observer of this.observers) observer.began?.(call)
+    const result = this.transact(call, run, args, times)
+    const outcome = { result, digest: this.digestOf(result) }
+    for (const observer of this.observers) observer.ended?.(call, outcome)
+    return result
+  }
+
+  private digestOf(result: Uint8Array): number {
+    return this.base.state.chain.reduce((digest, lane) => digest ^ lane, checksum32(result)) >>> 0
+  }
+
+  private transact({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Uint8Array {
     const first = this.execute(name, method, run, args, times, false)
     if (this.checks.twice === true) {
       const second = this.execute(name, method, run, args, times, true)

@@ -7,7 +7,7 @@
  */
 import { NitroError, hashBytes, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
-import type { Machine, ProgramSet } from '../../../execution/index.ts'
+import type { CallObserver, Machine, ProgramSet } from '../../../execution/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import { Applier } from '../commands/applier.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
@@ -66,6 +66,7 @@ export class Group implements MemberStatus {
   private readonly options: GroupOptions
   private readonly streamReads: StreamReads
   private readonly stored: StoredState
+  private readonly callObservers: CallObserver[] = []
   private readonly signal = new ChangeSignal()
   private readonly reported = zeroTotals()
   private leader = 0
@@ -113,6 +114,7 @@ export class Group implements MemberStatus {
       mustWait: () => this.stored.mustWait || this.space.mustWait(),
     })
     this.applier.machine = machine
+    machine?.observeCalls(this.callObservers)
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
     this.ordering = order({
       parts,
@@ -449,6 +451,7 @@ export class Group implements MemberStatus {
   /** Adopts the configuration, position and log time of a machine that has replaced the previous one. */
   private exchanged(machine: Machine, repaired: boolean): void {
     const { appliedIndex: index, appliedTerm: term } = machine
+    machine.observeCalls(this.callObservers)
     this.ordering.stateReplaced(machine, repaired)
     this.options.ports.observer?.loaded(machine)
     this.proposals.snapshotInstalled(index, term)

@@ -1,0 +1,26 @@
+/** The interface through which a node observes the calls of programs in code. Observers are local, and change no result. */
+
+/** One call of a method, and its place in the log. */
+export interface MethodCall {
+  readonly program: string
+  readonly version: number
+  readonly method: string
+  /** The index of the log entry. */
+  readonly index: number
+  /** The position of the command in that entry. */
+  readonly position: number
+}
+
+/** How a call ended. */
+export interface CallOutcome {
+  readonly result: Uint8Array
+  /** 32 bits over the result and the changes. It is equal on all nodes that have applied the log alike up to this call. */
+  readonly digest: number
+}
+
+/** Its functions run outside the guard. */
+export interface CallObserver {
+  began?(call: MethodCall): void
+  /** The call's changes are in the state, and its result has not been sent yet. */
+  ended?(call: MethodCall, outcome: CallOutcome): void
+}
