@@ -101,4 +101,4 @@ export type {
   Transaction,
 } from './user-programs/program.ts'
 export { encodeShortageReport, shortageTtlMs } from './format/cluster-codec.ts'
-export type { CallObserver, CallOutcome, MethodCall } from './user-programs/call-observer.ts'
+export type { CallObserver, CallOutcome, MethodCall, RunOutcome } from './user-programs/call-observer.ts'

@@ -123,7 +123,8 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
     'format keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
-  'src/replica': 'ports members data commands health snapshots raft simplex watch documents draws modules space group',
+  'src/replica':
+    'ports members data commands health snapshots raft simplex watch documents draws methods modules space group',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',
   'src/platform/gateway/http': 'catalog sites dashboard',

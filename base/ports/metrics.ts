@@ -68,6 +68,18 @@ export const metricTable = {
     'counter',
     'Calls and queries refused after waiting for their share of execution time, by `program`.',
   ],
+  nitrostate_program_method_calls_total: [
+    'counter',
+    'Calls and queries that ran on this node, by `program` and `method`.',
+  ],
+  nitrostate_program_method_failures_total: [
+    'counter',
+    'Calls and queries that ended with an error, by `program` and `method`.',
+  ],
+  nitrostate_program_method_time_seconds_total: [
+    'counter',
+    'Time that calls and queries have taken, by `program` and `method`.',
+  ],
   nitrostate_store_draws: ['gauge', 'Names for which a draw (random beacon value) was made.'],
   nitrostate_draws_signed_total: ['counter', 'Draws whose partial signatures this node has combined.'],
   nitrostate_draws_holders: ['gauge', 'Members that hold a share of the threshold key for draws.'],

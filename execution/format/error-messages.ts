@@ -90,7 +90,8 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
   ValueTooLarge: (details) => tooLarge('value', details),
   RequestTooLarge: (details) => tooLarge('request or its answer', details),
-  ProgramError: ({ program, method, code }) => `${String(program)}.${String(method)} failed with ${String(code)}`,
+  ProgramError: ({ program, method, code }) =>
+    `${String(program)}.${String(method)} failed with ${String(code)}${code === 'Error' ? " (see the node's log)" : ''}`,
   NonDeterministic: ({ program, method, what }) =>
     `${String(program)}.${String(method)} is not deterministic: ${String(what)}`,
   UnknownProgram: withDetail('program', (program) => `no program ${program} is in force`),

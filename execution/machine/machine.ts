@@ -363,7 +363,7 @@ export class Machine {
    * message appended.
    */
   explained(result: Uint8Array): Uint8Array {
-    if (result !== this.lastRefusal?.result) return result
+    if (result !== this.lastRefusal?.result) return this.programs.explained(result)
     const { error } = this.lastRefusal
     return explainedResult(error, messageBeyondDetails(error))
   }

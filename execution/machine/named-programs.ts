@@ -27,6 +27,10 @@ export class NamedPrograms {
     this.inCode.observers = observers
   }
 
+  explained(result: Uint8Array): Uint8Array {
+    return this.inCode.explained(result)
+  }
+
   use(active: ProgramSet): void {
     this.inCode.use(active)
   }

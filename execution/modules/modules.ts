@@ -20,7 +20,7 @@ export interface ModuleWatcher {
   /** Called for each command addressed to the program, even if it is deferred. */
   seen(name: string): void
   began(): void
-  ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean): void
+  ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean, method: string): void
 }
 
 /** The options of a machine for deployed programs. */
@@ -135,7 +135,7 @@ export class Modules {
     const result = runnable.run(this.contextOf(name), method, args, times, isQuery)
     if (result === undefined) return unknownMethod(name, method)
     if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
-    this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery)
+    this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery, method)
     if (this.printed.length > 0) this.flushPrinted()
     return result
   }

@@ -21,7 +21,8 @@ import type { CallObserver, MethodCall } from './call-observer.ts'
 import { ProgramError } from './program.ts'
 import type { Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
-import { errorResult, okStatus } from '../format/result.ts'
+import { decodeResult, errorResult, explainedResult, okStatus } from '../format/result.ts'
+import { Thrown } from './thrown.ts'
 import { StateTransaction } from './transaction.ts'
 import type { ViewBase, ViewTimes } from './transaction.ts'
 
@@ -47,6 +48,8 @@ export class UserPrograms {
   private readonly base: ViewBase
   private readonly limits: MachineLimits
   private readonly checks: ProgramChecks
+  /** The errors behind results. They are not replicated. */
+  private readonly causes = new WeakMap<Uint8Array, Thrown>()
 
   /** Throws `InvalidArgument` for a bad name or version, a version that is registered twice, or a name that is taken. */
   constructor(programs: readonly Program[], base: ViewBase, checks: ProgramChecks = {}) {
@@ -86,7 +89,7 @@ export class UserPrograms {
     const call = { program: name, version: program.version, method, index: times.index, position: times.position }
     for (const observer of this.observers) observer.began?.(call)
     const result = this.transact(call, run, args, times)
-    const outcome = { result, digest: this.digestOf(result) }
+    const outcome = { result, digest: this.digestOf(result), thrown: this.causes.get(result) }
     for (const observer of this.observers) observer.ended?.(call, outcome)
     return result
   }
@@ -112,9 +115,21 @@ export class UserPrograms {
     const run = ownOf(program.queries ?? {}, method)
     if (run === undefined) return unknownMethod(name, method)
     const view = new StateTransaction(this.base, times, this.base.state.revision)
-    const outcome = this.attempt(name, method, () => run(view, decodeValue(args)))
+    for (const observer of this.observers) observer.queryBegan?.()
+    const result = this.attempt(name, method, () => run(view, decodeValue(args)))
     view.close()
-    return outcome
+    const query = { program: name, version: program.version, method }
+    for (const observer of this.observers) observer.queryEnded?.(query, { result, thrown: this.causes.get(result) })
+    return result
+  }
+
+  /** In test mode, the caller's copy of a result gets the message and stack of the error behind it. */
+  explained(result: Uint8Array): Uint8Array {
+    const thrown = this.checks.twice === true ? this.causes.get(result) : undefined
+    if (thrown === undefined) return result
+    const decoded = decodeResult(result)
+    assert(!decoded.ok, 'a method that threw has failed')
+    return explainedResult(decoded.error, [`${decoded.error.message}:`, thrown.message, ...thrown.frames].join(' '))
   }
 
   /** Runs a method without committing it. */
@@ -166,12 +181,17 @@ export class UserPrograms {
       case 'assertion':
         throw thrown
       case 'nitro':
-        return programError(program, method, (thrown as NitroError).code, null)
+        return this.causedBy(thrown, programError(program, method, (thrown as NitroError).code, null))
       case 'other':
-        return programError(program, method, 'Error', null)
+        return this.causedBy(thrown, programError(program, method, 'Error', null))
       case 'program':
         return this.declared(program, method, thrown as ProgramError)
     }
+  }
+
+  private causedBy(thrown: unknown, result: Uint8Array): Uint8Array {
+    this.causes.set(result, new Thrown(thrown))
+    return result
   }
 
   /** The result for an error that a method throws to tell its caller why. */
@@ -180,8 +200,8 @@ export class UserPrograms {
       if (encodeValue([thrown.code, thrown.details]).length <= this.limits.resultBytes) {
         return programError(program, method, thrown.code, thrown.details)
       }
-    } catch {
-      return programError(program, method, 'NotCanonical', null)
+    } catch (error) {
+      return this.causedBy(error, programError(program, method, 'NotCanonical', null))
     }
     return programError(program, method, 'RequestTooLarge', null)
   }

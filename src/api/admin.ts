@@ -70,6 +70,18 @@ export type MemoryStatus = {
   readonly limitBytes: number
 }
 
+/** How often and how long a method or query of a program has run on one node since its start, replayed calls included. */
+export type MethodStatus = {
+  readonly program: string
+  readonly method: string
+  readonly calls: number
+  /** The calls that ended with an error, also with the program's own. */
+  readonly failures: number
+  /** The time of all calls together. */
+  readonly timeMs: number
+  readonly longestMs: number
+}
+
 /** The status of one node. All fields are cheap to compute. */
 export interface NodeStatus {
   readonly name: string
@@ -132,6 +144,8 @@ export interface NodeStatus {
   readonly disk?: DiskStatus
   /** Undefined if the node does not measure its memory. */
   readonly memory?: MemoryStatus
+  /** The method with the most time comes first. Undefined until a method or query has run. */
+  readonly methods?: readonly MethodStatus[]
 }
 
 /** The term, leader and revisions that a node knows. */

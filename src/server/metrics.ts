@@ -30,7 +30,7 @@ export function prometheusMetrics(namePrefix = ''): PrometheusMetrics {
       continue
     }
     if (name.startsWith('nitrostate_program_')) {
-      labelled[name] = new Counter({ name, help, registers: [registry], labelNames: ['program', 'outcome'] })
+      labelled[name] = new Counter({ name, help, registers: [registry], labelNames: ['program', 'method', 'outcome'] })
       continue
     }
     values[name] = 0

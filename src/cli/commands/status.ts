@@ -2,7 +2,7 @@
  * `nitrostate status`: shows the role, leader, log positions and revision of each node, with notes on upgrades and
  * faults.
  */
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
 import { asTyped } from '../../server/index.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -26,12 +26,14 @@ Examples:
   nitrostate status --cluster    # all members, also those that --endpoints does not name
   nitrostate status --check      # for scripts: is the whole cluster ready?
   nitrostate status --resources  # size against the quota, disk, memory, pending write and lag
+  nitrostate status --methods    # calls, failures and time of the programs' methods
   nitrostate status -o json      # more than the table shows`
 
 interface Options {
   readonly cluster?: true
   readonly check?: true
   readonly resources?: true
+  readonly methods?: true
 }
 
 export function statusCommand(context: CliContext): Command {
@@ -40,8 +42,11 @@ export function statusCommand(context: CliContext): Command {
     .option('--cluster', 'ask all members of the cluster, not only those of --endpoints')
     .option('--check', 'exit code 5 unless every node answers and is ready')
     .option('--resources', 'show the size of the state, free disk, memory, a pending write and lag instead')
+    .addOption(
+      new Option('--methods', 'show the calls, failures and time of each method instead').conflicts('resources'),
+    )
     .addHelpText('after', examples)
-    .action(async ({ cluster, check, resources }: Options, command: Command) => {
+    .action(async ({ cluster, check, resources, methods }: Options, command: Command) => {
       const shared = sharedOptions(context, command)
       let members: readonly MemberInfo[] = []
       const probes = await probeNodes(context, command, cluster === true, async (client, timeoutMs) => {
@@ -55,6 +60,7 @@ export function statusCommand(context: CliContext): Command {
       const output = shared.output ?? 'table'
       const anyAnswered = probes.some(answered)
       if (output !== 'table') await printRows(context, output, probes.map(fullRow), 'role')
+      else if (anyAnswered && methods === true) await printMethods(context, probes)
       else if (anyAnswered) await printTables(context, probes, members, resources === true)
       for (const { endpoint, error } of probes) {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
@@ -91,6 +97,19 @@ async function printTables(
     ...resourceRow(answer),
   }))
   await printRows(context, 'table', rows, 'name')
+}
+
+async function printMethods(context: CliContext, probes: readonly Probe<NodeStatus>[]): Promise<void> {
+  const rows = probes.flatMap(({ answer }) =>
+    (answer?.methods ?? []).map(({ timeMs, longestMs, ...counts }) => ({
+      name: answer?.name,
+      ...counts,
+      mean: `${(timeMs / counts.calls).toFixed(3)}ms`,
+      longest: `${longestMs.toFixed(3)}ms`,
+    })),
+  )
+  if (rows.length === 0) await note(context, 'No method has run since these nodes started.')
+  else await printRows(context, 'table', rows, 'method')
 }
 
 function answered(probe: Probe<NodeStatus>): boolean {

@@ -267,6 +267,7 @@ export class AdminService {
     const evidence = group?.ordering.evidence
     const certificateEndMs = this.certificateEndMs()
     const draws = group?.draws.status()
+    const methods = group?.methodCounts.list() ?? []
     return {
       name: options.name,
       id: identity.raftId ?? 0,
@@ -300,6 +301,7 @@ export class AdminService {
       waiting: this.waitingFor,
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
+      ...(methods.length === 0 ? {} : { methods }),
       ...(draws === undefined ? {} : { draws }),
       ...resourceStatus(replica),
     }

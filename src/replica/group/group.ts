@@ -17,6 +17,8 @@ import { MemberDraws } from '../draws/member-draws.ts'
 import { CatchUp } from '../health/catch-up.ts'
 import { Health } from '../health/health.ts'
 import type { Activity } from '../health/stalls.ts'
+import { MethodCounts } from '../methods/method-counts.ts'
+import { MethodMonitor } from '../methods/method-monitor.ts'
 import { modulesOf } from '../modules/member-modules.ts'
 import type { MemberModules } from '../modules/member-modules.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
@@ -60,6 +62,7 @@ export class Group implements MemberStatus {
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
   readonly modules: MemberModules
+  readonly methodCounts: MethodCounts = new MethodCounts()
   readonly space: MemberSpace
   readonly peers: Peers
   readonly parts: GroupParts
@@ -82,6 +85,7 @@ export class Group implements MemberStatus {
     const { machine } = parts
     const { clock, scheduler } = ports
     this.peers = new Peers(options.links, options.directory)
+    this.callObservers.push(new MethodMonitor(ports, this.methodCounts))
     this.lateness = new EventLoopLag(clock)
     this.leaderlessSinceMs = clock.monotonicMs()
     const quorumOf = (voters: number): number =>
@@ -387,6 +391,7 @@ export class Group implements MemberStatus {
     this.folds?.tick()
     this.draws.tick(this.catchUp.isDone)
     this.modules.tick()
+    this.methodCounts.report(ports.metrics)
     const isQuiet = this.applier.tick()
     if (isQuiet) this.parts.log.rest()
     if (!this.stopped) this.stored.reclaim(isQuiet)

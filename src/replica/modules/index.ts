@@ -50,10 +50,11 @@ export class ModuleRuntime implements ModuleWatcher {
     this.beganMs = this.options.ports.clock.monotonicMs()
   }
 
-  ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean): void {
+  ended(name: string, fuel: number, failure: string | undefined, isQuery: boolean, method: string): void {
     const tookMs = this.options.ports.clock.monotonicMs() - this.beganMs
     this.throttle.charge(name, tookMs, fuel, this.unflushedBytes - this.beganBytes, failure, isQuery)
     this.programMetrics.ran(name, tookMs, fuel, failure)
+    this.options.methodCounts.add(name, method, tookMs, failure !== undefined)
   }
 
   /** Starts compiling the next module of the state that is not ready. */

@@ -18,7 +18,7 @@ import type { ModulesOptions, Waiter } from './options.ts'
 export type LoadModules = () => Promise<typeof import('./index.ts')>
 
 /** The parts of a member that its modules work with. */
-interface Member extends MemberStatus {
+interface Member extends MemberStatus, Pick<ModulesOptions, 'methodCounts'> {
   readonly applier: Applier
   readonly ordering: Ordering
   readonly proposals: Proposals
@@ -37,6 +37,7 @@ export function modulesOf(
 ): MemberModules {
   return new MemberModules(load, {
     memberStatus: member,
+    methodCounts: member.methodCounts,
     ports,
     failed,
     members: () => member.ordering.configuration.members.map(({ id }) => id),

@@ -2,11 +2,13 @@
 import type { NitroError } from '../../../base/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
+import type { MethodCounts } from '../methods/method-counts.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 export interface ModulesOptions {
   readonly memberStatus: MemberStatus
   readonly ports: ReplicaPorts
+  readonly methodCounts: MethodCounts
   /** The ids of all members. */
   readonly members: () => readonly number[]
   /** The time of the log, in ms, as far as this node knows it. */

@@ -20,6 +20,7 @@ import { sparesOf } from './cluster-problems.ts'
 import { greatest, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
 import { useHealth } from './health.tsx'
+import { Methods } from './methods.tsx'
 import { headline } from './problem.ts'
 import type { Problem } from './problem.ts'
 import { Resources } from './resources.tsx'
@@ -66,6 +67,7 @@ export function OverviewPage(): VNode {
           </div>
           <Members cluster={cluster} />
           <Resources cluster={cluster} />
+          <Methods cluster={cluster} />
         </>
       )}
     </>
