@@ -27,6 +27,7 @@ const frozen = {
     wasm: 8,
     programOptions: 9,
     settings: 10,
+    programs: 11,
   },
   programNumbers: {
     kv: 1,

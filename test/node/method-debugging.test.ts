@@ -155,8 +155,8 @@ test('status --methods has a row for each member and method', async () => {
   const { out } = await runInHarness(['status', '--methods'], { admin: { status: async () => statuses.shift()! } })
   expect(out.split('\n')).toEqual([
     'NAME  PROGRAM  METHOD  CALLS  FAILURES  MEAN     LONGEST',
-    'n1    shop     ship    4      1         0.500ms  1.250ms',
-    'n2    shop     ship    4      1         0.500ms  1.250ms',
+    'n1    shop     ship        4         1  0.500ms  1.250ms',
+    'n2    shop     ship        4         1  0.500ms  1.250ms',
     '',
   ])
 })
