@@ -275,7 +275,7 @@ export class Documents {
 
   /** Drops the watch events of all documents before this revision, at the end of the current entry. */
   forgetBefore(revision: number): void {
-    this.forcedCompactRevision = revision
+    this.forcedCompactRevision = Math.max(this.forcedCompactRevision, revision)
   }
 
   /**

@@ -3,8 +3,10 @@
  * state directly, without a transaction, so everything that can fail is checked before the first change.
  */
 import { ByteReader, ByteWriter, NitroError, latin1 } from '../../base/index.ts'
+import type { Documents } from '../documents/documents.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import { changedBounds } from '../format/bounds.ts'
+import { settingsFlag } from '../format/flags.ts'
 import { compacted, futureRevision } from '../keys/events.ts'
 import { visitVersions } from '../keys/history.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
@@ -18,11 +20,14 @@ import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { isProductAt, reservedKey } from '../format/reserved.ts'
 import type { Space } from '../space/space.ts'
+import type { Activation } from './activation.ts'
 
 interface KvContext {
   readonly state: State
   readonly limits: MachineLimits
   readonly space: Space
+  readonly documents: Documents
+  readonly activation: Activation
 }
 
 /** Applies kv.put and returns its answer. */
@@ -70,13 +75,14 @@ export function kvDelete({ state, limits }: KvContext, reader: ByteReader): Uint
 }
 
 /** Applies kv.compact and returns its answer. A compaction takes no revision. */
-export function kvCompact({ state }: KvContext, reader: ByteReader): Answer {
+export function kvCompact({ state, documents, activation }: KvContext, reader: ByteReader): Answer {
   const revision = reader.uint()
   reader.finish()
   const { history } = state
   if (revision <= history.compactRevision) throw compacted(history.compactRevision)
   if (revision > state.revision) throw futureRevision(state.revision)
   history.compact(revision)
+  if (documents.revisions > 0 && activation.flagOn(settingsFlag)) documents.forgetBefore(revision)
   return state.revision
 }
 

@@ -166,6 +166,19 @@ describe('history', () => {
     expect(harness.machine.nextDeadline).toBeUndefined()
   })
 
+  test.each([
+    [9, true],
+    [10, false],
+  ])('with flags up to %i, deleted documents outlast a compaction: %s', (last, isKept) => {
+    const harness = new StreamHarness({}, [...flagsUpTo(last)])
+    payloadOf(harness.run(merge('a', new Writer(2).type('x'.repeat(5000)))))
+    payloadOf(harness.run(call('nitro documents', 'delete', encodeDocumentKey(utf8('a')))))
+    harness.run(put('marker', ''))
+    expect(harness.machine.space.historyBytes).toBeGreaterThan(0)
+    payloadOf(harness.run(call('kv', 'compact', Uint8Array.of(harness.machine.revision))))
+    expect(harness.machine.space.historyBytes > 0).toBe(isKept)
+  })
+
   test('bounds by revisions and by time change while the machine runs', () => {
     const harness = configured({ historyRevisions: 0 }, { limits: { historyRevisions: 1 } })
     for (let count = 0; count < 10; count++) harness.run(put('a', ''))
