@@ -90,6 +90,7 @@ export type {
   LeaseInfo,
   LeaseTransaction,
   LeaseView,
+  GuardedCall,
   Method,
   MethodGuard,
   Program,
@@ -102,3 +103,4 @@ export type {
 } from './user-programs/program.ts'
 export { encodeShortageReport, shortageTtlMs } from './format/cluster-codec.ts'
 export type { CallObserver, CallOutcome, MethodCall, RunOutcome } from './user-programs/call-observer.ts'
+export { Thrown } from './user-programs/thrown.ts'

@@ -96,16 +96,27 @@ export interface Transaction extends ReadView {
 /** Changes the state. An error that the method throws undoes everything and is the result. Returning nothing is returning null. */
 export type Method = (tx: Transaction, args: Value) => Value | void
 
+/** The call that a guard is entered for. */
+export interface GuardedCall {
+  readonly program: string
+  readonly method: string
+  readonly times: Pick<ReadView, 'index' | 'logTime' | 'wallTime'>
+  /** Whether `programsFlag` is on. Without it, a guard must refuse exactly what release 0.2.0 refused. */
+  readonly hasProgramsFlag: boolean
+}
+
 /**
  * Keeps a method away from everything that differs between nodes: clocks, randomness, timers, I/O. The machine calls `enter` before a
  * method and `leave` after it, also after a method that threw; one method runs at a time.
  */
 export interface MethodGuard {
-  enter(): void
+  enter(call?: GuardedCall): void
   /**
    * Returns the name of a forbidden API that the method tried to use, even if it caught the error; otherwise undefined.
    */
   leave(): string | undefined
+  /** Runs a query. A query may use any API, but the work that it leaves behind must not harm the node. */
+  runQuery?<T>(call: GuardedCall, query: () => T): T
 }
 
 /** Reads the state; runs on one node, outside the log. */

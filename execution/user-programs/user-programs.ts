@@ -19,7 +19,7 @@ import { callsBuiltin } from '../format/command.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
 import { ProgramError } from './program.ts'
-import type { Method, MethodGuard, Program } from './program.ts'
+import type { GuardedCall, Method, MethodGuard, Program } from './program.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { decodeResult, errorResult, explainedResult, okStatus } from '../format/result.ts'
 import { Thrown } from './thrown.ts'
@@ -116,7 +116,8 @@ export class UserPrograms {
     if (run === undefined) return unknownMethod(name, method)
     const view = new StateTransaction(this.base, times, this.base.state.revision)
     for (const observer of this.observers) observer.queryBegan?.()
-    const result = this.attempt(name, method, () => run(view, decodeValue(args)))
+    const ask = (): Uint8Array => this.attempt(name, method, () => run(view, decodeValue(args)))
+    const result = this.checks.guard?.runQuery?.(this.guardedCall(name, method, times), ask) ?? ask()
     view.close()
     const query = { program: name, version: program.version, method }
     for (const observer of this.observers) observer.queryEnded?.(query, { result, thrown: this.causes.get(result) })
@@ -145,7 +146,7 @@ export class UserPrograms {
     const { guard } = this.checks
     let used: string | undefined
     let outcome: Uint8Array
-    guard?.enter()
+    guard?.enter(this.guardedCall(program, name, times))
     try {
       outcome = this.attempt(program, name, () => {
         const value = decodeValue(args)
@@ -156,6 +157,10 @@ export class UserPrograms {
     }
     tx.close()
     return { tx, outcome: used === undefined ? outcome : nonDeterministic(program, name, used) }
+  }
+
+  private guardedCall(program: string, method: string, times: ViewTimes): GuardedCall {
+    return { program, method, times, hasProgramsFlag: this.base.state.hasProgramsFlag() }
   }
 
   private attempt(program: string, method: string, call: () => Value | void): Uint8Array {

@@ -16,7 +16,7 @@ import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
 import { threadFolding } from './folding/thread.ts'
-import { methodGuard, strictMethodGuard } from './method-guard.ts'
+import { guardOf } from './method-guard.ts'
 import type { NodeOptions } from './options.ts'
 import { processMemory } from './process-memory.ts'
 import { NodeEncryption } from './trust/encryption.ts'
@@ -96,7 +96,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     loadSimplex: given.loadSimplex,
     loadModules: given.loadModules,
     print: options.print ?? given.print,
-    guard: given.guard ?? (options.checkPrograms === true ? strictMethodGuard : methodGuard),
+    guard: guardOf(options, logger, clock),
   }
 }
 

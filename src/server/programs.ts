@@ -3,12 +3,15 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
+import { guardModuleExports } from '../node/index.ts'
 
 /**
  * Imports each module and collects its default export, an array of programs.
  * Throws `InvalidArgument` naming the file when it can't be imported or exports something else.
  */
 export async function loadPrograms(files: readonly string[]): Promise<readonly Program[]> {
+  // A CommonJS module copies the functions that it requires, so they must be guarded before it loads.
+  if (files.length > 0) guardModuleExports(false)
   const programs: Program[] = []
   const origins = new Map<string, string>()
   for (const file of files) {

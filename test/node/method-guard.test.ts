@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process'
 import crypto from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
-import { describe, expect, test } from 'vitest'
+import { pino } from 'pino'
+import { describe, expect, test, vi } from 'vitest'
 import { encodeValue, isNitroError } from '../../base/index.ts'
-import { defineProgram } from '../../execution/index.ts'
+import { defineProgram, flagsUpTo } from '../../execution/index.ts'
 import type { Method } from '../../execution/index.ts'
 import { openNode } from '../../src/node/index.ts'
 import { methodGuard, strictMethodGuard } from '../../src/node/method-guard.ts'
@@ -13,8 +14,8 @@ import { MachineHarness, call, codeOf, errorOf } from '../execution/harness.ts'
 import { runtimeNames } from './runtime-names.ts'
 import { World } from './world.ts'
 
-const run = (method: Method, guard = methodGuard): Uint8Array => {
-  const box = new MachineHarness({ guard, programs: [{ name: 'user', version: 1, methods: { method } }] })
+const run = (method: Method, guard = methodGuard, flags = flagsUpTo(10)): Uint8Array => {
+  const box = new MachineHarness({ guard, flags, programs: [{ name: 'user', version: 1, methods: { method } }] })
   return box.run(call('user', 'method', encodeValue(null)))
 }
 
@@ -27,7 +28,7 @@ const rarelyMeant = /^(?:fs|os|Event|PerformanceEntry)\.|cwd|cpuUsage|mark|timeO
 const { Temporal } = globalThis as { Temporal?: { readonly Now: Readonly<Record<string, () => unknown>> } }
 const { randomUUIDv7 } = crypto as { randomUUIDv7?: () => string }
 
-describe('a method can not use', () => {
+describe('without flag 11, a method can not use', () => {
   test.each<[string, () => unknown]>([
     ['Date', () => new Date()],
     ['Date', () => Date()],
@@ -105,12 +106,12 @@ describe('a method can not use', () => {
 test('the programs of a node are guarded unless it brings a guard of its own', async () => {
   const world = new World()
   const { time } = world
-  const program = defineProgram({ name: 'user', version: 1, methods: { clock: () => Date.now() } })
+  const program = defineProgram({ name: 'user', version: 1, methods: { roll: () => Math.floor(Math.random() * 6) } })
   const guard = { enter: () => undefined, leave: () => undefined }
   const codes: unknown[] = []
   for (const ports of [{}, { guard }]) {
     const node = await openNode({ programs: [program], ports: { clock: time, scheduler: time, ...ports } })
-    codes.push(await node.programs.user.clock().then(Number.isInteger, (error) => isNitroError(error) && error.code))
+    codes.push(await node.programs.user.roll().then(Number.isInteger, (error) => isNitroError(error) && error.code))
     await node.close()
   }
   world.stop()
@@ -129,7 +130,78 @@ describe('a method can', () => {
   })
 })
 
+describe('with flag 11', () => {
+  const runWithFlag = (method: Method): Uint8Array => run(method, methodGuard, flagsUpTo())
+
+  test("clocks show the log's time", () => {
+    const times = { index: 1, logTime: 2500, wallTime: 86_400_000 }
+    methodGuard.enter({ program: 'user', method: 'method', times, hasProgramsFlag: true })
+    const instant = Temporal?.Now['instant']?.() as { epochMilliseconds: number } | undefined
+    const wall = [
+      Date.now(),
+      RealDate.now(),
+      new Date().getTime(),
+      Date.parse(Date()),
+      instant?.epochMilliseconds ?? Date.now(),
+    ]
+    const monotonic = [performance.now(), process.hrtime(), process.hrtime([1, 6e8]), process.hrtime.bigint()]
+    expect(methodGuard.leave()).toBeUndefined()
+    expect(new Set(wall)).toEqual(new Set([86_400_000]))
+    expect(monotonic).toEqual([2500, [2, 5e8], [0, 9e8], 2_500_000_000n])
+  })
+
+  test('a method that writes through its node instead of its transaction is refused, and the node goes on', async () => {
+    const program = defineProgram({ name: 'user', version: 1, methods: { put: () => void node.store.put('k', 'v') } })
+    await using node = await openNode({ programs: [program] })
+    await expect(node.programs.user.put()).rejects.toMatchObject({ details: { what: 'a request to a node or client' } })
+    await node.store.put('other', 'v')
+    expect(await node.store.get('k')).toBeUndefined()
+  })
+
+  test('a method that waits for the clock is refused', () => {
+    const result = runWithFlag((tx) => {
+      while (Date.now() <= tx.wallTime);
+    })
+    expect(errorOf(result)).toMatchObject({ code: 'NonDeterministic', details: { what: 'Date.now' } })
+  })
+
+  test('a member whose logger is enabled gets the same result and random numbers as the others', () => {
+    const write = vi.fn(() => {
+      for (const schedule of [setTimeout, setImmediate, queueMicrotask, process.nextTick]) schedule(() => {})
+      void Promise.resolve()
+    })
+    const [silent, verbose] = ['silent', 'debug'].map((level) => {
+      const logger = pino({ level }, { write })
+      return runWithFlag((tx) => (logger.debug('a line'), [tx.random(), Date.now()]))
+    })
+    expect(write).toHaveBeenCalledOnce()
+    expect([codeOf(verbose), verbose]).toEqual(['ok', silent])
+  })
+})
+
 describe('everybody else', () => {
+  test('keeps a mock that was put on between calls, and is rid of one that was taken off', () => {
+    run(() => null)
+    const random = vi.spyOn(Math, 'random')
+    vi.useFakeTimers({ now: 5 })
+    const code = codeOf(run(() => Math.random()))
+    const mocked = [code, Math.random === random, Date.now()]
+    vi.useRealTimers()
+    random.mockRestore()
+    methodGuard.leave()
+    run(() => null)
+    expect(mocked).toEqual(['NonDeterministic', true, 5])
+    expect([Math.random === random, Date]).toEqual([false, RealDate])
+  })
+
+  test('is unharmed if the guard is entered or left twice', () => {
+    const { now } = Date
+    methodGuard.enter()
+    methodGuard.enter()
+    methodGuard.leave()
+    expect([methodGuard.leave(), Date, Date.now]).toEqual([undefined, RealDate, now])
+  })
+
   test('finds everything as it was, also after a method that threw', () => {
     const holders = (): unknown[] => [
       ...[Date, Date.now, Math.random, setTimeout, setImmediate, queueMicrotask, fetch],
@@ -179,5 +251,5 @@ test('this release of Node offers nothing to methods that was not looked at', ()
     const known = new Set([...(runtimeNames[holder] ?? '').split(/\s+/), ...usual, ...plain])
     return names.filter((name) => !known.has(name) && !name.startsWith('_')).map((name) => `${holder}.${name}`)
   })
-  expect(fresh, 'a clock or chance? close it in src/node/method-guard.ts; then add it to runtime-names.ts').toEqual([])
+  expect(fresh, 'a clock or chance? close it in src/node/guards/; then add it to runtime-names.ts').toEqual([])
 })

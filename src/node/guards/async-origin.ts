@@ -1,0 +1,85 @@
+/**
+ * Tracks which call of a program a promise or callback stems from. Callbacks carry their origin in an async context. Promises
+ * are also recorded when they are made, because from Node 24 on a rejection has the context of the code that rejects.
+ *
+ * Tracking slows down all promises of the process. So it ends after each batch of calls, unless a call has left work behind.
+ */
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { getHeapStatistics, promiseHooks } from 'node:v8'
+
+/** Stands for one call, and takes the errors of the work that it has left behind. */
+export type Origin = (error: unknown) => void
+
+/** About four times the size of a rejected promise with its error. */
+const heapBytesPerPromise = 4096
+
+export class AsyncOrigins {
+  private readonly context = new AsyncLocalStorage<Origin | undefined>()
+  private readonly promises = new WeakMap<object, Origin>()
+  private readonly promisesAtFullSpeed = getHeapStatistics().heap_size_limit / heapBytesPerPromise
+  private readonly neverNotified = new Int32Array(new SharedArrayBuffer(4))
+  private stopPromiseHook: (() => void) | undefined
+  private isInCall = false
+  private asyncIdAtEntry = 0
+  private promisesOfCall = 0
+  private hasLeftPromises = false
+  private hasLeftWork = false
+
+  enter(origin: Origin): void {
+    if (this.stopPromiseHook === undefined) {
+      void Promise.resolve().then(this.stopUnlessNeeded)
+      this.stopPromiseHook = promiseHooks.onInit(this.record) as () => void
+    }
+    this.promisesOfCall = 0
+    this.asyncIdAtEntry = nextAsyncId()
+    this.isInCall = true
+    // `run` would restore the context in a `finally`, which a terminated method skips.
+    this.context.enterWith(origin)
+  }
+
+  /** Returns whether the call has left work behind. Does nothing outside a call. */
+  leave(): boolean {
+    if (!this.isInCall) return false
+    this.context.enterWith(undefined)
+    const hasLeftWork = this.promisesOfCall > 0 || nextAsyncId() > this.asyncIdAtEntry + 1
+    this.hasLeftWork ||= hasLeftWork
+    this.isInCall = false
+    return hasLeftWork
+  }
+
+  /** The origin of the code that is running, or undefined if it stems from no call. */
+  current(): Origin | undefined {
+    return this.context.getStore()
+  }
+
+  ofPromise(promise: unknown): Origin | undefined {
+    return this.promises.get(promise as object)
+  }
+
+  /** Hands an error to its origin. The work that this starts, such as writing the node's log, does not belong to the call. */
+  report(origin: Origin, error: unknown): void {
+    this.context.run(undefined, origin, error)
+  }
+
+  private readonly record = (promise: Promise<unknown>): void => {
+    const origin = this.current()
+    if (origin === undefined) return
+    this.promises.set(promise, origin)
+    this.hasLeftPromises = true
+    // Node keeps rejections and reactions until the call ends, so an endless loop would fill the heap before it is
+    // interrupted. Slowing it down changes no outcome, as a refusal would.
+    if (this.isInCall && ++this.promisesOfCall > this.promisesAtFullSpeed) Atomics.wait(this.neverNotified, 0, 0, 1)
+  }
+
+  private readonly stopUnlessNeeded = (): void => {
+    if (this.hasLeftPromises) return
+    this.stopPromiseHook?.()
+    this.stopPromiseHook = undefined
+    if (!this.hasLeftWork) this.context.disable()
+  }
+}
+
+/** Every timer, tick, socket and I/O request takes the next number of this sequence. */
+function nextAsyncId(): number {
+  return new AsyncResource('NitroStateCall').asyncId()
+}
