@@ -32,6 +32,8 @@ const allowed: Readonly<Record<string, string>> = {
   'src/identity': 'base node: @peculiar/asn1-schema @peculiar/asn1-x509 jose',
   'src/node':
     'base src/waiting src/identity consensus execution net src/api src/wire src/documents src/store src/sync src/storage src/replica ' +
+    // This tells which errors of the process stem from a program.
+    'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
     'net/gossip types:node:http types:node:net node:worker_threads node:module node:url ' +
     // The adapter of the port for memory.

@@ -51,7 +51,8 @@ export function callGuarded(what: string, original: AnyFunction, self: unknown, 
   const hasFlag = method.times !== undefined
   if (what.startsWith('console.')) return hasFlag ? callUnguarded(original, self, args) : original.apply(self, args)
   if (hasFlag && schedulers.has(what)) return original.apply(self, args)
-  if (what === engineClock) return hasFlag ? refuse(method, 'a request to a node or client') : original.apply(self, args)
+  if (what === engineClock)
+    return hasFlag ? refuse(method, 'a request to a node or client') : original.apply(self, args)
   const clock = logClocks[what]
   return clock === undefined ? refuse(method, what) : clock(readTimes(method, what), args)
 }

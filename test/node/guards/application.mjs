@@ -2,6 +2,7 @@
  * An application that embeds a node with careless programs. It runs the scenario that its first argument names, and prints
  * what it saw as JSON when it ends. It is a process of its own, since a test runner changes imports, `console` and uncaught errors.
  */
+/* oxlint-disable no-console, unicorn/no-thenable, typescript/no-misused-promises, typescript/prefer-promise-reject-errors -- these are the mistakes under test */
 import { generateKeySync, getRandomValues, randomBytes, randomUUID } from 'node:crypto'
 import fs, { existsSync } from 'node:fs'
 import { hrtime } from 'node:process'
@@ -29,7 +30,7 @@ function fail() {
   throw new Error('careless')
 }
 
-const recurse = async () => void (await recurse())
+const recurse = async () => 1 + (await recurse())
 
 /** Calls each action from a method or a query. */
 async function callAll(actions, kind = 'methods') {
@@ -50,7 +51,7 @@ const leftBehind = {
   latePut: async (tx) => tx.put(await Promise.resolve('late'), 'v'),
   rejected: () => Promise.reject(null),
   unreadable: () => Promise.reject(new Proxy({}, { get: fail })),
-  chain: () => Promise.resolve().then(() => void Promise.all([1]).then(fail)),
+  chain: () => Promise.resolve().then(() => void Promise.all([]).then(fail)),
   thenable: () => Promise.resolve({ then: fail }),
   dynamicImport: () => import(missing),
   missingFile: () => fs.promises.readFile(missing),
