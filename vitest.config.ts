@@ -22,6 +22,7 @@ const long = [
   'test/compat/stored.test.ts',
   'test/draws/large.test.ts',
   'test/wasm/hostile.test.ts',
+  'test/guest/clang.test.ts',
   'test/guest/libraries.test.ts',
 ]
 

@@ -169,5 +169,5 @@ export type { DeleteAnswer, OperationAnswer, PutAnswer, Revised, TxnAnswer } fro
 export { decodeAdmitted, encodeTrustArgs, trustFields } from './format/trust-codec.ts'
 export type { Admitted, InviteArgs, InviteKind, SealedSecret } from './format/trust-codec.ts'
 export { RangePage, RecordCursor } from './format/range-page.ts'
-export { checkedChanges, decodeSettings, decodeUsage, settingNames } from './format/cluster-codec.ts'
+export { checkedChanges, decodeSettings, decodeUsage, settingNames, settingRanges } from './format/cluster-codec.ts'
 export type { CheckedChanges, ClusterSettings, SettingChanges, Shortage, Usage } from './format/cluster-codec.ts'

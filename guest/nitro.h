@@ -140,6 +140,118 @@ NITRO_LIBC size_t strlen(const char *string) {
   return length;
 }
 
+// Clang calls these for integers of 128 bits, which it also uses to check a product of 64 bits for overflow.
+// The linker drops those that a program does not need.
+
+typedef unsigned long long nitro_u64;
+typedef __uint128_t nitro_u128;
+typedef __int128_t nitro_i128;
+#define NITRO_RUNTIME __attribute__((weak))
+
+static inline nitro_u128 nitro_join(nitro_u64 high, nitro_u64 low) { return (nitro_u128)high << 64 | low; }
+static inline nitro_u64 nitro_high(nitro_u128 a) { return (nitro_u64)(a >> 64); }
+static inline nitro_u64 nitro_low(nitro_u128 a) { return (nitro_u64)a; }
+static inline nitro_u128 nitro_magnitude(nitro_i128 a) { return a < 0 ? -(nitro_u128)a : (nitro_u128)a; }
+static inline nitro_i128 nitro_signed(nitro_u128 a, int is_negative) { return (nitro_i128)(is_negative ? -a : a); }
+// The number of bits of a, which is not 0.
+static inline int nitro_width(nitro_u128 a) {
+  return nitro_high(a) != 0 ? 128 - __builtin_clzll(nitro_high(a)) : 64 - __builtin_clzll(nitro_low(a));
+}
+
+NITRO_RUNTIME nitro_u128 __ashlti3(nitro_u128 a, int by) {
+  if (by >= 64) return nitro_join(nitro_low(a) << (by - 64), 0);
+  return by == 0 ? a : nitro_join(nitro_high(a) << by | nitro_low(a) >> (64 - by), nitro_low(a) << by);
+}
+NITRO_RUNTIME nitro_u128 __lshrti3(nitro_u128 a, int by) {
+  if (by >= 64) return nitro_high(a) >> (by - 64);
+  return by == 0 ? a : nitro_join(nitro_high(a) >> by, nitro_low(a) >> by | nitro_high(a) << (64 - by));
+}
+NITRO_RUNTIME nitro_u128 __ashrti3(nitro_u128 a, int by) { return a >> 127 ? ~__lshrti3(~a, by) : __lshrti3(a, by); }
+
+NITRO_RUNTIME nitro_u128 __multi3(nitro_u128 a, nitro_u128 b) {
+  nitro_u64 a0 = (unsigned)a, a1 = nitro_low(a) >> 32, b0 = (unsigned)b, b1 = nitro_low(b) >> 32;
+  // Volatile, so that no optimizer recognizes a wide product and calls this function for it.
+  volatile nitro_u64 lowest = a0 * b0;
+  nitro_u64 high = a1 * b1 + nitro_high(a) * nitro_low(b) + nitro_low(a) * nitro_high(b);
+  return nitro_join(high, lowest) + (((nitro_u128)(a0 * b1) + a1 * b0) << 32);
+}
+// Long division, a bit at a time. A divisor of 0 traps, as it does with 64 bits.
+NITRO_RUNTIME nitro_u128 __udivti3(nitro_u128 a, nitro_u128 b) {
+  if (b == 0) __builtin_trap();
+  if (a < b) return 0;
+  if (nitro_high(a) == 0) return nitro_low(a) / nitro_low(b);
+  int place = nitro_width(a) - nitro_width(b);
+  nitro_u128 quotient = 0;
+  for (b <<= place; place >= 0; place--, b >>= 1) {
+    quotient = quotient << 1 | (a >= b);
+    if (a >= b) a -= b;
+  }
+  return quotient;
+}
+NITRO_RUNTIME nitro_u128 __umodti3(nitro_u128 a, nitro_u128 b) { return a - __udivti3(a, b) * b; }
+NITRO_RUNTIME nitro_i128 __divti3(nitro_i128 a, nitro_i128 b) {
+  return nitro_signed(__udivti3(nitro_magnitude(a), nitro_magnitude(b)), (a ^ b) < 0);
+}
+NITRO_RUNTIME nitro_i128 __modti3(nitro_i128 a, nitro_i128 b) {
+  return nitro_signed(__umodti3(nitro_magnitude(a), nitro_magnitude(b)), a < 0);
+}
+NITRO_RUNTIME nitro_i128 __muloti4(nitro_i128 a, nitro_i128 b, int *overflows) {
+  nitro_u128 product, most = ((nitro_u128)1 << 127) - ((a ^ b) >= 0);
+  *overflows = __builtin_mul_overflow(nitro_magnitude(a), nitro_magnitude(b), &product) || product > most;
+  return nitro_signed(product, (a ^ b) < 0);
+}
+
+// Divides by 2^32 until 64 bits hold the rest, which keeps more bits than a float has. The lowest bit records whether
+// any were lost, so that the number is rounded only once. A double needs smaller steps.
+NITRO_RUNTIME float __floatuntisf(nitro_u128 a) {
+  float scale = 1;
+  for (; nitro_high(a) != 0; scale *= 4294967296.0f) a = a >> 32 | ((unsigned)a != 0);
+  return (float)nitro_low(a) * scale;
+}
+NITRO_RUNTIME double __floatuntidf(nitro_u128 a) {
+  double scale = 1;
+  for (; nitro_high(a) != 0; scale *= 256) a = a >> 8 | ((unsigned char)a != 0);
+  return (double)nitro_low(a) * scale;
+}
+NITRO_RUNTIME float __floattisf(nitro_i128 a) { return (a < 0 ? -1.0f : 1.0f) * __floatuntisf(nitro_magnitude(a)); }
+NITRO_RUNTIME double __floattidf(nitro_i128 a) { return (a < 0 ? -1.0 : 1.0) * __floatuntidf(nitro_magnitude(a)); }
+NITRO_RUNTIME nitro_u128 __fixunsdfti(double a) {
+  const double two_to_64 = 18446744073709551616.0;
+  nitro_u64 high = (nitro_u64)(a / two_to_64);
+  return nitro_join(high, (nitro_u64)(a - (double)high * two_to_64));
+}
+NITRO_RUNTIME nitro_i128 __fixdfti(double a) { return nitro_signed(__fixunsdfti(__builtin_fabs(a)), a < 0); }
+NITRO_RUNTIME nitro_u128 __fixunssfti(float a) { return __fixunsdfti((double)a); }
+NITRO_RUNTIME nitro_i128 __fixsfti(float a) { return __fixdfti((double)a); }
+
+// For destructors, which never run because a module never exits, and for abstract classes of C++.
+NITRO_RUNTIME int __cxa_atexit(void (*destructor)(void *), void *object, void *library) {
+  (void)destructor, (void)object, (void)library;
+  return 0;
+}
+NITRO_RUNTIME void __cxa_pure_virtual(void) { __builtin_trap(); }
+
+// A file that goes on to define one of these by itself still compiles, because its definition gets another name.
+#define __multi3 nitro_own_multi3
+#define __muloti4 nitro_own_muloti4
+#define __ashlti3 nitro_own_ashlti3
+#define __lshrti3 nitro_own_lshrti3
+#define __ashrti3 nitro_own_ashrti3
+#define __udivti3 nitro_own_udivti3
+#define __umodti3 nitro_own_umodti3
+#define __divti3 nitro_own_divti3
+#define __modti3 nitro_own_modti3
+#define __floatuntidf nitro_own_floatuntidf
+#define __floatuntisf nitro_own_floatuntisf
+#define __floattidf nitro_own_floattidf
+#define __floattisf nitro_own_floattisf
+#define __fixunsdfti nitro_own_fixunsdfti
+#define __fixunssfti nitro_own_fixunssfti
+#define __fixdfti nitro_own_fixdfti
+#define __fixsfti nitro_own_fixsfti
+#define __cxa_atexit nitro_own_cxa_atexit
+#define __cxa_pure_virtual nitro_own_cxa_pure_virtual
+
 #ifdef __cplusplus
 }
 #endif

@@ -12,6 +12,7 @@ import {
   quotedIfNeeded,
 } from '../../base/index.ts'
 import { maxValueBytes } from './limits.ts'
+import { moduleFuelRange } from './module-codec.ts'
 
 /** The settings of a cluster. They are stored in the log, and override the option `limits`. */
 export type ClusterSettings = {
@@ -27,6 +28,8 @@ export type ClusterSettings = {
   readonly historyBytes: number
   /** The greatest size of a key's value, in bytes. Beyond: `ValueTooLarge`. */
   readonly valueBytes: number
+  /** The fuel of one call of a deployed program. Beyond: `ProgramError` with `OutOfFuel`. */
+  readonly moduleFuel: number
 }
 
 /** Changes of settings. `null` restores the default, and a setting that is not named stays as it is. */
@@ -43,7 +46,15 @@ export const settingNames: readonly (keyof ClusterSettings)[] = [
   'historyMs',
   'historyBytes',
   'valueBytes',
+  'moduleFuel',
 ]
+
+/** The bounds of the settings whose limit cannot be lifted. */
+export const settingRanges: { readonly [Name in keyof ClusterSettings]?: Readonly<Record<'least' | 'most', number>> } =
+  {
+    valueBytes: { least: 1, most: maxValueBytes },
+    moduleFuel: moduleFuelRange,
+  }
 
 /** A member's report that it is running out of disk or memory. */
 export type Shortage = {
@@ -89,8 +100,9 @@ export function checkedChanges(changes: unknown): CheckedChanges {
 
 function checkedValue(name: keyof ClusterSettings, value: unknown): number {
   const isCount = typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
-  if (name === 'valueBytes' && !(isCount && value >= 1 && value <= maxValueBytes)) {
-    throw invalid(`valueBytes must be a whole number from 1 to ${maxValueBytes}`)
+  const range = settingRanges[name]
+  if (range !== undefined && !(isCount && value >= range.least && value <= range.most)) {
+    throw invalid(`${name} must be a whole number from ${range.least} to ${range.most}`)
   }
   if (!isCount) throw invalid(`${name} must be a whole number, or 0 for no limit`)
   return value

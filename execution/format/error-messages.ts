@@ -81,6 +81,15 @@ export function messageBeyondDetails({ code, details, message }: NitroError): st
   return describe(code, details) === undefined ? message : ''
 }
 
+/** The way forward for a module that has run out of fuel. */
+export const moreFuelAdvice = 'allow more fuel with "nitrostate config cluster set module-fuel"'
+
+/** The end of the message of a `ProgramError`, by its code. */
+const adviceByFailure: ReadonlyMap<unknown, string> = new Map([
+  ['Error', " (see the node's log)"],
+  ['OutOfFuel', `: do less in one call, or ${moreFuelAdvice}`],
+])
+
 type Describe = (details: ErrorDetails) => string | undefined
 
 const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
@@ -91,7 +100,7 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
   ValueTooLarge: (details) => tooLarge('value', details),
   RequestTooLarge: (details) => tooLarge('request or its answer', details),
   ProgramError: ({ program, method, code }) =>
-    `${String(program)}.${String(method)} failed with ${String(code)}${code === 'Error' ? " (see the node's log)" : ''}`,
+    `${String(program)}.${String(method)} failed with ${String(code)}${adviceByFailure.get(code) ?? ''}`,
   NonDeterministic: ({ program, method, what }) =>
     `${String(program)}.${String(method)} is not deterministic: ${String(what)}`,
   UnknownProgram: withDetail('program', (program) => `no program ${program} is in force`),

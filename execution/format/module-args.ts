@@ -8,6 +8,8 @@
  *   check      as a client's deploy; a query that the node answers by itself             gives bytes, methods
  *   awaits     name, version; a query                                                    gives isAwaited
  *   list       a query                                                                   gives programs: the `Deployment`s in force
+ *
+ * The checking node may add `warnings` to a deploy, whose result repeats them under flag 11, and to the answer of a check.
  */
 import { ByteReader, Fields, NitroError, decodeValue, decodeValueFrom, isNitroError } from '../../base/index.ts'
 

@@ -8,7 +8,7 @@ export const moduleLimits = {
   bytes: 1024 * 1024,
   programs: 64,
   methods: 256,
-  /** The fuel of one call. */
+  /** The fuel of a start function, and of one call unless the setting `moduleFuel` says otherwise. */
   fuel: 10_000_000,
   /** Once a program has used this much fuel in one entry, its further calls in that entry are deferred. */
   entryFuel: 30_000_000,
@@ -17,6 +17,9 @@ export const moduleLimits = {
   /** The longest delay between a deploy and the switch to the new version. */
   delayMs: 20_000,
 } as const
+
+/** The bounds of the setting `moduleFuel`. A call cannot be paused, so the upper one bounds how long a member stalls. */
+export const moduleFuelRange = { least: 1_000_000, most: 200_000_000 } as const
 
 /** One version of a deployed program. */
 export type Deployment = {

@@ -65,7 +65,7 @@ export function createParts(options: MachineOptions, given: MachineLimits, readB
   const draws = new Draws(state, options.drawNamesMax)
   const space = new Space({ state, documents, streams, leases }, settings)
   const trimmer = new HistoryTrimmer({ state, documents, settings, shortages: space.shortages })
-  const modules = new Modules({ state, leases, sync, limits, space }, options)
+  const modules = new Modules({ state, leases, sync, limits, space }, settings, options)
   return {
     state,
     documents,

@@ -9,6 +9,7 @@
 import { NitroError, assert, isNitroError } from '../../base/index.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import { errorResult } from '../format/result.ts'
+import type { Settings } from '../space/settings.ts'
 import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
 import { unknownMethod } from '../user-programs/user-programs.ts'
 import type { RunContext, Runnable } from './runnable.ts'
@@ -25,8 +26,8 @@ export interface ModuleWatcher {
 
 /** The options of a machine for deployed programs. */
 export interface ModuleOptions {
-  /** Compiles a module synchronously. Throws `InvalidModule`, `HostFailed`. */
-  readonly modules?: ((module: Uint8Array) => Runnable) | undefined
+  /** Compiles a module synchronously, and runs its `_initialize` if it is given fuel. Throws `InvalidModule`, `HostFailed`. */
+  readonly modules?: ((module: Uint8Array, initializeFuel?: number) => Runnable) | undefined
   /** Receives the output of deployed programs after each call. Its exceptions are ignored. */
   readonly print?: ((text: string, program: string) => void) | undefined
 }
@@ -45,6 +46,7 @@ export class Modules {
   /** Whether a program defined in JavaScript has this name. Such a program takes precedence. */
   isInCode = (_name: string): boolean => false
   private readonly base: ViewBase
+  private readonly settings: Settings
   private readonly options: ModuleOptions
   /** By module id; null for an invalid module. */
   private readonly prepared = new Map<number, Runnable | null>()
@@ -60,14 +62,20 @@ export class Modules {
   private waiting: readonly Version[] = []
   private changesSeen = 0
 
-  constructor(base: ViewBase, options: ModuleOptions) {
+  constructor(base: ViewBase, settings: Settings, options: ModuleOptions) {
     this.base = base
+    this.settings = settings
     this.options = options
     this.versions = new Versions(base.state)
   }
 
   get count(): number {
     return this.versions.byName.size
+  }
+
+  /** The fuel for `_initialize` of a module that is deployed now; undefined before flag 11. */
+  get initializeFuel(): number | undefined {
+    return this.base.state.hasProgramsFlag() ? this.settings.values.moduleFuel : undefined
   }
 
   /** Whether a call of this name goes to a module, or will soon. */
@@ -114,7 +122,8 @@ export class Modules {
 
   /**
    * Returns `Overloaded` if the program has used up its fuel for this entry, which bounds how long its calls delay
-   * later commands. Must be called before the command's session admits it.
+   * later commands. A call that is admitted gets all of `moduleFuel`, even if that is more than is left. Must be called
+   * before the command's session admits it.
    */
   admit(name: string, index: number): Uint8Array | undefined {
     if (!this.has(name)) return undefined
@@ -132,7 +141,7 @@ export class Modules {
     if (runnable === null) return errorResult(new NitroError('InvalidModule', '', { details: { program: name } }))
     this.hasRun = true
     this.watcher?.began()
-    const result = runnable.run(this.contextOf(name), method, args, times, isQuery)
+    const result = runnable.run(this.contextOf(name), method, args, times, isQuery, this.settings.values.moduleFuel)
     if (result === undefined) return unknownMethod(name, method)
     if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
     this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery, method)
@@ -157,7 +166,7 @@ export class Modules {
     assert(make !== undefined, 'a machine that meets deployed programs has the option modules, or is given them')
     let runnable: Runnable | null = null
     try {
-      runnable = make(this.versions.moduleOf(version))
+      runnable = make(this.versions.moduleOf(version), version.initializeFuel)
     } catch (error) {
       if (!isNitroError(error, 'InvalidModule')) throw error
     }

@@ -22,5 +22,12 @@ export interface Runnable {
    * Runs a method, commits it if it has succeeded, and returns its result; undefined for no such method. Throws
    * `HostFailed`, `StateDamaged`.
    */
-  run(context: RunContext, method: string, args: Uint8Array, times: ViewTimes, isQuery: boolean): Uint8Array | undefined
+  run(
+    context: RunContext,
+    method: string,
+    args: Uint8Array,
+    times: ViewTimes,
+    isQuery: boolean,
+    fuel?: number,
+  ): Uint8Array | undefined
 }

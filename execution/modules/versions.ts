@@ -15,6 +15,11 @@ import type { State } from '../keys/state.ts'
 export type Version = Deployment & {
   /** The version of the rules by which the module is validated and metered. */
   readonly rules: number
+  /**
+   * The fuel for `_initialize`. It is stored, so that a member which prepares the module after a change of the setting gets
+   * the same instance. A module that was deployed before flag 11 has none, and is never initialized.
+   */
+  readonly initializeFuel?: number
   /** The log time from which this version is active. */
   readonly fromMs: number
   /** The revision that wrote the module; no other module has it. */
@@ -68,7 +73,14 @@ export class Versions {
   }
 
   /** Throws `Conflict`, `LimitExceeded`. */
-  deploy(name: string, module: Uint8Array, methods: readonly string[], logTime: number, delayMs: number): Version {
+  deploy(
+    name: string,
+    module: Uint8Array,
+    methods: readonly string[],
+    logTime: number,
+    delayMs: number,
+    initializeFuel: number | undefined,
+  ): Version {
     const last = this.requireNoPendingSwitch(name, logTime).at(-1)
     const limit = moduleLimits.programs
     if (last === undefined && this.byName.size >= limit) {
@@ -82,6 +94,7 @@ export class Versions {
       bytes: module.length,
       methods,
       rules,
+      ...(initializeFuel === undefined ? {} : { initializeFuel }),
       fromMs: logTime + delayMs,
       id: this.state.revision + 1,
     }

@@ -15,7 +15,7 @@ interface ModuleContext extends TxnContext {
   readonly modules: Modules
 }
 
-export function deploy({ leases, modules, space }: ModuleContext, args: ByteReader): Uint8Array {
+export function deploy({ leases, modules, space, state }: ModuleContext, args: ByteReader): Uint8Array {
   const fields = moduleFields(args.rest())
   const name = deployedName(fields.text('name'))
   if (modules.isInCode(name)) throw inCode(name)
@@ -28,9 +28,9 @@ export function deploy({ leases, modules, space }: ModuleContext, args: ByteRead
     throw new NitroError('InvalidModule', '', { details: { program: name } })
   }
   space.growth()?.record(module.length, 1).check()
-  return okResult(
-    encodeValue({ ...toDeployment(modules.versions.deploy(name, module, methods, leases.logTime, inMs)), inMs }),
-  )
+  const remarks = state.hasProgramsFlag() && fields.has('warnings') ? { warnings: fields.texts('warnings') } : {}
+  const version = modules.versions.deploy(name, module, methods, leases.logTime, inMs, modules.initializeFuel)
+  return okResult(encodeValue({ ...toDeployment(version), inMs, ...remarks }))
 }
 
 export function rollback({ leases, modules }: ModuleContext, args: ByteReader): Uint8Array {

@@ -3,6 +3,7 @@ import { settingNames } from '../format/cluster-codec.ts'
 import type { CheckedChanges, ClusterSettings } from '../format/cluster-codec.ts'
 import { defaultLimits } from '../format/limits.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { moduleLimits } from '../format/module-codec.ts'
 
 /** The default bound of a new cluster's history. */
 const newHistoryBytes = 256 * 1024 * 1024
@@ -26,7 +27,15 @@ export class Settings {
   constructor(limits: MachineLimits) {
     const { historyRevisions, historyMs, valueBytes } = limits
     this.limits = { ...limits }
-    this.defaults = { quotaBytes: 0, quotaKeys: 0, historyRevisions, historyMs, historyBytes: 0, valueBytes }
+    this.defaults = {
+      quotaBytes: 0,
+      quotaKeys: 0,
+      historyRevisions,
+      historyMs,
+      historyBytes: 0,
+      valueBytes,
+      moduleFuel: moduleLimits.fuel,
+    }
     this.values = this.defaults
   }
 

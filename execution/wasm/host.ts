@@ -118,7 +118,7 @@ export class Call {
 export class Host {
   /** Set after instantiation, before any of the module's code runs. */
   instance!: Instance
-  /** Undefined while the start function runs. */
+  /** Undefined while the start function or `_initialize` runs. */
   current: Call | undefined
   /** Receives the module's output. */
   print: ((text: string) => void) | undefined

@@ -1,6 +1,6 @@
 /**
  * A running instance of an instrumented WebAssembly module. Memory and globals are reset between calls, so every call
- * begins in the state that the start function left.
+ * begins in the state that the start function and `_initialize` left.
  */
 import { NitroError, emptyBytes, messageOf } from '../../base/index.ts'
 import type { Value, Wasm, WasmFunction } from '../../base/index.ts'
@@ -43,7 +43,9 @@ export class Instance {
   spent = 0
   private readonly wasm: Wasm
   private readonly exports: Readonly<Record<string, unknown>>
-  private readonly fuel: number
+  private readonly defaultFuel: number
+  /** The fuel with which the last run began. */
+  private fuel = 0
   private readonly stack: number
   private readonly begin: (fuel: number, room: number) => void
   private readonly payFuel: Integer
@@ -57,7 +59,7 @@ export class Instance {
   /** Throws `HostFailed`. */
   constructor(wasm: Wasm, compiled: object, imports: Imports, { limits }: Sections) {
     this.wasm = wasm
-    this.fuel = limits.fuel
+    this.defaultFuel = limits.fuel
     this.stack = limits.stack
     try {
       this.exports = new wasm.Instance(compiled, imports).exports
@@ -117,8 +119,9 @@ export class Instance {
    * Runs a function. {@link restore} or {@link snapshot} must follow. Throws a `CallAbort`, `HostFailed`, or the error
    * of an import.
    */
-  run<Result>(work: () => Result): Result {
-    this.begin(this.fuel, this.stack)
+  run<Result>(work: () => Result, fuel: number = this.defaultFuel): Result {
+    this.fuel = fuel
+    this.begin(fuel, this.stack)
     try {
       const result = work()
       this.pay(0)

@@ -5,10 +5,13 @@
  */
 import { NitroError } from '../../base/index.ts'
 import type { Wasm } from '../../base/index.ts'
+import { moreFuelAdvice } from '../format/error-messages.ts'
 import { isMethodName, moduleLimits } from '../format/module-codec.ts'
 import type { Runnable } from '../modules/runnable.ts'
 import { hostTypes } from './host.ts'
+import { initializerOf, reasonToSkip } from './initializer.ts'
 import { CallAbort, hostFailed } from './instance.ts'
+import type { Instance } from './instance.ts'
 import { wasmLimits } from './limits.ts'
 import { i32, i64 } from './opcodes.ts'
 import { ModuleProgram } from './program.ts'
@@ -17,6 +20,7 @@ import { rewriteModule, runToCompletion } from './rewrite.ts'
 import type { Sliced } from './rewrite.ts'
 import { Sections, exportKinds, functionName, quoteName } from './sections.ts'
 import type { Signature } from './sections.ts'
+import { canStackReachData } from './stack-layout.ts'
 
 /** A validated module whose start function has not run yet. */
 export interface CheckedModule {
@@ -40,8 +44,20 @@ export function* checked(bytes: Uint8Array): Sliced<CheckedModule> {
   }
 }
 
-/** Makes the instance and runs its start function. Throws `InvalidModule`, `HostFailed`. */
-export function* started(wasm: Wasm, compiled: object, { module, methods }: CheckedModule): Sliced<Runnable> {
+const stackWarning =
+  'the stack of this module can grow into its data, and overwrite it without an error; link it with -Wl,--stack-first'
+
+/**
+ * Makes the instance and runs its start function, and then its `_initialize` if there is `initializeFuel`. `warn` receives
+ * what the module's author should know. Throws `InvalidModule`, `HostFailed`.
+ */
+export function* started(
+  wasm: Wasm,
+  compiled: object,
+  { module, methods }: CheckedModule,
+  initializeFuel?: number,
+  warn?: (warning: string) => void,
+): Sliced<Runnable> {
   const program = new ModuleProgram(wasm, compiled, module, methods)
   yield
   yield* program.instance.warm(module)
@@ -57,15 +73,44 @@ export function* started(wasm: Wasm, compiled: object, { module, methods }: Chec
     violation.inFunction = module.start
     throw invalid(violation, module)
   }
+  const skipped = yield* initialize(program.instance, module, initializeFuel)
+  if (skipped !== undefined) warn?.(`_initialize is not run before the methods, because ${skipped}`)
+  if (warn !== undefined && canStackReachData(module)) warn(stackWarning)
   return program
+}
+
+/** Runs `_initialize`, if there is one, and saves the state for all calls. Returns the reason if it is skipped. */
+function* initialize(instance: Instance, module: Sections, fuel: number | undefined): Sliced<string | undefined> {
+  const index = initializerOf(module)
+  if (index === undefined) return undefined
+  if (fuel === undefined) return 'flag 11 is not on yet; deploy the module again once it is'
+  const reason = yield* reasonToSkip(module, index)
+  if (reason !== undefined) return reason
+  try {
+    instance.run(instance.exported(`~${index}`), fuel)
+    instance.snapshot()
+    return undefined
+  } catch (error) {
+    if (!(error instanceof CallAbort)) throw error
+    instance.restore()
+    // Such a function was written for methods to call, and the compiler may have inlined it into them.
+    if (error.code === 'NoCall') return 'it uses arguments, results or the state; do that work in a method'
+    const advice = error.code === 'OutOfFuel' ? moreFuelAdvice : 'fix it, or do not export it'
+    const violation = new ValidationError(
+      `_initialize ends with ${quoteName(error.code)}; ${advice}`,
+      bodyAt(module, index),
+    )
+    violation.inFunction = index
+    throw invalid(violation, module)
+  }
 }
 
 /**
  * Returns a synchronous module compiler for the option `modules` of a `Machine`. `wasm` is the global `WebAssembly`.
  * The returned function throws `InvalidModule`, `HostFailed`.
  */
-export function moduleMaker(wasm: Wasm): (bytes: Uint8Array) => Runnable {
-  return (bytes) => {
+export function moduleMaker(wasm: Wasm): (bytes: Uint8Array, initializeFuel?: number) => Runnable {
+  return (bytes, initializeFuel) => {
     const module = runToCompletion(checked(bytes))
     let compiled: object
     try {
@@ -73,7 +118,7 @@ export function moduleMaker(wasm: Wasm): (bytes: Uint8Array) => Runnable {
     } catch (error) {
       throw hostFailed(error)
     }
-    return runToCompletion(started(wasm, compiled, module))
+    return runToCompletion(started(wasm, compiled, module, initializeFuel))
   }
 }
 

@@ -38,6 +38,7 @@ export class ModuleProgram implements Runnable {
     args: Uint8Array,
     times: ViewTimes,
     isQuery: boolean,
+    fuel?: number,
   ): Uint8Array | undefined {
     const { host, instance } = this
     const run = this.methods.get(method)
@@ -53,7 +54,7 @@ export class ModuleProgram implements Runnable {
     let result: Uint8Array
     this.failure = undefined
     try {
-      instance.run(run)
+      instance.run(run, fuel)
       result = this.resultOf(call, context.base.limits.resultBytes)
     } catch (thrown) {
       if (!(thrown instanceof CallAbort || isNitroError(thrown)) || isNitroError(thrown, 'HostFailed')) throw thrown

@@ -10,6 +10,8 @@ export interface ModuleFacts {
   readonly bytes: number
   /** The names of the module's methods, in export order. */
   readonly methods: readonly string[]
+  /** What may make the module misbehave, with the remedy. Only a deploy or a check that found something has it. */
+  readonly warnings?: readonly string[]
 }
 
 /** The active version of a deployed program. */

@@ -1,6 +1,6 @@
 /** Reads and formats the names and values of a cluster's settings as people type them, such as `quota-bytes 2G`. */
 import { NitroError, nearestName, quotedIfNeeded } from '../../base/index.ts'
-import { settingNames } from '../../execution/codec.ts'
+import { settingNames, settingRanges } from '../../execution/codec.ts'
 import type { ClusterSettings } from '../api/index.ts'
 import { bareSizeMin, bytesOf } from '../server/index.ts'
 import { exactTime, millisecondsOf, shortSize } from './measures.ts'
@@ -43,6 +43,7 @@ export const notations: Readonly<Record<SettingName, Notation>> = {
   historyMs: time,
   historyBytes: size,
   valueBytes: size,
+  moduleFuel: count,
 }
 
 /** The word for the value 0. */
@@ -56,6 +57,7 @@ const otherNames: ReadonlyMap<string, string> = new Map([
   ['history-size', 'history-bytes'],
   ['history-time', 'history-ms'],
   ['max-request-bytes', 'value-bytes'],
+  ['fuel', 'module-fuel'],
 ])
 
 /** Turns `quotaBytes` into `quota-bytes`. */
@@ -86,7 +88,7 @@ export function readSettingValue(name: SettingName, typed: string): number {
   }
   // A tiny fraction must not be rounded to 0, which lifts the limit.
   if (Number.isSafeInteger(value) && (value > 0 || !/[1-9]/.test(text))) return value
-  const lift = name === 'valueBytes' ? '' : `"${unlimited}" lifts the limit, and `
+  const lift = name in settingRanges ? '' : `"${unlimited}" lifts the limit, and `
   const advice = `${lift}"config cluster unset" restores the default`
   throw new NitroError(
     'InvalidArgument',

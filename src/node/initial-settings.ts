@@ -3,7 +3,7 @@
  * undoes no change by an operator. The node warns of each value that is not in force.
  */
 import { encodeValue, messageOf } from '../../base/index.ts'
-import { decodeSettings, settingNames, settingsFlag } from '../../execution/index.ts'
+import { decodeSettings, programsFlag, settingNames, settingsFlag } from '../../execution/index.ts'
 import type { CheckedChanges, ClusterSettings } from '../../execution/index.ts'
 import type { Engine } from '../api/index.ts'
 import type { Replica } from '../replica/index.ts'
@@ -39,9 +39,10 @@ export class InitialSettings {
 
   private async retry(): Promise<void> {
     const { replica } = this
+    const flag = this.wanted.moduleFuel === undefined ? settingsFlag : programsFlag
     while (!replica.ended) {
       await this.nextChange()
-      if (replica.group?.machine?.activation.flagOn(settingsFlag) === true && (await this.attempt())) return
+      if (replica.group?.machine?.activation.flagOn(flag) === true && (await this.attempt())) return
     }
   }
 

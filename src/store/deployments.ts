@@ -107,7 +107,9 @@ export function createDeployments(engine: Engine, ports: UpdatePorts): Deploymen
 }
 
 function factsOf(fields: Fields): ModuleFacts {
-  return { bytes: fields.count('bytes'), methods: fields.texts('methods') }
+  const facts = { bytes: fields.count('bytes'), methods: fields.texts('methods') }
+  const warnings = fields.has('warnings') ? fields.texts('warnings') : []
+  return warnings.length === 0 ? facts : { ...facts, warnings }
 }
 
 function programOf(fields: Fields): DeployedProgram {

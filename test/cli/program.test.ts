@@ -59,6 +59,14 @@ describe('with a node', () => {
     await node.ready()
   }
 
+  test.each([[[]], [['--check']]])('deploy %j prints warnings to standard error, and succeeds', async (flags) => {
+    await start()
+    const risky = file('risky.wasm', guestModule('(global (mut i32) (i32.const 65536)) (func (export "run"))'))
+    const options = { node, admin: node.admin, environment: { NITROSTATE_ENDPOINTS: 'a:1' } }
+    const { code, err } = await runInHarness(['program', 'deploy', risky, ...flags], options)
+    expect([code, err]).toEqual([0, expect.stringMatching(/^warning: the stack .*--stack-first\n$/)])
+  })
+
   async function typed(words: readonly string[], options?: HarnessOptions): Promise<Outcome> {
     const { context, outcome } = cliHarness({
       ...options,
@@ -108,7 +116,7 @@ describe('with a node', () => {
       ['call kv put k=a', 2, /kv is built in/],
       ['call counter add {"by":1}', 2, /JSON is given with --json/],
       ['call counter add key=a by=1 --query', 1, /: ReadOnly\nhint: .*leave --query out/],
-      ['call odd spin', 1, /: OutOfFuel\nhint: .*several calls.*program rollback/],
+      ['call odd spin', 1, /: OutOfFuel\nhint: .*set module-fuel.*several calls.*program rollback/],
       ['call bank refuse', 1, /^error: ProgramError: bank.refuse: TooPoor {"has":3}\n/],
       ['call counter sub', 3, /^error: UnknownMethod: counter has no method sub\nhint: it has add, count, step\n$/],
       ['call bank rate', 3, /\nhint: .* needs --query/],

@@ -37,8 +37,8 @@ export const languages: readonly Language[] = [
     ending: 'c',
     compiler: linker !== undefined && outputOf(linker, '--version') !== undefined ? 'clang' : undefined,
     needs: 'clang and lld',
-    counter: 'clang --target=wasm32 -Os -nostdlib -Wl,--no-entry counter.c -o counter.wasm',
-    tour: 'clang --target=wasm32 -O0 -Wall -Wextra -Werror -nostdlib -Wl,--no-entry tour.c -o tour.wasm',
+    counter: 'clang --target=wasm32 -Os -nostdlib -Wl,--no-entry,--stack-first counter.c -o counter.wasm',
+    tour: 'clang --target=wasm32 -O0 -Wall -Wextra -Werror -nostdlib -Wl,--no-entry,--stack-first tour.c -o tour.wasm',
   },
   {
     name: 'Rust',

@@ -2,7 +2,7 @@
  * Tests the WebAssembly guest libraries of `guest/` with real compilers and a full node. All languages must pass the
  * same tests.
  */
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isNitroError, text, utf8 } from '../../base/index.ts'
 import type { Value } from '../../base/index.ts'
@@ -63,6 +63,11 @@ for (const language of languages) {
     test('the manual shows the counter and its command', () => {
       expect(manual).toContain(readSource(`guest/counter.${ending}`).text)
       expect(manual).toContain(language.counter)
+    })
+
+    test('the commands of the manual give modules without warnings', async () => {
+      for (const module of [tour, readFileSync(`${folder}/counter.wasm`)])
+        expect((await node.admin.checkProgram('any', module)).warnings).toBeUndefined()
     })
 
     test('the counter adds, refuses, and stores text', async () => {

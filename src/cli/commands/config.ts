@@ -20,6 +20,7 @@ Settings:
   history-ms         how long they are kept
   history-bytes      how many bytes of replaced and deleted records are kept
   value-bytes        size of the largest value
+  module-fuel        how much work one call of a deployed program may do
 
 A lower quota deletes nothing. A lower bound of the history compacts it for good.
 For the settings of a service, see "nitrostate service config --help".
@@ -32,7 +33,7 @@ Examples:
 
 export function clusterConfigCommand(context: CliContext): Command {
   const cluster = new Command('cluster')
-    .description('show and change the quotas, the bounds of the history and the largest value')
+    .description('show and change the quotas, the bounds of the history and other limits')
     .addCommand(getCommand(context))
     .addCommand(setCommand(context))
     .addCommand(unsetCommand(context))

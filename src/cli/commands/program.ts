@@ -3,10 +3,10 @@
  * machine. `call` and `list` also cover programs that the servers load as code.
  */
 import { Command } from 'commander'
-import { NitroError, isNitroError } from '../../../base/index.ts'
+import { NitroError, escapeText, isNitroError } from '../../../base/index.ts'
 import { callsBuiltin } from '../../../execution/index.ts'
 import type { Admin, DeployedProgram } from '../../api/index.ts'
-import type { CliContext } from '../context.ts'
+import { note, type CliContext } from '../context.ts'
 import { jsonValue } from '../doc/values.ts'
 import { printJson } from '../json-output.ts'
 import { printList } from '../listing.ts'
@@ -81,6 +81,10 @@ function printOutcome(context: CliContext, output: OutputFormat, line: string, r
   return printRecord(context, output, row, 'version' in row ? 'version' : 'name')
 }
 
+async function printWarnings(context: CliContext, warnings: readonly string[] = []): Promise<void> {
+  for (const warning of warnings) await note(context, `warning: ${escapeText(warning)}`)
+}
+
 /** The timeout for fetching the program's current methods. It is short because a deployment does not depend on them. */
 const lookupTimeoutMs = 1_000
 
@@ -97,7 +101,8 @@ function deployCommand(context: CliContext): Command {
       const name = options.name ?? nameOfFile(file)
       await changeProgram(context, command, name, async (admin, output, deadline) => {
         if (options.check === true) {
-          const { bytes, methods } = await admin.checkProgram(name, module, deadline)
+          const { bytes, methods, warnings } = await admin.checkProgram(name, module, deadline)
+          await printWarnings(context, warnings)
           const row = { name, sizeBytes: Measure.size(bytes), methods }
           return printOutcome(context, output, `${name}: ${methodList(methods)}; checked, not deployed`, row)
         }
@@ -105,7 +110,8 @@ function deployCommand(context: CliContext): Command {
           (one) => one.name === name,
         )
         const deployed = await admin.deployProgram(name, module, deadline)
-        const { methods, version } = deployed
+        const { methods, version, warnings } = deployed
+        await printWarnings(context, warnings)
         const replaces = version > 1 ? `; replaces ${version - 1}` : ''
         const gone = before?.version === version - 1 ? before.methods.filter((one) => !methods.includes(one)) : []
         const drops = gone.length === 0 ? '' : `; drops ${methodList(gone)}`

@@ -14,9 +14,15 @@ const fixHint = 'fix the module, or if an earlier version worked, go back with "
 /** Hints by the code with which the WebAssembly host aborted a call. */
 const abortHints: ReadonlyMap<unknown, string> = new Map([
   ['BadArguments', `give each argument as NAME=VALUE; a text of digits needs --json '{"key":"7"}'`],
-  ['OutOfFuel', `a call may do only so much: spread the work over several calls, ${fixHint}`],
+  [
+    'OutOfFuel',
+    `a call may do only so much: allow more with "nitrostate config cluster set module-fuel", spread the work over several calls, ${fixHint}`,
+  ],
   ['TooDeep', `its functions call each other too deeply: ${fixHint}`],
-  ['Trap', `the module has crashed, as by a panic; a test with openNode({ print }) can show why: ${fixHint}`],
+  [
+    'Trap',
+    `the module has crashed, as by a panic or a stack overflow; a test with openNode({ print }) can show why: ${fixHint}`,
+  ],
   ['OutOfBounds', `the module has reached beyond its memory or its stack: ${fixHint}`],
   ['ReadOnly', 'this method changes something: leave --query out'],
 ])

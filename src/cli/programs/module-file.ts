@@ -10,7 +10,7 @@ import { withHint } from '../failure.ts'
 const fileBytesMax = 64 << 20
 
 const compilers: Readonly<Record<string, string>> = {
-  '.c': 'clang --target=wasm32 -Os -nostdlib -Wl,--no-entry -I node_modules/nitrostate/guest FILE.c -o FILE.wasm',
+  '.c': 'clang --target=wasm32 -Os -nostdlib -Wl,--no-entry,--stack-first -I node_modules/nitrostate/guest FILE.c -o FILE.wasm',
   '.rs': 'rustc --target wasm32-unknown-unknown -O --crate-type cdylib FILE.rs',
   '.ts': 'npx asc FILE.ts -O3 --runtime stub --use abort= -o FILE.wasm',
   '.wat': 'wat2wasm FILE.wat',

@@ -18,7 +18,7 @@ import type { Caller } from '../../../execution/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { ModulesOptions } from './options.ts'
 import { stopping } from './wasm-compiler.ts'
-import type { WasmCompiler } from './wasm-compiler.ts'
+import type { ValidModule, WasmCompiler } from './wasm-compiler.ts'
 
 /** The most modules that may be queued. They are validated one at a time. */
 const waitingMax = 16
@@ -29,10 +29,8 @@ const waitingMax = 16
 const delayFactor = 5
 const delayMsLeast = 1_000
 
-type ValidatedModule = {
+type DeployArguments = ValidModule & {
   readonly name: string
-  readonly module: Uint8Array
-  readonly methods: readonly string[]
   readonly delayMs: number
 }
 
@@ -56,16 +54,18 @@ export class DeployValidator {
     decodeCommandHeader(command, 0, command.length, header)
     const caller = header.callerAt < 0 ? anonymous : callerOf(command, header)
     const examined = await this.examined(command.subarray(header.argsAt), caller)
+    for (const warning of examined.warnings ?? [])
+      this.options.ports.logger.warn({ program: examined.name, warning }, 'a module is deployed with a warning')
     this.options.propose(concatBytes([command.subarray(0, header.argsAt), encodeValue(examined)]), owner, tag)
   }
 
   /** Answers a dry run of a deploy. Rejects like {@link deploy}. */
   async check(args: Uint8Array, caller: Caller, owner: CommandOwner, tag: number): Promise<void> {
-    const { methods, module } = await this.examined(args, caller)
-    owner.completed(tag, okResult(encodeValue({ bytes: module.length, methods })))
+    const { methods, module, warnings = [] } = await this.examined(args, caller)
+    owner.completed(tag, okResult(encodeValue({ bytes: module.length, methods, warnings })))
   }
 
-  private async examined(args: Uint8Array, caller: Caller): Promise<ValidatedModule> {
+  private async examined(args: Uint8Array, caller: Caller): Promise<DeployArguments> {
     const { members, ports, memberStatus } = this.options
     const { machine } = memberStatus
     if (machine === undefined) throw new NitroError('Unavailable', 'this node is repairing its state')
@@ -77,7 +77,7 @@ export class DeployValidator {
     this.waiting++
     const work = this.last.then(async () => {
       const startedMs = ports.clock.monotonicMs()
-      const found = await this.compiler.validate(fields.bytes('module'))
+      const found = await this.compiler.validate(fields.bytes('module'), machine.modules.initializeFuel)
       const wantedMs = Math.max(delayMsLeast, Math.ceil(delayFactor * (ports.clock.monotonicMs() - startedMs)))
       return { ...found, name, delayMs: members().length === 1 ? 1 : Math.min(wantedMs, moduleLimits.delayMs) }
     })

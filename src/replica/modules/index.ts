@@ -74,7 +74,7 @@ export class ModuleRuntime implements ModuleWatcher {
     const { modules } = machine
     const [version] = modules.unprepared
     if (version === undefined) return
-    const { name: program, origin, bytes, fromMs } = version
+    const { name: program, origin, bytes, fromMs, initializeFuel } = version
     if (bytes > atOnceBytes) await this.stagger(fromMs)
     if (
       this.options.memberStatus.halted ||
@@ -82,7 +82,8 @@ export class ModuleRuntime implements ModuleWatcher {
       !modules.unprepared.includes(version)
     )
       return
-    const runnable = await this.compiler.compile(modules.versions.moduleOf(version)).catch((error: unknown) => {
+    const module = modules.versions.moduleOf(version)
+    const runnable = await this.compiler.compile(module, initializeFuel).catch((error: unknown) => {
       if (!isNitroError(error, 'InvalidModule')) throw error
       this.options.ports.logger.warn({ program, version: origin, reason: error.message }, 'a stored module is invalid')
       return null

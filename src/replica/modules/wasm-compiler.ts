@@ -11,43 +11,55 @@ import type { ModulesOptions } from './options.ts'
 
 const sliceMs = 5
 
+/** A module that has passed validation. */
+export type ValidModule = {
+  /** Its bytes for storage. */
+  readonly module: Uint8Array
+  readonly methods: readonly string[]
+  readonly warnings?: readonly string[]
+}
+
 export class WasmCompiler {
   private readonly options: ModulesOptions
   private readonly types = new KnownTypes()
   /** Caches the module that was validated last, since it will most likely be the next one committed. */
-  private cached: { readonly module: Uint8Array; readonly runnable: Runnable } | undefined
+  private cached:
+    | { readonly module: Uint8Array; readonly initializeFuel: number | undefined; readonly runnable: Runnable }
+    | undefined
 
   constructor(options: ModulesOptions) {
     this.options = options
   }
 
-  /**
-   * Validates a module, and returns its bytes for storage and its methods. Throws like {@link compile}, and
-   * `LimitExceeded`.
-   */
-  async validate(bytes: Uint8Array): Promise<{ readonly module: Uint8Array; readonly methods: readonly string[] }> {
+  /** Throws like {@link compile}, and `LimitExceeded`. */
+  async validate(bytes: Uint8Array, initializeFuel: number | undefined): Promise<ValidModule> {
     const found = await this.inSlices(checked(bytes))
     this.types.add(found)
-    const runnable = await this.instantiate(found)
+    const warnings: string[] = []
+    const runnable = await this.instantiate(found, initializeFuel, (warning) => warnings.push(warning))
     const module = found.module.stripped()
-    this.cached = { module, runnable }
-    return { module, methods: found.methods }
+    this.cached = { module, initializeFuel, runnable }
+    return { module, methods: found.methods, ...(warnings.length === 0 ? {} : { warnings }) }
   }
 
   /** Throws `InvalidModule`, `HostFailed`, `Closed`. */
-  async compile(module: Uint8Array): Promise<Runnable> {
+  async compile(module: Uint8Array, initializeFuel: number | undefined): Promise<Runnable> {
     const { cached } = this
-    if (cached === undefined || !equalBytes(cached.module, module))
-      return this.instantiate(await this.inSlices(checked(module)))
+    if (cached === undefined || cached.initializeFuel !== initializeFuel || !equalBytes(cached.module, module))
+      return this.instantiate(await this.inSlices(checked(module)), initializeFuel)
     this.cached = undefined
     return cached.runnable
   }
 
-  private async instantiate(module: CheckedModule): Promise<Runnable> {
+  private async instantiate(
+    module: CheckedModule,
+    initializeFuel: number | undefined,
+    warn?: (warning: string) => void,
+  ): Promise<Runnable> {
     const wasm = this.options.ports.wasm ?? systemWasm()
     if (wasm === undefined) throw hostFailed('it has no WebAssembly')
     const compiled = await wasm.compile(module.code).catch((error: unknown) => Promise.reject(hostFailed(error)))
-    return this.inSlices(started(wasm, compiled, module))
+    return this.inSlices(started(wasm, compiled, module, initializeFuel, warn))
   }
 
   private async inSlices<Result>(work: Sliced<Result>): Promise<Result> {

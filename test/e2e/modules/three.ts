@@ -31,7 +31,7 @@ METHOD(count) {
 /** Compiles `counter.wasm`, and returns its path. */
 async function buildCounter(directory: string, source: string): Promise<string> {
   writeFileSync(join(directory, 'counter.c'), source)
-  const flags = ['--target=wasm32', '-Os', '-nostdlib', '-Wl,--no-entry', '-I', join(root, 'guest')]
+  const flags = ['--target=wasm32', '-Os', '-nostdlib', '-Wl,--no-entry,--stack-first', '-I', join(root, 'guest')]
   await run('clang', [...flags, 'counter.c', '-o', 'counter.wasm'], directory)
   return join(directory, 'counter.wasm')
 }
