@@ -28,6 +28,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['streams', []],
   ['draws', []],
   ['modules', heapFlags],
+  ['programs', []],
   ['gateway', []],
   ['yjs', []],
   ['embedded', []],
