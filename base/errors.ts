@@ -153,6 +153,7 @@ export const errorCodes = {
   DirectoryUnusable: row(false, 'no', 'The data directory cannot be read or written.'),
   DirectoryLocked: row(false, 'no', 'Another process uses the data directory.'),
   StateDiverged: row(false, 'no', 'The state hash differs from a quorum; this node stopped.'),
+  ReplayRefused: row(false, 'no', 'A replay of the log would change the outcome of a call; this node stopped.'),
   UnsupportedFormat: row(false, 'no', 'This version does not know the format of the data.'),
   // defects
   HostFailed: row(false, 'maybe', 'The node could not run a WebAssembly module.'),

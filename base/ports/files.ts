@@ -15,6 +15,8 @@ export interface FileHandle {
   readSync(offset: number, length: number): Uint8Array
   /** Writes all of `data` at `offset`, growing the file if needed. The bytes must not change until the call resolves. */
   write(offset: number, data: Uint8Array): Promise<void>
+  /** As `write`, but blocks the caller. For small writes that must survive the death of the process. It does not sync. */
+  writeSync?(offset: number, data: Uint8Array): void
   /** As `write`, for several pieces that follow each other in the file: one request for all of them. */
   writeParts(offset: number, parts: readonly Uint8Array[]): Promise<void>
   /** Makes all earlier writes durable (fdatasync). After a failure the handle must not be used again. */
@@ -60,6 +62,8 @@ export interface Files {
   syncDirectory(directory: string): Promise<void>
   /** Measures the disk that holds a directory (statfs). Without this method or its result, the disk counts as unlimited. */
   space?(directory: string): Promise<FileSystemSpace | undefined>
+  /** A text that changes whenever writes that were not synced may have been lost; undefined if the system has none. */
+  bootId?(): Promise<string | undefined>
   /** Repeats an operation that failed with `DiskFull` when there is room, or throws. A member adds this to its own files. */
   retryWithRoom?<T>(failure: unknown, again: () => Promise<T>): Promise<T>
 }

@@ -163,13 +163,15 @@ export class Machine {
 
   /**
    * Ends loading and verifies the whole state; if no record was loaded, the state is new and empty. Throws
-   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have.
+   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have. A restore may
+   * name programs to deactivate, the same on every member of the new cluster.
    */
-  finishLoad(): void {
+  finishLoad(deactivated: readonly string[] = []): void {
     const { loader } = this
     assert(loader !== undefined, 'loading ends once')
     const metadata = this.guard(() => loader.finish())
-    this.guard(() => this.activation.load(metadata.active))
+    const programs = metadata.active.programs.filter(({ name }) => !deactivated.includes(name))
+    this.guard(() => this.activation.load({ ...metadata.active, programs }))
     this.loader = undefined
     this.appliedIndex = metadata.appliedIndex
     this.appliedTerm = metadata.appliedTerm
@@ -442,6 +444,7 @@ export class Machine {
   /** Converts a deterministic error of a command to its result. Any other error is rethrown and stops the machine. */
   private resultOf(thrown: unknown, isQuery: boolean): Uint8Array {
     if (!isNitroError(thrown) || (thrown.code === 'HostFailed' && !isQuery)) throw thrown
+    if (thrown.code === 'ReplayRefused') throw thrown
     if (thrown.code === 'StateDamaged') {
       this.damage = thrown
       if (!isQuery) throw thrown

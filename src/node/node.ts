@@ -168,6 +168,8 @@ export async function openNode<const List extends readonly Program[] = readonly 
         invite: invitation,
         foundingSecret: options.foundingSecret === undefined ? undefined : utf8(options.foundingSecret),
         learner: options.learner,
+        acceptChangedResults: options.acceptChangedResults,
+        isInMemory: options.dataDir === undefined,
         programs: options.programs,
         checkPrograms: options.checkPrograms,
         consensus: options.consensus,

@@ -58,6 +58,11 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   /** Programs in addition to the built-in programs, each in any number of versions. Only versions that all members have are run. */
   readonly programs?: List | undefined
   /**
+   * Start even if replaying the log gives calls of programs other outcomes than they had, instead of stopping with `ReplayRefused`.
+   * Answers that were given before the crash may then no longer hold, so set it for one start only. Default false.
+   */
+  readonly acceptChangedResults?: boolean | undefined
+  /**
    * Run every method twice, and refuse it with `NonDeterministic` when the two runs differ. For tests: each method costs a second
    * run, and all members must have the same setting. Default false.
    */
@@ -134,6 +139,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     learner: 'boolean',
     insecure: 'truthy',
     programs: 'any',
+    acceptChangedResults: 'boolean',
     checkPrograms: 'boolean',
     consensus: 'any',
     operator: 'any',

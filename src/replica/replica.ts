@@ -155,7 +155,7 @@ export class Replica {
       this.join().catch((error: unknown) => this.fatal(error))
     } else {
       // The digest must be known before links open: a peer linked earlier would hear only half of our facts, and we would drop its facts.
-      const seed = await this.dataDirectory.seedDigest()
+      const seed = await this.dataDirectory.prepareSeed()
       this.form(peers, seed).catch((error: unknown) => this.fatal(error))
     }
   }
@@ -227,6 +227,7 @@ export class Replica {
       ports: this.ports,
       timing: this.options.timing,
       watchMemory: this.options.watchMemory,
+      acceptChangedResults: this.options.acceptChangedResults === true,
       sizes: this.options.sizes,
       links: this.links,
       keys: () => this.publicKeys(),

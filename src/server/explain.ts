@@ -45,6 +45,9 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
     '(dmesg, SMART), then start the node again: it verifies its log and says whether it can go on.',
   StateDiverged: (options) =>
     `The state of this node differs from that of a quorum at the same log index. ${replaceAdvice(options)}`,
+  ReplayRefused: (options) =>
+    `Nothing in ${options.dataDir} is lost, and the new outcome was neither stored nor served. ` +
+    'With --accept-changed-results, answers that clients got before the crash may no longer hold.',
   UnsupportedFormat: () => 'The data was written by a newer version. Start this node with that version again.',
   UnsupportedVersion: ({ flagsUpTo }) =>
     flagsUpTo === undefined
@@ -92,6 +95,7 @@ export function exitCodeOf(error: unknown): number {
     case 'IdentityLost':
     case 'LogDamaged':
     case 'Removed':
+    case 'ReplayRefused':
     case 'StateDiverged':
       return serverExit.final
     default:

@@ -53,6 +53,7 @@ export interface ServerOptions {
   readonly oidcRoles: string | undefined
   /** Paths of program modules. */
   readonly programs: readonly string[]
+  readonly acceptChangedResults?: boolean | undefined
   readonly consensus: Consensus | undefined
   readonly operator: string | undefined
   readonly watchMemory?: MemoryMode | undefined
@@ -136,6 +137,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     allowOrigin: (readList(given.allowOrigin) ?? []).map((one) => readOrigin(one, given.allowOrigin?.origin)),
     ...readOidc(given),
     programs: (readList(given.programs) ?? []).map(homePath),
+    acceptChangedResults: readBoolean(given.acceptChangedResults),
     consensus: readChoice(given.consensus, protocols),
     operator: readText(given.operator),
     watchMemory: readChoice(given.watchMemory, memoryModes),

@@ -148,6 +148,7 @@ function nodeOptionsOf(
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
     minFreeDiskBytes: options.minFreeDiskBytes,
+    acceptChangedResults: options.acceptChangedResults,
     ...(hooks === undefined ? {} : { ports: { hooks } }),
     ...rest,
   }

@@ -144,6 +144,12 @@ export const settings = {
     'NITROSTATE_PROGRAMS',
     'modules that each export an array of programs as default, in one or more versions',
   ),
+  acceptChangedResults: setting(
+    'boolean',
+    '--accept-changed-results',
+    'NITROSTATE_ACCEPT_CHANGED_RESULTS',
+    'start once although a replay changes the results of calls (after ReplayRefused)',
+  ),
   consensus: setting(
     'text',
     '--consensus <protocol>',

@@ -59,6 +59,8 @@ export function testFiles(name: string, setUp: () => Promise<{ readonly files: F
       await expect(closed.size()).rejects.toMatchObject(refusal)
       await expect(closed.read(0, 1)).rejects.toMatchObject(refusal)
       expect(() => closed.readSync(0, 1)).toThrow(expect.objectContaining(refusal))
+      if (closed.writeSync !== undefined)
+        expect(() => closed.writeSync?.(0, new Uint8Array(1))).toThrow(expect.objectContaining(refusal))
       await expect(closed.write(0, utf8('x'))).rejects.toMatchObject(refusal)
       await expect(closed.writeParts(0, [utf8('x')])).rejects.toMatchObject(refusal)
       await expect(closed.sync()).rejects.toMatchObject(refusal)

@@ -90,6 +90,7 @@ test('every setting can be given in each of its three ways', () => {
     oidcUser: 'email',
     oidcRoles: 'groups',
     programs: 'a.js,b.js',
+    acceptChangedResults: 'true',
     consensus: 'bft',
     operator: '0'.repeat(64),
     services: 'true',

@@ -120,6 +120,7 @@ test('errors while opening end with the code of their kind', async () => {
     LogDamaged: 6,
     Removed: 6,
     StateDiverged: 6,
+    ReplayRefused: 6,
   } as const
   for (const [name, wanted] of Object.entries(expected)) {
     const host = new FakeHost()

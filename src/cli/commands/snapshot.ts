@@ -3,9 +3,10 @@ import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import { NitroError, hex, isNitroError } from '../../../base/index.ts'
+import { StoredPrograms } from '../../../execution/index.ts'
 import { restoreSnapshot } from '../../node/index.ts'
 import { homePath, readPeers, shellLine } from '../../server/index.ts'
-import { nodeFiles, saveSnapshotFile, verifySnapshotFile } from '../../storage/index.ts'
+import { nodeCrypto, nodeFiles, saveSnapshotFile, verifySnapshotFile } from '../../storage/index.ts'
 import type { SnapshotFileInfo } from '../../storage/index.ts'
 import { endpoint } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
@@ -66,11 +67,18 @@ function saveCommand(context: CliContext): Command {
 
 function verifyCommand(context: CliContext): Command {
   return addSharedOptions(new Command('verify'), ['output'])
-    .description('check that a snapshot file is not damaged')
+    .description('check that a snapshot file is not damaged, and list its programs')
     .argument('<file>', 'snapshot file to read')
     .action(async (file: string, _options: unknown, command: Command) => {
-      const info = await verifySnapshotFile(nodeFiles, file).catch(explainFileError(file))
-      await printRecord(context, sharedOptions(context, command).output ?? 'table', infoRow(file, info), 'file')
+      const stored = new StoredPrograms()
+      const visit = (key: Uint8Array, value: Uint8Array): void => stored.add(key, value)
+      const info = await verifySnapshotFile(nodeFiles, file, nodeCrypto, visit).catch(explainFileError(file))
+      const row = {
+        ...infoRow(file, info),
+        programs: versionList(stored.inCode),
+        modules: versionList(stored.deployed),
+      }
+      await printRecord(context, sharedOptions(context, command).output ?? 'table', row, 'file')
     })
 }
 
@@ -128,6 +136,10 @@ function refuseDirectory(file: string): void {
 
 function infoRow(file: string, info: SnapshotFileInfo): Row {
   return { file, ...info, clusterId: hex(info.clusterId) }
+}
+
+function versionList(programs: StoredPrograms['deployed']): readonly string[] | undefined {
+  return programs.length === 0 ? undefined : programs.map(({ name, version }) => `${name} ${version}`)
 }
 
 function drawsNote({ invocation }: CliContext): string {

@@ -13,7 +13,7 @@
  */
 import { NitroError, equalBytes, isNitroError, present } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
-import { Machine } from '../../../execution/index.ts'
+import { Machine, manifestOf } from '../../../execution/index.ts'
 import type { BlockReader } from '../../../execution/index.ts'
 import {
   DiskSpace,
@@ -44,8 +44,9 @@ import { MembershipFile, writeMembership } from '../members/membership-file.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { CallJournal, journalName } from '../replay/call-journal.ts'
 import { checkProtocol, leaseGraceMs } from './protocol.ts'
-import { loadSeed, removeSeed, seedDigest } from './seed.ts'
+import { loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
 
@@ -66,6 +67,7 @@ export class DataDirectory {
   readonly keys: MemberKeys
   private state: StateDirectory | undefined
   private log: DurableLog | undefined
+  private journal: CallJournal | undefined
   private readonly lock: Kv
 
   /**
@@ -164,9 +166,11 @@ export class DataDirectory {
     })
   }
 
-  /** Digest of the backup that this directory was made from; empty when there was no backup. All founders must have the same digest. */
-  seedDigest(): Promise<string> {
-    return seedDigest(this.ports, this.options.dataDir)
+  /** Describes the backup that this directory was made from; empty when there was none. All founders must have the same text. */
+  prepareSeed(): Promise<string> {
+    const { dataDir, peers, programs } = this.options
+    const isAgreed = this.identity.stage === 'intent' && Object.keys(peers).length > 1
+    return prepareSeed(this.ports, dataDir, manifestOf(programs), isAgreed)
   }
 
   private async save(identity: Identity): Promise<void> {
@@ -234,11 +238,30 @@ export class DataDirectory {
     const state = await this.openState(false)
     const machine = this.newMachine(blockReader(() => state.kv))
     await loadSeed(this.ports, this.options.dataDir, machine, state)
-    machine.finishLoad()
     const log = await this.openLog(true)
     const position = await fill(machine, state, log)
     await state.verified()
-    return { raftId, log, state, machine, position }
+    if (this.keepsJournal) await files.remove(`${dataDir}/${journalName}`)
+    return this.withJournal({ raftId, log, state, machine, position }, undefined)
+  }
+
+  private get keepsJournal(): boolean {
+    return this.options.programs.length > 0 && this.options.isInMemory !== true
+  }
+
+  private async withJournal(parts: GroupParts, copy: MembershipCopy | undefined): Promise<GroupParts> {
+    if (!this.keepsJournal) return parts
+    const { dataDir: directory, programs, sizes } = this.options
+    this.journal = await CallJournal.open({
+      files: this.ports.files,
+      logger: this.ports.logger,
+      directory,
+      programs,
+      appliedIndex: parts.position.index,
+      isAlone: (copy ?? parts.position).configuration.members.length === 1,
+      pageRecords: sizes.capacity,
+    })
+    return { ...parts, journal: this.journal }
   }
 
   private async openState(expected: boolean, ignoreMarker = false): Promise<StateDirectory> {
@@ -272,12 +295,16 @@ export class DataDirectory {
 
   /** Opens log and state of a member. Throws `LogDamaged`. */
   async openMember(): Promise<GroupParts> {
-    const { logger } = this.ports
     const copy = await this.membership.read()
     if (copy !== undefined) {
       checkKeys(this.keys, this.identity, copy.configuration.members)
       this.comparePeers(copy.configuration)
     }
+    return this.withJournal(await this.openLogAndState(copy), copy)
+  }
+
+  private async openLogAndState(copy: MembershipCopy | undefined): Promise<GroupParts> {
+    const { logger } = this.ports
     // The state is opened first: its database lock keeps a second process out before anything is written.
     const alone = copy === undefined || copy.configuration.members.length === 1
     const opened = await this.tryState(alone)
@@ -354,7 +381,7 @@ export class DataDirectory {
     // This copy lists only the founders until replay reaches later changes. That is better than no copy if the state is
     // damaged again.
     if (copy === undefined) this.membership.remember(position)
-    return { raftId, log, state, machine, position }
+    return { raftId, log, state, machine, position, isRebuilding: true }
   }
 
   /** The damaged state may be the only one left in the whole cluster, so its files stay until a peer has sent another state. */
@@ -420,6 +447,7 @@ export class DataDirectory {
       if (alone) {
         await this.state?.close()
         await this.log?.close()
+        await this.journal?.close()
       }
     } finally {
       await this.space.close()

@@ -1,5 +1,6 @@
 import type { Machine } from '../../../execution/index.ts'
 import type { DurableLog, StateDirectory } from '../../storage/index.ts'
+import type { CallJournal } from '../replay/call-journal.ts'
 import type { DurablePosition } from './flusher.ts'
 
 /** The result of opening a member's data directory: its id, log, state database and loaded state machine. */
@@ -16,4 +17,8 @@ export interface GroupParts {
   readonly position: DurablePosition
   /** Whether this process has just founded the cluster with its peers. */
   readonly isFounded?: true
+  /** Whether the state was lost, and the whole log is replayed. */
+  readonly isRebuilding?: true
+  /** Absent in memory, and without programs. */
+  readonly journal?: CallJournal
 }

@@ -7,30 +7,60 @@
  */
 import { NitroError, hex } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
-import type { Machine } from '../../../execution/index.ts'
+import { StoredPrograms, namesOf } from '../../../execution/index.ts'
+import type { Machine, ProgramSet } from '../../../execution/index.ts'
 import { SnapshotReceiver, readSnapshotFile } from '../../storage/index.ts'
 import type { StateDirectory } from '../../storage/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { deactivatedName, readDeactivated, saveDeactivated, versionsToDeactivate } from './seed-programs.ts'
 
 /** Name of the seed in a data directory. */
 export const seedName = 'seed'
 
-/** SHA-256 of the seed in hexadecimal digits; empty when there is none. */
-export async function seedDigest(ports: ReplicaPorts, directory: string): Promise<string> {
-  if (!(await ports.files.list(directory)).includes(seedName)) return ''
-  const sha = ports.crypto.createSha256()
-  for await (const chunk of readSnapshotFile(ports.files, `${directory}/${seedName}`)) sha.update(chunk)
-  return hex(sha.digest())
+/**
+ * Decides which programs of the seed are deactivated, and returns the text that all founders must agree on; empty when
+ * there is no seed. If `isAgreed`, other founders may have formed already, so the earlier decision holds whatever this
+ * process offers. Throws `UnsupportedVersion`, `SnapshotInvalid`.
+ */
+export async function prepareSeed(
+  { crypto, files, logger }: ReplicaPorts,
+  directory: string,
+  offer: ProgramSet,
+  isAgreed: boolean,
+): Promise<string> {
+  if (!(await files.list(directory)).includes(seedName)) return ''
+  const sha = crypto.createSha256()
+  const stored = new StoredPrograms()
+  const receiver = new SnapshotReceiver(crypto, {
+    records(batch) {
+      for (const { key, value } of batch) if (value !== undefined) stored.add(key, value)
+    },
+  })
+  for await (const chunk of readSnapshotFile(files, `${directory}/${seedName}`)) {
+    sha.update(chunk)
+    await receiver.accept(chunk)
+  }
+  const names = isAgreed
+    ? await readDeactivated(files, directory)
+    : versionsToDeactivate(stored.inCode, offer.programs).map(({ name }) => name)
+  if (!isAgreed) await saveDeactivated(files, directory, names)
+  const programs = stored.inCode.filter(({ name }) => names.includes(name))
+  for (const { name: program, version } of programs) {
+    if (offer.programs.some(({ name }) => name === program)) continue
+    logger.warn({ program, version }, 'this node lacks a program of the backup: its keys stay, but it cannot be called')
+  }
+  return [hex(sha.digest()), ...namesOf({ programs, flags: [] })].join(' without ')
 }
 
-/** Loads the seed, if there is one, into a new machine and its database. Throws `SnapshotInvalid`. */
+/** Loads a new machine and its database: from the seed if there is one, and otherwise as empty. Throws `SnapshotInvalid`. */
 export async function loadSeed(
   ports: ReplicaPorts,
   directory: string,
   machine: Machine,
   state: StateDirectory,
 ): Promise<void> {
-  if (!(await ports.files.list(directory)).includes(seedName)) return
+  if (!(await ports.files.list(directory)).includes(seedName)) return machine.finishLoad()
+  const deactivated = await readDeactivated(ports.files, directory)
   const receiver = new SnapshotReceiver(ports.crypto, {
     records: (batch) => {
       for (const { key, value } of batch) if (value !== undefined) machine.load(key, value)
@@ -38,7 +68,7 @@ export async function loadSeed(
     },
   })
   for await (const chunk of readSnapshotFile(ports.files, `${directory}/${seedName}`)) {
-    if ((await receiver.accept(chunk)) === 'done') return
+    if ((await receiver.accept(chunk)) === 'done') return machine.finishLoad(deactivated)
   }
   throw new NitroError('SnapshotInvalid', `${directory}/${seedName} has no end`)
 }
@@ -47,5 +77,6 @@ export async function loadSeed(
 export async function removeSeed(files: Files, directory: string): Promise<void> {
   if (!(await files.list(directory)).includes(seedName)) return
   await files.remove(`${directory}/${seedName}`)
+  await files.remove(`${directory}/${deactivatedName}`)
   await files.syncDirectory(directory)
 }

@@ -27,6 +27,7 @@ export interface GroupOptions {
   readonly home: DrawsHome
   readonly disk: DiskSpace
   readonly watchMemory: MemoryMode
+  readonly acceptChangedResults: boolean
   /** Names and addresses, by the newest table known. */
   readonly directory: AddressBook
   /** An empty machine that reads its blocks through the function given. */

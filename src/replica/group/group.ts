@@ -35,6 +35,8 @@ import { EventLoopLag } from '../ports/event-loop-lag.ts'
 import { dispatchPeerMessage } from './peer-messages.ts'
 import { RaftOrdering } from '../raft/raft-ordering.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
+import type { CallJournal } from '../replay/call-journal.ts'
+import { ReplayCheck } from '../replay/replay-check.ts'
 import { isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
@@ -64,6 +66,8 @@ export class Group implements MemberStatus {
   readonly modules: MemberModules
   readonly methodCounts: MethodCounts = new MethodCounts()
   readonly space: MemberSpace
+  /** Undefined if this member keeps no call journal. */
+  readonly replay: ReplayCheck | undefined
   readonly peers: Peers
   readonly parts: GroupParts
   private readonly options: GroupOptions
@@ -106,7 +110,10 @@ export class Group implements MemberStatus {
       tickMs: timing.tickMs,
       health: this.health,
       barrier: (waiter) => this.barrier(waiter),
-      changed: () => this.changed(),
+      changed: () => {
+        if (this.catchUp.isDone) this.replay?.caughtUp()
+        this.changed()
+      },
     })
     this.proposals = new Proposals(sizes.pendingMax)
     this.applier = new Applier(clock, scheduler, this.proposals, {
@@ -115,7 +122,7 @@ export class Group implements MemberStatus {
       applied: (entry) => this.applied(entry),
       done: (run) => this.ordering.applied(run),
       failed: (error) => this.fail(error),
-      mustWait: () => this.stored.mustWait || this.space.mustWait(),
+      mustWait: () => this.stored.mustWait || this.replay?.mustWait() === true || this.space.mustWait(),
     })
     this.applier.machine = machine
     machine?.observeCalls(this.callObservers)
@@ -155,6 +162,7 @@ export class Group implements MemberStatus {
         failed: (error) => this.fail(error),
       },
     })
+    this.replay = parts.journal && this.checkReplay(parts.journal)
     this.reads = new ReadBarrier(
       {
         readIndex: (context) => this.ordering.readIndex(context),
@@ -275,6 +283,26 @@ export class Group implements MemberStatus {
       })
   }
 
+  private checkReplay(journal: CallJournal): ReplayCheck {
+    const { log, isRebuilding = false } = this.parts
+    const replay = new ReplayCheck({
+      journal,
+      logger: this.options.ports.logger,
+      acceptsChanges: this.options.acceptChangedResults,
+      isRebuilding,
+      lastIndex: this.ordering.isBft ? Infinity : log.lastIndex(),
+      appliedIndex: () => this.machine?.appliedIndex ?? 0,
+      appliedByPeers: () => this.health.appliedByPeers,
+      // A log that was never compacted is replayed from its beginning if the state is lost.
+      obsoleteIndex: () => (log.firstIndex() === 2 ? 0 : this.flusher.durable.index),
+      resume: () => this.applier.resume(),
+      failed: (error) => this.fail(error),
+    })
+    this.callObservers.push(replay)
+    this.peers.beforeSend = replay.beforeSend
+    return replay
+  }
+
   /** Begins to take part. */
   start(): void {
     this.space.tick()
@@ -388,6 +416,7 @@ export class Group implements MemberStatus {
     ports.metrics.set('nitrostate_server_lag_entries', this.lagEntries)
     this.reads.tick()
     this.stored.tick()
+    this.replay?.tick()
     this.folds?.tick()
     this.draws.tick(this.catchUp.isDone)
     this.modules.tick()
@@ -439,6 +468,7 @@ export class Group implements MemberStatus {
     if (entry.index % hashInterval === 0) this.hashes.broadcast(entry.index, hashBytes(machine.stateHash()))
     this.ordering.entryApplied(machine)
     this.flusher.noteApplied()
+    this.replay?.applied(entry.index)
     this.reads.applied()
     this.watches.wake()
     this.folds?.applied(entry.index)
@@ -458,6 +488,7 @@ export class Group implements MemberStatus {
     const { appliedIndex: index, appliedTerm: term } = machine
     machine.observeCalls(this.callObservers)
     this.ordering.stateReplaced(machine, repaired)
+    if (!this.stopped) this.replay?.drop()
     this.options.ports.observer?.loaded(machine)
     this.proposals.snapshotInstalled(index, term)
     this.resumeWithMachine()
@@ -535,5 +566,6 @@ export class Group implements MemberStatus {
     await this.flusher.pause()
     await this.parts.state.close()
     await this.parts.log.close()
+    await this.parts.journal?.close()
   }
 }

@@ -11,6 +11,8 @@ export type MemberSender = (to: number, channel: PeerChannel, kind: number, payl
 export class Peers {
   /** Set while this member is suspended for lack of room. It then exchanges no consensus messages. */
   isWithdrawn = false
+  /** Runs before {@link send}, which carries the answers to forwarded commands. */
+  beforeSend: (() => void) | undefined
   private readonly suspended = new Set<number>()
   private readonly links: Links
   private readonly addressBook: AddressBook
@@ -57,6 +59,7 @@ export class Peers {
 
   /** Sends one message at once; false when there is no link or its queue is full. */
   send(to: number, channel: PeerChannel, kind: number, payload: Uint8Array): boolean {
+    this.beforeSend?.()
     return this.exchanges(kind) && this.links.send(this.nameOf(to), channel, kind, payload)
   }
 

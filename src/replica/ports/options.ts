@@ -40,6 +40,10 @@ export interface ReplicaOptions {
   readonly flags: readonly number[] | undefined
   /** Whether every method runs twice, to find methods that are not deterministic. */
   readonly checkPrograms: boolean
+  /** Whether a replay may change the outcome of calls. */
+  readonly acceptChangedResults?: boolean | undefined
+  /** Whether the data ends with the process, so that nothing is ever replayed. */
+  readonly isInMemory?: boolean | undefined
   /** Limits of the machine that differ from the defaults; the same on every member. */
   readonly limits: Partial<MachineLimits>
   readonly timing: ReplicaTiming
@@ -65,6 +69,8 @@ export interface ReplicaSettings {
   readonly programs?: readonly Program[] | undefined
   readonly flags?: readonly number[] | undefined
   readonly checkPrograms?: boolean | undefined
+  readonly acceptChangedResults?: boolean | undefined
+  readonly isInMemory?: boolean | undefined
   readonly limits?: Partial<MachineLimits> | undefined
   readonly timing?: Partial<ReplicaTiming> | undefined
   readonly sizes?: Partial<ReplicaSizes> | undefined
@@ -131,6 +137,8 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     programs,
     flags: settings.consensus === 'bft' ? bftFlags(settings.flags) : settings.flags,
     checkPrograms: settings.checkPrograms === true,
+    acceptChangedResults: settings.acceptChangedResults,
+    isInMemory: settings.isInMemory,
     limits: settings.limits ?? {},
     watchMemory: settings.watchMemory ?? 'shared',
     timing,

@@ -111,6 +111,16 @@ class NodeFileHandle implements FileHandle {
     })
   }
 
+  writeSync(offset: number, data: Uint8Array): void {
+    this.mustBeOpen('write')
+    try {
+      let done = 0
+      while (done < data.length) done += fs.writeSync(this.descriptor, data, done, data.length - done, offset + done)
+    } catch (error) {
+      throw diskError(error, 'write', this.path)
+    }
+  }
+
   writeParts(offset: number, parts: readonly Uint8Array[]): Promise<void> {
     return this.whileOpen('write', async () => {
       let done = 0
@@ -231,6 +241,8 @@ export const nodeFiles: Files = {
   remove: (path) => attempt('remove', path, () => fs.promises.rm(path, { recursive: true, force: true })),
 
   syncDirectory,
+
+  bootId: () => fs.promises.readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => undefined),
 
   async space(directory) {
     const { bavail, blocks, bsize, ffree } = await attempt('measure', directory, () => fs.promises.statfs(directory))

@@ -344,6 +344,11 @@ export class MemoryFiles implements Files {
         checkEnd(offset + data.length)
         inode.write(offset, data)
       },
+      writeSync(offset, data) {
+        check('write')
+        checkEnd(offset + data.length)
+        inode.write(offset, data)
+      },
       async writeParts(offset, parts) {
         await enter('write', totalLength(parts))
         checkEnd(offset + totalLength(parts))

@@ -105,13 +105,18 @@ function isTrailer(size: number, at: number): boolean {
   return size % sectorBytes === trailerHashBytes && size - at < 2 * sectorBytes + trailerHashBytes
 }
 
-/** Reads a whole snapshot file and checks everything. Throws `NotFound`, `SnapshotInvalid`, `UnsupportedFormat`. */
+/** Reads a whole snapshot file and checks everything. `visit` sees each record. Throws `NotFound`, `SnapshotInvalid`, `UnsupportedFormat`. */
 export async function verifySnapshotFile(
   files: Files,
   path: string,
   crypto: Crypto = nodeCrypto,
+  visit?: (key: Uint8Array, value: Uint8Array) => void,
 ): Promise<SnapshotFileInfo> {
-  const receiver = new SnapshotReceiver(crypto, ignored)
+  const receiver = new SnapshotReceiver(crypto, {
+    records(batch) {
+      for (const { key, value } of batch) if (value !== undefined) visit?.(key, value)
+    },
+  })
   let done = false
   for await (const chunk of readSnapshotFile(files, path)) {
     if (done) throw invalid('there is more after its end')

@@ -27,6 +27,7 @@ export function meteredFiles(files: Files, space: DiskSpace): Files {
     remove: (path) => at(path, () => files.remove(path)),
     syncDirectory: (directory) => files.syncDirectory(directory),
     retryWithRoom: (failure, again) => space.retryWithRoom(failure, again),
+    bootId: async () => files.bootId?.(),
     async space(directory) {
       if (!isInside(directory)) return files.space?.(directory)
       await space.refresh()
@@ -51,6 +52,8 @@ function meteredHandle(file: FileHandle, space: DiskSpace, syncsWrites: boolean)
     read: (offset, length, room) => file.read(offset, length, room),
     readSync: (offset, length) => file.readSync(offset, length),
     write: (offset, data) => writeTo(offset + data.length, () => file.write(offset, data)),
+    // These writes are small and cannot wait for room, so they are not announced.
+    ...(file.writeSync === undefined ? {} : { writeSync: file.writeSync.bind(file) }),
     writeParts(offset, parts) {
       const end = parts.reduce((sum, { length }) => sum + length, offset)
       return writeTo(end, () => file.writeParts(offset, parts))

@@ -40,6 +40,7 @@ export const properties = [
   'flags wait for all',
   'first keys count',
   'permissions hold',
+  'replays keep answers',
   'members prove themselves',
   'no plain text once encryption is required',
   'void certificates open nothing',

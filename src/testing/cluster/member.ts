@@ -119,6 +119,10 @@ export class Member {
   programs: readonly Program[]
   /** The highest flag that the node offers when it is started next; undefined for all. */
   flagsUpTo: number | undefined
+  /** Whether the node's next start accepts a replay with other results. */
+  acceptChangedResults = false
+  /** If set, `ReplayRefused` is reported here instead of as a violation, and the node stays down. */
+  onReplayRefused: ((reason: string) => void) | undefined
   private readonly world: MemberContext
   private entry: MemberEntry
   private readonly random: SeededRandom
@@ -178,6 +182,7 @@ export class Member {
       listen: this.address,
       ...this.entry,
       ...flags,
+      ...(this.acceptChangedResults ? { acceptChangedResults: true } : {}),
       ...(open === openNode ? { watchMemory: 'dedicated' } : {}),
       programs,
       sizes,
@@ -374,6 +379,9 @@ export class Member {
       this.world.gaveUp(this.name, reason.includes(syncError) ? 'sync' : 'full')
       this.crash()
       this.process.outside(afterDiskFailureMs, () => this.start())
+    } else if (this.onReplayRefused !== undefined && reason.startsWith('ReplayRefused')) {
+      this.kill()
+      this.onReplayRefused(reason)
     } else if (reason.includes(engineError)) {
       this.world.gaveUp(this.name, 'engine')
       this.kill()

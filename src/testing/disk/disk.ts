@@ -51,6 +51,7 @@ export class VirtualDisk {
   private readonly kv: FaultyKvFactory
   private readonly age = new LogAge()
   private life: Life | undefined
+  private powerLosses = 0
   private hanging: HangingOperations | undefined
   /** Completes the operations that hang, oldest first. */
   private readonly held: (() => void)[] = []
@@ -86,6 +87,7 @@ export class VirtualDisk {
   /** A power loss. Of the data that was not synced, a random part survives, sector by sector. */
   crash(): void {
     this.life = undefined
+    this.powerLosses++
     this.files.crash(this.random)
   }
 
@@ -158,7 +160,8 @@ export class VirtualDisk {
     const { files, age } = this
     return {
       open: async (path, options) => {
-        const handle = age.watch(path, await files.open(path, options), options?.create === true)
+        const file = await files.open(path, options)
+        const handle = age.watch(path, file, options?.create === true)
         return {
           size: () => handle.size(),
           read: (offset, length, room) => handle.read(offset, length, room),
@@ -166,6 +169,11 @@ export class VirtualDisk {
           write: (offset, data) => {
             this.time.trace.add(this.time.nowMs, this.name, 'write', data)
             return handle.write(offset, data)
+          },
+          writeSync: (offset, data) => {
+            if (this.full) throw new NitroError('DiskFull', `write: ${fullError}`)
+            file.writeSync?.(offset, data)
+            this.time.trace.add(this.time.nowMs, this.name, 'write', data)
           },
           writeParts: (offset, parts) => {
             for (const part of parts) this.time.trace.add(this.time.nowMs, this.name, 'write', part)
@@ -186,6 +194,7 @@ export class VirtualDisk {
       remove: (path) => files.remove(path),
       syncDirectory: (directory) => files.syncDirectory(directory),
       space: () => files.space(),
+      bootId: async () => String(this.powerLosses),
     }
   }
 }

@@ -65,6 +65,7 @@ test('each promise about nodes and clients has a checker', () => {
     'refusals match shortages',
     'nothing left behind',
     'permissions hold',
+    'replays keep answers',
     'folds are right',
     'what is wanted runs',
     ...['one value for a name', 'draws are true', 'the key stays', 'draws come'],

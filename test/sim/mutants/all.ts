@@ -14,6 +14,7 @@ import { modules } from './modules.ts'
 import type { Mutant } from './mutant.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
+import { replay } from './replay.ts'
 import { replication } from './replication.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
@@ -31,6 +32,7 @@ export const mutants: readonly Mutant[] = [
   ...disk,
   ...reads,
   ...machine,
+  ...replay,
   ...revisions,
   ...leases,
   ...watches,

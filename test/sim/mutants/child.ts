@@ -7,6 +7,7 @@ import { openNode } from '../../../src/node/index.ts'
 import { simulate } from '../../../src/testing/simulator/simulation.ts'
 import type { SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
 import { simulateMesh } from '../mesh/runs.ts'
+import { replaysWithChangedCode } from '../replay/scenario.ts'
 import { climates } from './climates.ts'
 import type { Climate } from './climates.ts'
 import { usersUnderFaults } from './permissions-scenario.ts'
@@ -19,6 +20,8 @@ const earlier: NonNullable<SimulationOptions['older']> = {
 
 async function run(climate: Climate, seed: number): Promise<readonly string[]> {
   if (climate === 'mesh') return (await simulateMesh(seed)).violations
+  if (climate === 'replay') return (await replaysWithChangedCode(seed, 'raft')).violations
+  if (climate === 'replay-bft') return (await replaysWithChangedCode(seed, 'bft')).violations
   if (climate === 'users') return usersUnderFaults(seed)
   const options = climate === 'upgrade' ? { older: earlier } : {}
   return (await simulate(seed, { knobs: climates[climate], ...options })).violations

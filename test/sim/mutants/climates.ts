@@ -209,6 +209,9 @@ export const climates = {
   strangers: { ...steady, tls: 'on', trustPauseMs: [50, 500], weights: only({ crash: 1, kill: 1 }) },
   /** The same while a cluster goes from plain text to encryption, and back. */
   moving: { ...steady, tls: 'both', trustPauseMs: [50, 500], weights: only({ crash: 1, kill: 1 }) },
+  /** Members restart with changed programs. These are separate scenarios, without knobs. */
+  replay: {},
+  'replay-bft': {},
   /** Users with permissions work while leaders crash. This is a separate scenario, without knobs. */
   users: {},
   /** Routes are slow or one-way, or duplicate messages; processes pause. */
