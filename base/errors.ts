@@ -152,7 +152,7 @@ export const errorCodes = {
   DiskFailed: row(false, 'maybe', 'The disk failed; the process must stop.'),
   DirectoryUnusable: row(false, 'no', 'The data directory cannot be read or written.'),
   DirectoryLocked: row(false, 'no', 'Another process uses the data directory.'),
-  StateDiverged: row(false, 'no', 'The state hash differs from a quorum; this node stopped.'),
+  StateDiverged: row(false, 'no', 'The states of the members differ, and no quorum agrees with this one.'),
   ReplayRefused: row(false, 'no', 'A replay of the log would change the outcome of a call; this node stopped.'),
   UnsupportedFormat: row(false, 'no', 'This version does not know the format of the data.'),
   // defects

@@ -14,6 +14,10 @@ export const metricTable = {
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],
   nitrostate_server_lag_entries: ['gauge', 'Committed entries that this member is known not to have applied yet.'],
+  nitrostate_server_state_diverged: [
+    'gauge',
+    '1 while this member refuses requests because its state differs from others.',
+  ],
   nitrostate_server_proposals_pending: ['gauge', 'Commands waiting for their outcome.'],
   nitrostate_server_proposals_failed_total: [
     'counter',

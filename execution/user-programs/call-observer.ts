@@ -23,6 +23,8 @@ export interface RunOutcome {
 export interface CallOutcome extends RunOutcome {
   /** 32 bits over the result and the changes. It is equal on all nodes that have applied the log alike up to this call. */
   readonly digest: number
+  /** 32 bits over the history before the call. If only `digest` differs between two nodes, this call is the cause. */
+  readonly digestBefore: number
 }
 
 /** Its functions run outside the guard. */

@@ -14,7 +14,7 @@ import {
   equalBytes,
   isNitroError,
 } from '../../base/index.ts'
-import type { Value } from '../../base/index.ts'
+import type { Hash128, Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
@@ -26,6 +26,8 @@ import { Thrown } from './thrown.ts'
 import { StateTransaction } from './transaction.ts'
 import type { ViewBase, ViewTimes } from './transaction.ts'
 
+/** The kinds 0 to 2 are those of entries. */
+const chainKindOfCalls = 3
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
 
 /** The determinism checks for the methods of user programs. */
@@ -87,15 +89,24 @@ export class UserPrograms {
     const run = ownOf(program.methods, method)
     if (run === undefined) return unknownMethod(name, method)
     const call = { program: name, version: program.version, method, index: times.index, position: times.position }
+    const digestBefore = folded(this.base.state.chain)
     for (const observer of this.observers) observer.began?.(call)
     const result = this.transact(call, run, args, times)
-    const outcome = { result, digest: this.digestOf(result), thrown: this.causes.get(result) }
+    const outcome = { result, digest: this.digestOf(result), digestBefore, thrown: this.causes.get(result) }
     for (const observer of this.observers) observer.ended?.(call, outcome)
     return result
   }
 
+  /**
+   * Results and leases leave the state after a while, and a difference in them would leave with them. So they are added to
+   * the chain, which keeps the difference in the state hash for good.
+   */
   private digestOf(result: Uint8Array): number {
-    return this.base.state.chain.reduce((digest, lane) => digest ^ lane, checksum32(result)) >>> 0
+    const { leases, state } = this.base
+    const ofResult = checksum32(result)
+    const ofLeases = folded(leases.hash())
+    if (state.hasProgramsFlag()) state.mixChain(ofResult, ofLeases, leases.counter, chainKindOfCalls)
+    return (folded(state.chain) + ofResult + ofLeases) >>> 0
   }
 
   private transact({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Uint8Array {
@@ -226,6 +237,10 @@ export function committed(tx: StateTransaction, result: Uint8Array): Uint8Array 
     if (isNitroError(error, 'NoSpace')) return errorResult(error)
     throw error
   }
+}
+
+function folded(hash: Hash128): number {
+  return ((hash[0] as number) ^ (hash[1] as number) ^ (hash[2] as number) ^ (hash[3] as number)) >>> 0
 }
 
 /** One run of a method. */

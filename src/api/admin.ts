@@ -82,6 +82,21 @@ export type MethodStatus = {
   readonly longestMs: number
 }
 
+/** A member's alarm that its state differs from that of other members, and that no quorum agrees with it. */
+export type DivergenceStatus = {
+  /** The log entry of the first call that differed. If no call is named, the states differed at this entry or before it. */
+  readonly index: number
+  /** The program and method of that call. Both are empty if no call is known to be the cause. */
+  readonly program: string
+  readonly method: string
+  /** The names of the members that had another state. */
+  readonly differsFrom: readonly string[]
+  /** Whether a quorum agrees on another state. */
+  readonly isOutvoted: boolean
+  /** The member whose state an operator has chosen; empty until then. */
+  readonly chosen: string
+}
+
 /** The status of one node. All fields are cheap to compute. */
 export interface NodeStatus {
   readonly name: string
@@ -144,6 +159,8 @@ export interface NodeStatus {
   readonly disk?: DiskStatus
   /** Undefined if the node does not measure its memory. */
   readonly memory?: MemoryStatus
+  /** Undefined unless the node refuses requests because its state may be wrong. */
+  readonly divergence?: DivergenceStatus
   /** The method with the most time comes first. Undefined until a method or query has run. */
   readonly methods?: readonly MethodStatus[]
 }
@@ -165,6 +182,12 @@ export interface NodePosition {
 export interface AddMemberOptions extends RequestOptions {
   /** The new member stays a learner until it is promoted by hand. */
   readonly learner?: boolean | undefined
+}
+
+/** Options of {@link Admin.chooseState}. */
+export interface ChooseStateOptions extends RequestOptions {
+  /** On BFT: the choice as `nitrostate member choose-state` signs it. A node's own `admin` signs for that node by itself. */
+  readonly signed?: Uint8Array | undefined
 }
 
 /** State hash at one log index. */
@@ -259,6 +282,15 @@ export interface Admin extends Deployments, SettingsAdmin {
    * changed.
    */
   newDrawKey(options?: RequestOptions): Promise<void>
+  /**
+   * Chooses the state to keep when the members' states differ. Each member whose status has `divergence` discards its state,
+   * and takes that of the member `name`. Resolves when the choice is recorded; the members are ready once they have the
+   * state. Requires root. On BFT, a choice that the operator's key has not signed holds for the answering node only.
+   *
+   * Throws `MemberUnknown`, `PermissionDenied`, and `InvalidArgument` if no member reports a difference, if `name` is not
+   * connected, or if a quorum serves clients with another state.
+   */
+  chooseState(name: string, options?: ChooseStateOptions): Promise<void>
   hash(options?: RequestOptions): Promise<HashInfo>
   /**
    * Lists the open watches of the answering node. Requires root, and works without a majority. Older releases throw

@@ -146,7 +146,8 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   DirectoryUnusable:
     'see with "ls -ld" who may use this directory: run the command as that user, or choose another one',
   DirectoryLocked: `stop the other process, or give another --data-dir; ${seeHelp}`,
-  StateDiverged: `compare the nodes with "nitrostate hash --cluster"; if one differs, ${replace}`,
+  StateDiverged:
+    'see "nitrostate status --cluster", mend the method that it names, then run "nitrostate member choose-state NAME"',
   UnsupportedFormat: 'use the version that has written the data; this one is "nitrostate --version"',
 
   Internal: 'this is a defect: report it with the log of the node and "nitrostate --version"',

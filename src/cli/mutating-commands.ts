@@ -21,7 +21,7 @@ const mutatingCommands: Readonly<Record<string, readonly string[]>> = {
   auth: ['enable', 'disable'],
   user: ['add', 'delete', 'passwd', 'grant-role', 'revoke-role'],
   role: ['add', 'delete', 'grant-permission', 'revoke-permission'],
-  member: ['add', 'promote', 'update', 'remove', 'replace'],
+  member: ['add', 'promote', 'update', 'remove', 'replace', 'choose-state'],
 }
 
 export function isMutating(command: Command): boolean {

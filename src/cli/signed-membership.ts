@@ -7,7 +7,7 @@ import { NitroError } from '../../base/index.ts'
 import type { NodeCard } from '../api/index.ts'
 import type { Client } from '../client/index.ts'
 import { readOperatorKey } from '../identity/index.ts'
-import { signChange } from '../replica/index.ts'
+import { signChange, signChoice } from '../replica/index.ts'
 import { homePath } from '../server/index.ts'
 import type { CliContext } from './context.ts'
 import { withNode, type SharedOptions } from './shared-options.ts'
@@ -42,6 +42,20 @@ export async function changeMembers(
     signChange(change, (text) => key.sign(text)),
     { timeoutMs },
   )
+}
+
+/** Signs the choice of a member's state with the operator's key, or else with the key in `--data-dir`, if one is given. */
+export async function signedChoice(
+  { clock }: CliContext,
+  { admin }: Client,
+  { login, timeoutMs }: SharedOptions,
+  keyFile: string | undefined,
+  member: string,
+): Promise<Uint8Array | undefined> {
+  const key = keyFile === undefined ? login?.owner : await readOperatorKey(homePath(keyFile))
+  if (key === undefined) return undefined
+  const { clusterId } = await admin.card({ timeoutMs })
+  return signChoice(clusterId, { member, timeMs: Math.floor(clock.wallMs()) }, (text) => key.sign(text))
 }
 
 async function cardOf(

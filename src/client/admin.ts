@@ -3,7 +3,7 @@
  * a client may be older or newer than the node.
  */
 import { NitroError } from '../../base/index.ts'
-import { addMemberRules } from '../api/codec.ts'
+import { addMemberRules, chooseStateRules } from '../api/codec.ts'
 import type {
   Admin,
   Engine,
@@ -79,6 +79,11 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
     },
     async newDrawKey(options) {
       await calls.change('newDrawKey', {}, options)
+    },
+    async chooseState(name, options) {
+      chooseStateRules.check(options, 'chooseState')
+      const { signed, ...request } = options ?? {}
+      await calls.change('chooseState', { name, signed }, request)
     },
     async hash(options) {
       return checked<HashInfo>(await calls.read('hash', {}, options), hashFields)

@@ -30,6 +30,8 @@ export {
   planUpdate,
   reservedSlot,
 } from './members/membership.ts'
+export { decodeFrame as decodeDivergenceFrame, encodeFrame as encodeDivergenceFrame } from './divergence/frames.ts'
+export { choiceText, signChoice } from './divergence/signed-choice.ts'
 export { signChange } from './members/signed-change.ts'
 export type { SetChange } from './members/signed-change.ts'
 export type { Folded, Folding, FoldSource } from './ports/folding.ts'

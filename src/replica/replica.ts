@@ -20,6 +20,7 @@ import { memberByName } from './members/configuration.ts'
 import { PeerBans } from './members/peer-bans.ts'
 import { AddressBook } from './members/address-book.ts'
 import { Bootstrap, askToJoin } from './members/formation.ts'
+import { AlarmFile } from './divergence/alarm-file.ts'
 import { Group } from './group/group.ts'
 import type { GroupParts } from './data/group-parts.ts'
 import { Handshakes } from './members/handshakes.ts'
@@ -69,6 +70,7 @@ export class Replica {
   private ending: Promise<void> | undefined
   private readonly signal = new ChangeSignal()
   private readonly refusals: Refusals
+  private readonly alarmFile: AlarmFile
 
   /**
    * Opens the data directory and begins to form, join or run. Throws `InvalidArgument`, `IdentityLost`, `LogDamaged`,
@@ -104,6 +106,7 @@ export class Replica {
     this.own = new OwnOffer(options)
     this.startedMs = ports.clock.monotonicMs()
     this.stopped = new Promise((resolve) => (this.settle = resolve))
+    this.alarmFile = new AlarmFile(ports, options.dataDir)
     this.refusals = new Refusals(ports.logger)
     this.handshakes = new Handshakes({
       bans: new PeerBans(ports),
@@ -150,6 +153,7 @@ export class Replica {
     const { identity } = this.dataDirectory
     const { peers, join } = this.options
     if (identity.stage === 'member') {
+      await this.alarmFile.load()
       this.run(await this.dataDirectory.openMember())
     } else if (join.length > 0 || identity.stage === 'joining') {
       this.join().catch((error: unknown) => this.fatal(error))
@@ -234,6 +238,7 @@ export class Replica {
       ordering: this.simplex && ((given) => this.simplexOrdering(this.simplex as SimplexCode, given)),
       loadModules: this.ports.loadModules,
       home: this,
+      alarmFile: this.alarmFile,
       disk: this.dataDirectory.space,
       directory,
       newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),

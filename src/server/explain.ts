@@ -43,8 +43,11 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
   DiskFailed: (options) =>
     `The disk under ${options.dataDir} refused a write, so what it holds is not certain. Check the disk ` +
     '(dmesg, SMART), then start the node again: it verifies its log and says whether it can go on.',
-  StateDiverged: (options) =>
-    `The state of this node differs from that of a quorum at the same log index. ${replaceAdvice(options)}`,
+  StateDiverged: (options, { details }) =>
+    details['index'] === undefined
+      ? `The log of this node differs from that of a quorum. ${replaceAdvice(options)}`
+      : 'Give this node the same programs as the others, and start it again. It then stays up, but serves no client ' +
+        `until it has the state of another member:\n  nitrostate member choose-state NAME --endpoints ${others(options)}`,
   ReplayRefused: (options) =>
     `Nothing in ${options.dataDir} is lost, and the new outcome was neither stored nor served. ` +
     'With --accept-changed-results, answers that clients got before the crash may no longer hold.',

@@ -115,8 +115,8 @@ describe('programs of users', () => {
     ['a bad value', 'InvalidArgument', (tx) => (tx.put('k', 'v'), tx.put('l', 5 as never))],
   ])('leave nothing behind after %s', (_, code, method) => {
     const harness = harnessWith({ method })
-    const other = harnessWith({ method: () => fail(new ProgramError('Other')) })
     const result = run(harness, 'method')
+    const other = harnessWith({ method: () => fail(new ProgramError(code, failureOf(result).details)) })
     expect(errorOf(result)).toMatchObject({ code: 'ProgramError', executed: 'yes' })
     expect(failureOf(result).code).toBe(code)
     expect(text(result)).not.toContain('secret')

@@ -127,6 +127,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
       replaceMember: member,
       transferLeadership: ['n9'],
       newDrawKey: [],
+      chooseState: ['n9'],
       hash: [],
       watches: [],
       snapshot: [],

@@ -1,5 +1,5 @@
 /**
- * Small parts of the replica: log clock, hash check, compaction, Raft and snapshot frames, change signal and event loop
+ * Small parts of the replica: log clock, compaction, Raft and snapshot frames, change signal and event loop
  * lag.
  */
 import fc from 'fast-check'
@@ -9,19 +9,12 @@ import { newMessage } from '../../consensus/index.ts'
 import type { Entry, Message } from '../../consensus/index.ts'
 import { ChangeSignal } from '../../src/replica/ports/change-signal.ts'
 import { Compactor, compactionIndex } from '../../src/replica/data/compaction.ts'
-import {
-  HashCheck,
-  HashExchange,
-  decodeHashNote,
-  encodeHashNote,
-  hashInterval,
-} from '../../src/replica/snapshots/hash-check.ts'
 import { EventLoopLag } from '../../src/replica/ports/event-loop-lag.ts'
 import { LogClock } from '../../src/replica/raft/log-clock.ts'
 import { Outbox, readMessages } from '../../src/replica/raft/outbox.ts'
 import { decodeChunk, decodeControl, encodeChunk, encodeControl } from '../../src/replica/snapshots/snapshot-frames.ts'
 import type { DurableLog } from '../../src/storage/index.ts'
-import { ManualClock, founded, settled } from './support.ts'
+import { ManualClock, settled } from './support.ts'
 
 describe('the log clock', () => {
   test('a step counts at most the cap, so a pause makes log time late and never early', () => {
@@ -81,90 +74,6 @@ describe('the log clock', () => {
         }
       }),
     )
-  })
-})
-
-describe('comparing hashes', () => {
-  const [good, bad] = [new Uint8Array(16).fill(1), new Uint8Array(16).fill(2)]
-  const voters = [1, 2, 3]
-
-  test('a quorum with this node agrees; before there is one nothing is decided', () => {
-    const check = new HashCheck()
-    expect(check.add(1024, 1, good, 1, voters)).toBe('undecided')
-    expect(check.add(1024, 2, good, 1, voters)).toBe('agreed')
-    expect(check.agreedIndex).toBe(1024)
-  })
-
-  test('a quorum without this node means that this node is wrong', () => {
-    const check = new HashCheck()
-    check.add(1024, 2, good, 1, voters)
-    expect(check.add(1024, 3, good, 1, voters)).toBe('undecided')
-    expect(check.add(1024, 1, bad, 1, voters)).toBe('diverged')
-    expect(check.agreedIndex).toBe(0)
-  })
-
-  test('three different answers, or learners alone, decide nothing', () => {
-    const check = new HashCheck()
-    check.add(1024, 1, good, 1, voters)
-    expect(check.add(1024, 2, bad, 1, voters)).toBe('undecided')
-    expect(check.add(1024, 3, new Uint8Array(16), 1, voters)).toBe('undecided')
-    for (const learner of [4, 5, 6]) expect(check.add(1024, learner, bad, 1, voters)).toBe('undecided')
-  })
-
-  test('one node says its hash twice and still has one voice', () => {
-    const check = new HashCheck()
-    check.add(1024, 1, good, 1, voters)
-    check.add(1024, 2, bad, 1, voters)
-    expect(check.add(1024, 2, bad, 1, voters)).toBe('undecided')
-  })
-
-  test('a learner that differs from the voters is wrong, too', () => {
-    const check = new HashCheck()
-    check.add(1024, 4, bad, 4, voters)
-    check.add(1024, 1, good, 4, voters)
-    expect(check.add(1024, 2, good, 4, voters)).toBe('diverged')
-  })
-
-  test('where one of four may lie, two others who agree are right, and one alone is never', () => {
-    const four = [1, 2, 3, 4]
-    const wrong = new HashCheck()
-    wrong.add(1024, 1, bad, 1, four, 1)
-    expect(wrong.add(1024, 2, bad, 1, four, 1)).toBe('undecided')
-    expect(wrong.add(1024, 3, good, 1, four, 1)).toBe('undecided')
-    expect(wrong.add(1024, 4, good, 1, four, 1)).toBe('diverged')
-    const right = new HashCheck()
-    right.add(1024, 1, good, 1, four, 1)
-    expect(right.add(1024, 4, bad, 1, four, 1)).toBe('undecided')
-    for (let round = 2; round <= 20; round++) right.add(round * hashInterval, 4, bad, 1, four, 1)
-    expect(right.add(1024, 2, good, 1, four, 1)).toBe('undecided')
-    expect(right.add(1024, 3, good, 1, four, 1)).toBe('agreed')
-  })
-
-  test('only some rounds are kept, and indexes that are not compared are ignored', () => {
-    const check = new HashCheck()
-    expect(check.add(1000, 1, good, 1, [1])).toBe('undecided')
-    check.add(1024, 2, good, 1, voters)
-    for (let round = 2; round <= 9; round++) check.add(round * hashInterval, 2, good, 1, voters)
-    expect(check.add(1024, 1, good, 1, voters)).toBe('undecided')
-    expect(check.add(9 * hashInterval, 1, good, 1, voters)).toBe('agreed')
-  })
-
-  test('nodes tell each other, and the one that differs stops', () => {
-    const stopped: string[] = []
-    const nodes = new Map<number, HashExchange>()
-    for (const selfId of [1, 2, 3]) {
-      const send = (to: number, note: Uint8Array): void => nodes.get(to)?.receive(selfId, note)
-      const diverged = (index: number): void => void stopped.push(`${selfId} at ${index}`)
-      nodes.set(selfId, new HashExchange({ selfId, members: () => founded(3), send, diverged }))
-    }
-    for (const [id, node] of nodes) node.broadcast(2048, id === 2 ? bad : good)
-    expect(stopped).toEqual(['2 at 2048'])
-    expect(nodes.get(1)?.agreedIndex).toBe(2048)
-  })
-
-  test('a note comes back from its bytes', () => {
-    expect(decodeHashNote(encodeHashNote(2 ** 40, bad))).toEqual({ index: 2 ** 40, hash: bad })
-    expect(() => decodeHashNote(new Uint8Array(23))).toThrow(NitroError)
   })
 })
 

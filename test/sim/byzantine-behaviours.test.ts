@@ -13,6 +13,7 @@ import {
 import type { Link } from '../../net/index.ts'
 import { simulatedKeys } from '../../src/testing/ports/keys.ts'
 import { ByzantineMember, messagesIn, payloadKinds } from '../../src/testing/byzantine/byzantine-member.ts'
+import { decodeFrame, encodeFrame } from '../../src/replica/divergence/frames.ts'
 import { byzantineBehaviours } from '../../src/testing/byzantine/behaviours.ts'
 import { SeededRandom } from '../../src/testing/runtime/random.ts'
 import type { BehaviourName } from '../../src/testing/coverage-table/rows.ts'
@@ -72,7 +73,8 @@ class Scene {
 
   private left(peer: string, frame: Uint8Array): boolean {
     const payload = frame.subarray(2)
-    if (payload[0] === payloadKinds.messages) this.told.get(peer)?.push(...messagesIn(payload))
+    if (frame[1] !== frameKinds.bft) this.given.get(peer)?.push(payload)
+    else if (payload[0] === payloadKinds.messages) this.told.get(peer)?.push(...messagesIn(payload))
     else this.given.get(peer)?.push(payload.slice(1))
     return true
   }
@@ -94,9 +96,9 @@ class Scene {
     this.send(writer.take())
   }
 
-  send(payload: Uint8Array): void {
+  send(payload: Uint8Array, head = header): void {
     for (const link of this.links) {
-      const instead = this.liar.onSend(link, [header, payload]) ?? [Uint8Array.of(...header, ...payload)]
+      const instead = this.liar.onSend(link, [head, payload]) ?? [Uint8Array.of(...head, ...payload)]
       for (const frame of instead) link.send(frame)
     }
   }
@@ -248,6 +250,13 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
       program: 'system',
       method: 'activate',
     })
+  },
+  'false hashes'(scene) {
+    const samples = [{ index: 5, hash: 'h'.repeat(16) }]
+    scene.send(encodeFrame({ type: 'report', samples }), Uint8Array.of(1, frameKinds.divergence))
+    const told = decodeFrame(scene.given.get('n2')[0])
+    expect(told).toMatchObject({ samples: [{ index: 5 }], choice: { member: 'n2' } })
+    expect(told.samples).not.toEqual(samples)
   },
   'false snapshots'(scene) {
     const honest = new ByteWriter()

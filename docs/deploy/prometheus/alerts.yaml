@@ -155,6 +155,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is more than 1,000 entries behind its cluster.'
+      - alert: NitroStateDiverged
+        expr: nitrostate_server_state_diverged{job="nitrostate-node"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} refuses requests, because its state differs from that of other members.'
       - alert: NitroStateSnapshotsAgain
         expr: increase(nitrostate_snapshots_sent_total{job="nitrostate-node"}[1h]) > 5
         labels: { severity: warning }

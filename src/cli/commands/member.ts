@@ -1,4 +1,4 @@
-/** `nitrostate member list|add|promote|update|remove|replace`: shows and changes the cluster's membership. */
+/** `nitrostate member list|add|promote|update|remove|replace|choose-state`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
 import type { MemberInfo, RequestOptions, Trust } from '../../api/index.ts'
@@ -8,7 +8,7 @@ import { endpoint } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, printRows } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
-import { changeMembers, operatorKeyOption, type NewMember } from '../signed-membership.ts'
+import { changeMembers, operatorKeyOption, signedChoice, type NewMember } from '../signed-membership.ts'
 
 const examples = `
 A new member is first a learner: it receives all data, but does not vote. When it has caught up, it
@@ -22,6 +22,7 @@ Examples:
   nitrostate member update n4 10.0.0.4:7401    # n4 moves to this address with its data
   nitrostate member remove n4                  # take n4 out of the cluster
   nitrostate member replace n2                 # n2 has lost its data: let an empty node replace it
+  nitrostate member choose-state n1            # the states differ: keep that of n1
 
 With BFT, start the new node first, and give the operator's key:
   nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key`
@@ -36,6 +37,7 @@ export function memberCommand(context: CliContext): Command {
     .addCommand(updateCommand(context))
     .addCommand(removeCommand(context))
     .addCommand(replaceCommand(context))
+    .addCommand(chooseStateCommand(context))
 }
 
 function listCommand(context: CliContext): Command {
@@ -194,6 +196,24 @@ function replaceCommand(context: CliContext): Command {
         const successor = (await admin.members(options)).find((member) => member.name === name)
         const invite = await inviteFor(trust, options)
         return joinNote(context, { name, address: successor?.address ?? 'HOST:PORT', invite }, endpoints)
+      }),
+    )
+}
+
+function chooseStateCommand(context: CliContext): Command {
+  return addSharedOptions(new Command('choose-state'))
+    .description("when the members' states differ: keep this member's, and let the others take it")
+    .argument('<name>', 'name of the member whose state is kept')
+    .addOption(operatorKeyOption())
+    .action((name: string, { operatorKey }: OperatorKeyFlag, command: Command) =>
+      change(context, command, { chosen: name }, async (client, options) => {
+        const signed = await signedChoice(context, client, sharedOptions(context, command), operatorKey, name)
+        await client.admin.chooseState(name, { ...options, signed })
+        const { evidence, name: asked } = await client.admin.status(options)
+        const isBft = evidence !== undefined
+        return isBft && operatorKey === undefined
+          ? `This choice holds for ${asked} only. Repeat it for each member that reports a difference, ${name} included.`
+          : `The members that differ now take the state of ${name}. See when they are ready: ${context.invocation} status --cluster`
       }),
     )
 }

@@ -29,6 +29,7 @@ import {
   planRemove,
   planReplace,
   planUpdate,
+  signChoice,
 } from '../../replica/index.ts'
 import type { Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
@@ -106,6 +107,11 @@ export class AdminService {
       case 'watches': {
         const list = this.watches()
         return { ...list, watches: list.watches.map((one) => ({ ...one })) }
+      }
+      case 'chooseState': {
+        const { signed } = params
+        await this.group.divergence.choose(text(params, 'name'), signed instanceof Uint8Array ? signed : undefined)
+        return null
       }
       case 'changeMembers':
         return this.changeMembers(params)
@@ -233,6 +239,14 @@ export class AdminService {
     return done.finally(() => this.pendingForwards.delete(done))
   }
 
+  /** Signs the choice of a member's state with this node's own key. Returns undefined on Raft, which needs no signature. */
+  signChoice(name: string): Uint8Array | undefined {
+    const { configuration, divergence, ordering } = this.group
+    if (!ordering.isBft) return undefined
+    const choice = { member: text({ name }, 'name'), timeMs: divergence.choices.nextTimeMs }
+    return signChoice(configuration.clusterId, choice, (bytes) => this.replica.dataDirectory.keys.pair.sign(bytes))
+  }
+
   /**
    * Returns the identifiers and keys of this node and its cluster, which the operator needs to sign a membership
    * change.
@@ -267,6 +281,7 @@ export class AdminService {
     const evidence = group?.ordering.evidence
     const certificateEndMs = this.certificateEndMs()
     const draws = group?.draws.status()
+    const divergence = group?.divergence.status
     const methods = group?.methodCounts.list() ?? []
     return {
       name: options.name,
@@ -303,6 +318,7 @@ export class AdminService {
       ...(evidence === undefined ? {} : { evidence }),
       ...(methods.length === 0 ? {} : { methods }),
       ...(draws === undefined ? {} : { draws }),
+      ...(divergence === undefined ? {} : { divergence }),
       ...resourceStatus(replica),
     }
   }

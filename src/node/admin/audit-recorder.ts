@@ -48,6 +48,7 @@ const fields = {
   replaceMember: ['name', 'address'],
   transferLeadership: ['to'],
   newDrawKey: [],
+  chooseState: ['name'],
 } as const satisfies Record<string, readonly string[]>
 
 /** Describes a call for the audit log. Returns undefined if the call is not audited. */

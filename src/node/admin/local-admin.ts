@@ -1,6 +1,6 @@
 /** Implements `node.admin` for a node in this process, by calling its admin service directly. */
 import { NitroError } from '../../../base/index.ts'
-import { addMemberRules, checkLocalRequest } from '../../api/codec.ts'
+import { addMemberRules, checkLocalRequest, chooseStateRules } from '../../api/codec.ts'
 import type { Admin, Deployments, RequestOptions, SettingsAdmin } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { auditedCall, changesNamed, runUnaudited } from './audit-recorder.ts'
@@ -20,7 +20,7 @@ export function createNodeAdmin(
   const audited = <T>(method: string, name: string, work: () => Promise<T>): Promise<T> =>
     runAudited({ act: `modules.${method}`, object: typeof name === 'string' ? name : '' }, work)
   return {
-    ...localAdmin(service, runAudited),
+    ...localAdmin(service, runAudited, (name) => service.signChoice(name)),
     ...deployments,
     ...settings,
     configure: (changes, options) =>
@@ -33,8 +33,12 @@ export function createNodeAdmin(
   }
 }
 
-/** Asks `service` directly; changes still go through the leader. */
-export function localAdmin(service: AdminService, runAudited: RunAudited = runUnaudited): ClusterAdmin {
+/** Asks `service` directly; changes still go through the leader. `signChoice` is for the owner of the process. */
+export function localAdmin(
+  service: AdminService,
+  runAudited: RunAudited = runUnaudited,
+  signChoice?: (name: string) => Uint8Array | undefined,
+): ClusterAdmin {
   const change = async (method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> => {
     checkLocalRequest(options, method)
     const { timeoutMs } = options ?? {}
@@ -63,6 +67,11 @@ export function localAdmin(service: AdminService, runAudited: RunAudited = runUn
       return leader
     },
     newDrawKey: async (options) => void (await change('newDrawKey', {}, options)),
+    chooseState: async (name, options) => {
+      chooseStateRules.check(options, 'chooseState')
+      const { signed = signChoice?.(name), ...request } = options ?? {}
+      await change('chooseState', { name, signed }, request)
+    },
     async *snapshot(options) {
       checkLocalRequest(options, 'snapshot')
       for await (const chunk of service.snapshot()) {

@@ -50,6 +50,7 @@ export function guardedAdmin(admin: ClusterAdmin, check: (needed: Privilege) => 
     replaceMember: (...args) => guarded(() => admin.replaceMember(...args)),
     transferLeadership: (...args) => guarded(() => admin.transferLeadership(...args)),
     newDrawKey: (options) => guarded(() => admin.newDrawKey(options)),
+    chooseState: (...args) => guarded(() => admin.chooseState(...args)),
     hash: (options) => guarded(() => admin.hash(options)),
     watches: (options) => guarded(() => admin.watches(options)),
     async *snapshot(options) {

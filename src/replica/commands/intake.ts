@@ -37,6 +37,8 @@ export interface IntakeOptions {
   readonly hooks: Readonly<Partial<Record<Builtin, BuiltinHooks>>>
   readonly deployed: DeployedHooks
   readonly isBft: boolean
+  /** The error for requests while this member's state may be wrong. */
+  readonly refusal: () => NitroError | undefined
   /** Whether a member is known to lack a flag. */
   readonly isLacking: (flag: number) => boolean
   /** The time of the log, in ms, as far as this node knows it. */
@@ -110,6 +112,8 @@ export class Intake {
    */
   admit(command: Uint8Array, owner: CommandOwner, tag: number, isForwarded = true): boolean {
     try {
+      const refusal = this.options.refusal()
+      if (refusal !== undefined) throw refusal
       const header = this.check(command)
       if (header.program === 0) return this.admitNamed(command, header, owner, tag)
       if (isForwarded) return true
@@ -190,6 +194,7 @@ export class Intake {
     const { hooks, isBft, ports, reads, memberStatus, wake } = this.options
     if (memberStatus.halted) return requester.failed(tag, stopping())
     const row = findBuiltinQuery(program, method)
+    if (this.options.refusal() !== undefined) return this.answer(program, method, args, requester, tag, caller)
     let owner = requester
     if (row !== undefined) {
       if (isBft && !row.bft) return requester.failed(tag, notWithBft(row.program))
@@ -208,6 +213,8 @@ export class Intake {
       owner.whenRoom(() => this.answer(program, method, args, owner, tag, caller))
       return
     }
+    const refusal = this.options.refusal()
+    if (refusal !== undefined && !isPartOfLogin(program, method)) return owner.failed(tag, refusal)
     const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
@@ -252,6 +259,11 @@ export class Intake {
     const { reads, memberStatus } = this.options
     if (reads.waiting && memberStatus.leaderId !== 0) reads.start()
   }
+}
+
+/** An operator must be able to log in to a member whose state differs, even if the log stands still. */
+function isPartOfLogin(program: string, method: string): boolean {
+  return program === 'auth' && method === 'status'
 }
 
 function notWithBft(program: string): NitroError {

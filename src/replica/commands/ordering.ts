@@ -103,13 +103,15 @@ export interface Ordering {
   snapshotReceived(offer: Message): void
   /** Undefined if the members change without signatures. */
   readonly signed?: SignedMembers
+  /** The public keys of the cluster's operator; undefined if it has none, or they have not been read yet. */
+  readonly operator?: Uint8Array | undefined
   /** Makes one change of members, and resolves when it is in force. */
   change(plan: MemberPlan): Promise<void>
   /** Hands leadership over, and resolves with the new leader's name. */
   transfer(name: string | undefined): Promise<string>
   /** Gives up leadership because this node has lost its state. */
   handOver(): void
-  /** Fails the forwarded commands when the node stops. */
+  /** Stops waiting for the outcomes of the commands that were sent to other members. */
   failForwarded(error: NitroError): void
   /** Fails the pending membership changes when the node stops. */
   failChanges(error: NitroError): void

@@ -2,6 +2,7 @@
 import type { BlockReader, Machine } from '../../../execution/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
+import type { AlarmFile } from '../divergence/alarm-file.ts'
 import type { DrawsHome } from '../draws/options.ts'
 import type { AddressBook } from '../members/address-book.ts'
 import type { Links } from '../members/links.ts'
@@ -25,6 +26,7 @@ export interface GroupOptions {
   /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   readonly home: DrawsHome
+  readonly alarmFile: AlarmFile
   readonly disk: DiskSpace
   readonly watchMemory: MemoryMode
   readonly acceptChangedResults: boolean

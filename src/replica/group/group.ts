@@ -5,7 +5,7 @@
  * A write passes through this file from `intake` to `applied` (see `docs/ARCHITECTURE.md`). Each step has a file of its
  * own; this file only connects them.
  */
-import { NitroError, hashBytes, isNitroError } from '../../../base/index.ts'
+import { NitroError, isNitroError } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { CallObserver, Machine, ProgramSet } from '../../../execution/index.ts'
 import { frameKinds } from '../../wire/index.ts'
@@ -28,7 +28,7 @@ import type { Flusher } from '../data/flusher.ts'
 import { zeroTotals, setGauges, setRoleGauges } from './gauges.ts'
 import type { GroupParts } from '../data/group-parts.ts'
 import type { GroupOptions } from './group-options.ts'
-import { HashExchange, diverged, hashInterval } from '../snapshots/hash-check.ts'
+import { Divergence } from '../divergence/divergence.ts'
 import { Intake } from '../commands/intake.ts'
 import type { PeerChannel } from '../members/links.ts'
 import { EventLoopLag } from '../ports/event-loop-lag.ts'
@@ -58,7 +58,7 @@ export class Group implements MemberStatus {
   readonly proposals: Proposals
   readonly reads: ReadBarrier
   readonly applier: Applier
-  readonly hashes: HashExchange
+  readonly divergence: Divergence
   readonly watches: Watches
   /** Undefined if there is no `folding` port. */
   readonly folds: Folds | undefined
@@ -122,7 +122,8 @@ export class Group implements MemberStatus {
       applied: (entry) => this.applied(entry),
       done: (run) => this.ordering.applied(run),
       failed: (error) => this.fail(error),
-      mustWait: () => this.stored.mustWait || this.replay?.mustWait() === true || this.space.mustWait(),
+      mustWait: () =>
+        this.divergence.mustWait || this.stored.mustWait || this.replay?.mustWait() === true || this.space.mustWait(),
     })
     this.applier.machine = machine
     machine?.observeCalls(this.callObservers)
@@ -186,7 +187,8 @@ export class Group implements MemberStatus {
       isShort: () =>
         options.disk.level !== 'ok' ||
         this.machine?.space.shortages.all.some(({ member }) => member === this.selfName) === true,
-      exchanged: (next, repaired) => this.exchanged(next, repaired),
+      mayShare: () => this.divergence.mayShareState,
+      exchanged: (next, repaired, chosenFrom) => this.exchanged(next, repaired, chosenFrom),
       reopened: () => {
         this.resumeWithMachine()
         this.ordering.wake()
@@ -216,13 +218,21 @@ export class Group implements MemberStatus {
       resumed: () => this.applier.resume(),
       failed: (error) => this.fail(error),
     })
-    this.hashes = new HashExchange({
-      selfId: parts.raftId,
-      members: () => this.configuration,
-      faultyAmong: (members) => this.ordering.states?.faultyAmong(members),
-      send: (to, note) => this.peers.send(to, 'control', frameKinds.hash, note),
-      diverged: (index) => this.fail(diverged(index)),
+    this.divergence = new Divergence({
+      memberStatus: this,
+      ports,
+      peers: this.peers,
+      ordering: this.ordering,
+      health: this.health,
+      stored: this.stored,
+      file: options.alarmFile,
+      quorumOf,
+      isOwnSignature: (text, signature) => options.home.hasSigned(this.selfName, text, signature),
+      interrupt: (refusal) => this.interruptRequests(refusal),
+      resumed: () => this.applier.resume(),
+      failed: (error) => this.fail(error),
     })
+    this.callObservers.push(this.divergence.calls)
     this.draws = new MemberDraws({
       memberStatus: this,
       ports,
@@ -251,6 +261,7 @@ export class Group implements MemberStatus {
       ports,
       hooks: { streams: this.streamReads, draws: this.draws, modules: this.modules },
       deployed: this.modules,
+      refusal: () => this.divergence.refusal,
       isBft: this.ordering.isBft,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),
       now: () => this.ordering.now(),
@@ -264,6 +275,7 @@ export class Group implements MemberStatus {
       source: () => this.machine,
       documents,
       gate: () => this.machine?.gate,
+      refusal: () => this.divergence.refusal,
       barrier: (waiter) => this.barrier(waiter),
       failed: (error) => this.fail(error),
     })
@@ -288,7 +300,8 @@ export class Group implements MemberStatus {
     const replay = new ReplayCheck({
       journal,
       logger: this.options.ports.logger,
-      acceptsChanges: this.options.acceptChangedResults,
+      // A member with an alarm serves nothing, and must come up for the choice of a state.
+      acceptsChanges: this.options.acceptChangedResults || this.options.alarmFile.record.alarm !== undefined,
       isRebuilding,
       lastIndex: this.ordering.isBft ? Infinity : log.lastIndex(),
       appliedIndex: () => this.machine?.appliedIndex ?? 0,
@@ -307,6 +320,7 @@ export class Group implements MemberStatus {
   start(): void {
     this.space.tick()
     this.ordering.start()
+    this.divergence.start()
     if (this.parts.isFounded !== true) this.catchUp.start()
     this.modules.review()
     if (this.applier.machine === undefined) this.snapshots.fetch(this.parts.position.index)
@@ -422,6 +436,7 @@ export class Group implements MemberStatus {
     this.modules.tick()
     this.methodCounts.report(ports.metrics)
     const isQuiet = this.applier.tick()
+    this.divergence.tick(isQuiet)
     if (isQuiet) this.parts.log.rest()
     if (!this.stopped) this.stored.reclaim(isQuiet)
     // Leaves time for an election: followers may notice a dead leader only after two timeouts, and the first attempt may fail.
@@ -449,6 +464,7 @@ export class Group implements MemberStatus {
     const id = this.peers.idOf(name)
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
+    this.divergence.linkChanged(id)
     if (up) this.snapshots.linkUp(id)
     else this.ordering.linkLost(id)
     this.ordering.wake()
@@ -465,7 +481,7 @@ export class Group implements MemberStatus {
   private applied(entry: Entry): void {
     const machine = this.applier.machine as Machine
     this.options.ports.observer?.applied(entry, machine)
-    if (entry.index % hashInterval === 0) this.hashes.broadcast(entry.index, hashBytes(machine.stateHash()))
+    this.divergence.applied(machine)
     this.ordering.entryApplied(machine)
     this.flusher.noteApplied()
     this.replay?.applied(entry.index)
@@ -484,13 +500,14 @@ export class Group implements MemberStatus {
   // ---- snapshots and repair
 
   /** Adopts the configuration, position and log time of a machine that has replaced the previous one. */
-  private exchanged(machine: Machine, repaired: boolean): void {
+  private exchanged(machine: Machine, repaired: boolean, chosenFrom: number | undefined): void {
     const { appliedIndex: index, appliedTerm: term } = machine
     machine.observeCalls(this.callObservers)
     this.ordering.stateReplaced(machine, repaired)
     if (!this.stopped) this.replay?.drop()
     this.options.ports.observer?.loaded(machine)
     this.proposals.snapshotInstalled(index, term)
+    this.divergence.stateReplaced(machine, chosenFrom)
     this.resumeWithMachine()
     this.configured(index, term)
   }
@@ -538,6 +555,16 @@ export class Group implements MemberStatus {
     this.options.events.fatal(error)
   }
 
+  /** Ends the requests that are under way, because their answers may be wrong. */
+  private interruptRequests(refusal: NitroError): void {
+    const unknown = new NitroError('Unavailable', refusal.message, { executed: 'maybe' })
+    this.proposals.failWaiting(refusal)
+    this.proposals.failProposed(unknown)
+    this.ordering.failForwarded(unknown)
+    this.streamReads.failAll(refusal)
+    this.watches.endAll(refusal)
+  }
+
   /** Stops taking part at once, as a crash would. */
   private halt(): void {
     this.stopped = true
@@ -562,6 +589,7 @@ export class Group implements MemberStatus {
     this.halt()
     await this.draws.stop(reason?.code === 'Removed')
     await this.ordering.idle()
+    await this.options.alarmFile.written
     if (healthy && this.applier.atBoundary) await this.flusher.flushAll()
     await this.flusher.pause()
     await this.parts.state.close()

@@ -1,15 +1,15 @@
 /** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds, draws, health and space. */
 import { NitroError } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
+import type { Divergence } from '../divergence/divergence.ts'
 import type { Folds } from '../documents/folds.ts'
 import type { MemberDraws } from '../draws/member-draws.ts'
 import type { Health } from '../health/health.ts'
-import type { HashExchange } from '../snapshots/hash-check.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberSpace } from '../space/member-space.ts'
 
 export interface PeerMessageHandlers {
-  readonly hashes: HashExchange
+  readonly divergence: Divergence
   readonly snapshots: Snapshots
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
@@ -21,7 +21,10 @@ export interface PeerMessageHandlers {
 export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, kind: number, payload: Uint8Array): void {
   switch (kind) {
     case frameKinds.hash:
-      parts.hashes.receive(from, payload)
+      parts.divergence.note(from, payload)
+      return
+    case frameKinds.divergence:
+      parts.divergence.message(from, payload)
       return
     case frameKinds.snapshotChunk:
       parts.snapshots.chunk(from, payload)

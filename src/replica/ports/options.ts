@@ -152,7 +152,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
  * withheld.
  */
 function bftFlags(given: readonly number[] | undefined): readonly number[] {
-  const optional = [flagNumbers.streams, flagNumbers.programOptions, flagNumbers.settings]
+  const optional = [flagNumbers.streams, flagNumbers.programOptions, flagNumbers.settings, flagNumbers.programs]
   return [flagNumbers.ground, ...optional.filter((flag) => given?.includes(flag) !== false)]
 }
 

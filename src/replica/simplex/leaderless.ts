@@ -52,6 +52,10 @@ export abstract class Leaderless {
     return Promise.reject(this.voterSet.refusal)
   }
 
+  get operator(): Uint8Array | undefined {
+    return this.voterSet.operator
+  }
+
   get signed(): SignedMembers {
     return this.voterSet.signed
   }

@@ -126,7 +126,7 @@ export class OwnBatches {
     })
   }
 
-  /** Fails the commands in flight when the node stops. Their outcome is unknown. */
+  /** Fails the commands in flight. Their outcome is unknown. */
   failAll(error: NitroError): void {
     for (const { proposed } of this.inFlight.values()) this.options.proposals.refuse(proposed, error)
     this.inFlight.clear()

@@ -143,6 +143,10 @@ export class VoterSet {
     this.configuration = decodeConfiguration(configuration)
   }
 
+  get operator(): Uint8Array | undefined {
+    return this.isOpen ? this.epochs.operator : undefined
+  }
+
   get signed(): SignedMembers {
     const { newest: epoch, proof } = this.epochs
     return { epoch, proof, change: (signed) => this.change(signed) }

@@ -7,6 +7,7 @@
  *   want     receiver -> sender, control   id, next number; `resume` asks to send again from that number on
  *   done     receiver -> sender, control   id, whether the snapshot was verified and taken
  *   request  receiver -> sender, control   a node without state asks for a snapshot at or above an index
+ *   chosen   receiver -> sender, control   on BFT: as `request`, but for the newest state, since no digests are compared
  */
 import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
 
@@ -22,9 +23,9 @@ export type SnapshotControl =
     }
   | { readonly type: 'want'; readonly id: number; readonly next: number; readonly resume: boolean }
   | { readonly type: 'done'; readonly id: number; readonly ok: boolean }
-  | { readonly type: 'request'; readonly minIndex: number }
+  | { readonly type: 'request' | 'chosen'; readonly minIndex: number }
 
-const types = ['begin', 'want', 'done', 'request'] as const
+const types = ['begin', 'want', 'done', 'request', 'chosen'] as const
 
 export function encodeControl(control: SnapshotControl): Uint8Array {
   const writer = new ByteWriter(64)
@@ -46,6 +47,7 @@ export function encodeControl(control: SnapshotControl): Uint8Array {
       writer.u8(control.ok ? 1 : 0)
       break
     case 'request':
+    case 'chosen':
       writer.uint(control.minIndex)
   }
   return writer.take()
@@ -75,6 +77,7 @@ function readControl(reader: ByteReader): SnapshotControl {
     case 'done':
       return { type, id: reader.uint(), ok: reader.u8() === 1 }
     case 'request':
+    case 'chosen':
       return { type, minIndex: reader.uint() }
     default:
       throw new NitroError('MalformedFrame', 'unknown snapshot message')

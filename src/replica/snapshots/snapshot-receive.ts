@@ -19,6 +19,8 @@ export interface ReceivedState {
   readonly replacement: Replacement
   /** The raft message to step; undefined for a repair. */
   readonly message: Message | undefined
+  /** The sender, if an operator has chosen its state. */
+  readonly chosenFrom?: number
 }
 
 export interface IncomingSnapshotOptions {

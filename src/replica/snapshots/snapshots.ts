@@ -1,5 +1,5 @@
 /**
- * Snapshots between peers: for followers that need entries the log no longer has, and for nodes whose state is damaged.
+ * Snapshots between peers: for followers that need entries the log no longer has, and for nodes whose state is damaged or differs.
  *
  * A node sends at most one snapshot to each peer and two in all at a time, and receives one at a time. The core learns of a received
  * snapshot only when all of it is here and verified: then its MsgSnap is stepped.
@@ -34,6 +34,8 @@ export interface SnapshotsOptions {
   readonly buffered: (to: number) => number
   /** Whether this member is short of room, which the view of a waiting transfer would keep occupied. */
   readonly isShort: () => boolean
+  /** Whether peers may get this member's state. Default: always. */
+  readonly mayShare?: () => boolean
   /** The other members to which there is a link. */
   readonly askable: () => readonly number[]
   /** A state is complete: if it has a message, it is offered to the core; otherwise it is used at once. */
@@ -47,6 +49,13 @@ export interface SnapshotsOptions {
   readonly term: () => number
   /** Set in a BFT cluster. */
   readonly checks?: StateChecks | undefined
+}
+
+/** The request for the state that an operator has chosen. */
+interface ChosenRequest {
+  readonly from: number
+  readonly minIndex: number
+  received?: ReceivedState
 }
 
 const outgoingMax = 2
@@ -72,6 +81,8 @@ export class Snapshots {
   /** Starts at a random number, so that a receiver does not take this process's snapshots for those of an earlier process. */
   private nextId: number
   private wanted: number | undefined
+  /** While it is set, no other member is asked for a state. */
+  private chosen: ChosenRequest | undefined
   private ticks = 0
   private asked = 0
   /** Whether there was no member to ask when it was last time to ask. */
@@ -112,15 +123,15 @@ export class Snapshots {
   }
 
   /** Begins a snapshot. If no view of the state can be taken, the core is told that the snapshot failed, and tries again. */
-  private launch(to: number, repair: boolean, minIndex: number): void {
-    this.begin(to, repair, minIndex).catch((error: unknown) => {
+  private launch(to: number, repair: boolean, minIndex: number, isChosen = false): void {
+    this.begin(to, repair, minIndex, isChosen).catch((error: unknown) => {
       this.starting.delete(to)
       this.options.ports.logger.warn({ to, reason: messageOf(error) }, 'snapshot not begun')
       if (!repair && !this.stopped) this.options.finished(to, false)
     })
   }
 
-  private async begin(to: number, repair: boolean, minIndex: number): Promise<void> {
+  private async begin(to: number, repair: boolean, minIndex: number, isChosen: boolean): Promise<void> {
     const { checks } = this.options
     const refuse = (): void => {
       if (!repair) this.options.finished(to, false)
@@ -134,9 +145,11 @@ export class Snapshots {
     // BFT has no such limit, because Byzantine members could occupy the slots and keep an honest one from its state.
     const isFull = checks === undefined && running + this.starting.size >= outgoingMax
     if (isFull || this.stopped || !this.backoff.allows(to)) return refuse()
+    if (this.options.mayShare?.() === false) return refuse()
     this.starting.set(to, repair)
     const term = this.options.term()
-    const { position, view } = checks?.viewAt(minIndex) ?? (await this.options.flusher.snapshot())
+    const checkpoint = isChosen ? undefined : checks?.viewAt(minIndex)
+    const { position, view } = checkpoint ?? (await this.options.flusher.snapshot())
     this.starting.delete(to)
     if (this.stopped || position.index < minIndex || (!repair && term !== this.options.term())) {
       await view.close()
@@ -194,7 +207,23 @@ export class Snapshots {
     for (const sending of [...this.outgoing.values()]) if (!sending.options.repair) sending.finish(false)
   }
 
+  stopSending(): void {
+    for (const sending of [...this.outgoing.values()]) sending.finish(false)
+  }
+
   // ---- receiving
+
+  /** Asks one member for its state until that is here, and takes it on the operator's word. Undefined ends the request. */
+  fetchChosen(from: number | undefined, minIndex: number): void {
+    this.chosen = from === undefined ? undefined : { from, minIndex }
+    if (this.receiving?.options.message === undefined) this.discardReceiving()
+    this.ask()
+  }
+
+  /** The state that has arrived for the latest call of {@link fetchChosen}. */
+  get chosenState(): ReceivedState | undefined {
+    return this.chosen?.received
+  }
 
   /** Asks peers for their state, again and again, until a state at or above `minIndex` is here. */
   fetch(minIndex: number): void {
@@ -244,6 +273,7 @@ export class Snapshots {
 
   private ask(): void {
     if (this.isSuspended) return
+    if (this.chosen !== undefined) return this.askChosen(this.chosen)
     if (this.wanted === undefined || this.receiving !== undefined || this.isLoadingOwn) return
     const { askable, checks, send } = this.options
     const from = checks === undefined ? askable() : []
@@ -253,6 +283,13 @@ export class Snapshots {
     if (to === undefined) return
     const request = encodeControl({ type: 'request', minIndex: chosen?.index ?? this.wanted })
     send(to, 'control', frameKinds.snapshotControl, request)
+  }
+
+  private askChosen({ from, minIndex, received }: ChosenRequest): void {
+    if (this.receiving !== undefined || received !== undefined) return
+    const { checks, send } = this.options
+    const request = encodeControl({ type: checks === undefined ? 'request' : 'chosen', minIndex })
+    this.askMissed = !send(from, 'control', frameKinds.snapshotControl, request)
   }
 
   /** A chunk arrived. */
@@ -283,7 +320,8 @@ export class Snapshots {
         this.answered(from, control)
         return
       case 'request':
-        this.requested(from, control.minIndex)
+      case 'chosen':
+        this.requested(from, control.minIndex, control.type === 'chosen')
     }
   }
 
@@ -295,14 +333,15 @@ export class Snapshots {
   }
 
   /** A member without state asks for one. A node that has no whole state itself, or an older one, does not answer. */
-  private requested(from: number, minIndex: number): void {
+  private requested(from: number, minIndex: number, isChosen: boolean): void {
     const { flusher } = this.options
-    if (flusher.isIntact && flusher.durable.index >= minIndex) this.launch(from, true, minIndex)
+    if (flusher.isIntact && flusher.durable.index >= minIndex) this.launch(from, true, minIndex, isChosen)
   }
 
   private offered(from: number, begin: Extract<SnapshotControl, { type: 'begin' }>): void {
     const { id, repair, message } = begin
-    const { checks } = this.options
+    const chosen = repair && this.chosen?.from === from ? this.chosen : undefined
+    const checks = chosen === undefined ? this.options.checks : undefined
     const current = this.receiving
     const same = current?.options.from === from && current.options.id === id
     const send = (payload: Uint8Array): void =>
@@ -316,8 +355,8 @@ export class Snapshots {
       send(encodeControl({ type: 'done', id, ok: true }))
       return
     }
-    const unwanted = repair && this.wanted === undefined
-    const busy = this.isSuspended || this.staged !== undefined || this.isLoadingOwn
+    const unwanted = repair && chosen === undefined && (this.wanted === undefined || this.chosen !== undefined)
+    const busy = this.isSuspended || this.staged !== undefined || this.isLoadingOwn || this.chosenState !== undefined
     // The first chunks went to an earlier process of this node, or were dropped for another sender: only a new snapshot helps.
     const cut = begin.first > 0
     if (same) this.discardReceiving()
@@ -340,7 +379,8 @@ export class Snapshots {
       send,
       completed: (state) => {
         this.lastCompleted = { from, id }
-        this.completed(state)
+        if (chosen === undefined) this.completed(state)
+        else this.completedChosen(chosen, state)
       },
       unable: (error) => this.options.unable(error),
       failed: (cleared, error) => {
@@ -368,6 +408,14 @@ export class Snapshots {
       return this.ask()
     } else this.wanted = undefined
     this.options.received(state)
+  }
+
+  private completedChosen(chosen: ChosenRequest, state: ReceivedState): void {
+    this.receiving = undefined
+    if (state.machine.appliedIndex < chosen.minIndex) return this.drop(state)
+    chosen.received = { ...state, chosenFrom: chosen.from }
+    if (state.machine.appliedIndex >= (this.wanted ?? 0)) this.wanted = undefined
+    this.options.received(chosen.received)
   }
 
   /**
@@ -461,13 +509,13 @@ export class Snapshots {
       this.silentUntilMs = nowMs + silenceMs
       this.endMs += nowMs - this.tickedMs
     }
-    const isOverdue = this.wanted !== undefined && nowMs > Math.min(this.silentUntilMs, this.endMs)
+    const isOverdue = (this.wanted ?? this.chosen) !== undefined && nowMs > Math.min(this.silentUntilMs, this.endMs)
     if (isOverdue || nowMs - this.heardMs > outageMsMax) this.discardReceiving()
   }
 
   stop(): void {
     this.stopped = true
-    for (const sending of [...this.outgoing.values()]) sending.finish(false)
+    this.stopSending()
     this.discardReceiving()
     this.discardStaged()
   }

@@ -19,7 +19,7 @@ export interface StateExchangeOptions {
   readonly flusher: Flusher
   readonly snapshots: Snapshots
   /** The new machine is in place; `repaired` if the core does not know of the new state. */
-  readonly exchanged: (machine: Machine, repaired: boolean) => void
+  readonly exchanged: (machine: Machine, repaired: boolean, chosenFrom: number | undefined) => void
 }
 
 export class StateExchange {
@@ -81,9 +81,11 @@ export class StateExchange {
   private async switchTo(received: ReceivedState): Promise<void> {
     const { applier, flusher, ports, exchanged, snapshots } = this.options
     await applier.boundary()
-    const isAsked = received.message === undefined
+    const isAsked = received.message === undefined && received.chosenFrom === undefined
     // Applying the log has overtaken the requested state.
     if (isAsked && received.machine.appliedIndex <= (this.machine?.appliedIndex ?? -1)) return snapshots.drop(received)
+    // The operator has chosen another state meanwhile.
+    if (received.chosenFrom !== undefined && received !== snapshots.chosenState) return snapshots.drop(received)
     this.detached = undefined
     applier.exchange(undefined)
     await flusher.pause()
@@ -93,7 +95,7 @@ export class StateExchange {
     applier.exchange(machine)
     ports.metrics.add('nitrostate_snapshots_received_total')
     ports.logger.info({ index: machine.appliedIndex }, 'state replaced by a snapshot')
-    exchanged(machine, received.message === undefined)
+    exchanged(machine, received.message === undefined, received.chosenFrom)
   }
 
   /**

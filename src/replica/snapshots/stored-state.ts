@@ -34,8 +34,10 @@ export interface StoredStateOptions {
   readonly ordering: Ordering
   /** Whether this member is short of disk or memory. The retained log takes both. */
   readonly isShort: () => boolean
+  /** Whether peers may get this member's state. */
+  readonly mayShare: () => boolean
   /** Another machine is in place; `repaired` if the core does not know of the new state. */
-  readonly exchanged: (machine: Machine, repaired: boolean) => void
+  readonly exchanged: (machine: Machine, repaired: boolean, chosenFrom: number | undefined) => void
   /** The same machine is back in use, after its database was reopened. */
   readonly reopened: () => void
   readonly failed: (error: unknown) => void
@@ -84,6 +86,7 @@ export class StoredState {
       finished: (to, ok) => ordering.snapshotSent(to, ok),
       delivered: (to, index) => this.holds.hold(to, index),
       isShort: options.isShort,
+      mayShare: options.mayShare,
       term: () => ordering.term,
       unable: failed,
       checks: ordering.states,
@@ -101,10 +104,10 @@ export class StoredState {
       applier,
       flusher: this.flusher,
       snapshots: this.snapshots,
-      exchanged: (machine, repaired) => {
+      exchanged: (machine, repaired, chosenFrom) => {
         if (machine.appliedIndex >= this.restoringTo) this.restoringTo = 0
         parts.machine = undefined
-        options.exchanged(machine, repaired)
+        options.exchanged(machine, repaired, chosenFrom)
       },
     })
   }

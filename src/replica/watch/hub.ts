@@ -24,6 +24,8 @@ export interface WatchHubOptions {
   readonly source: () => EventSource | undefined
   /** Decides who may watch; undefined while there is no machine. Default: everybody may. */
   readonly gate?: (() => WatchGate | undefined) | undefined
+  /** The error for new watches while this member's state may be wrong. */
+  readonly refusal?: (() => NitroError | undefined) | undefined
   /** Runs the waiter once every write that was acknowledged before the call has been applied. */
   readonly barrier: (waiter: BarrierWaiter) => void
   /** The limits of one pass. Default: 1,024 events or 256 KiB. */
@@ -85,7 +87,8 @@ export class WatchHub implements PassEvents, Watching {
     caller: Caller = 'owner',
   ): void {
     this.touch(outlet)
-    if (this.stopped !== undefined) return outlet.ended(id, this.stopped)
+    const refusal = this.stopped ?? this.options.refusal?.()
+    if (refusal !== undefined) return outlet.ended(id, refusal)
     if (this.watchers >= watchesMax) {
       const details = { name: 'watches', limit: watchesMax }
       return outlet.ended(
@@ -368,6 +371,10 @@ export class WatchHub implements PassEvents, Watching {
     if (this.stopped !== undefined) return
     this.stopped = reason
     this.progressTimer?.cancel()
+    this.endAll(reason)
+  }
+
+  endAll(reason: NitroError): void {
     for (const [outlet, known] of this.outlets) {
       for (const watcher of known.values()) this.end(watcher, reason)
       outlet.flush()

@@ -108,6 +108,11 @@ export class Watches implements Watching {
     this.documents?.wake()
   }
 
+  endAll(reason: NitroError): void {
+    this.keys.endAll(reason)
+    this.documents?.endAll(reason)
+  }
+
   /** Ends every watch with a reason; no watch can be opened any more. */
   stop(reason: NitroError): void {
     this.stopped ??= reason

@@ -8,6 +8,7 @@ import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../.
 import { EntryBuilder } from '../../../execution/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
+import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
 import { activator, overloader } from './hostile-batches.ts'
@@ -237,4 +238,5 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     'time shifter': timeShifter,
     overloader,
     activator,
+    'false hashes': falseHashes,
   }

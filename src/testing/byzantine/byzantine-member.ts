@@ -96,6 +96,12 @@ export class ByzantineMember implements FrameInterceptor {
     return { ...vote, signer: id, signature: this.pair?.sign(text) ?? vote.signature }
   }
 
+  /** Signs a text about this member's cluster. */
+  signatureOf(text: (clusterId: Uint8Array) => Uint8Array): Uint8Array {
+    const none = new Uint8Array(0)
+    return this.pair?.sign(text(fromHex(this.member?.clusterId ?? '') ?? none)) ?? none
+  }
+
   /** This member's proposal with another block. */
   proposed(proposal: Proposal, block: Block, proof = proposal.proof): Proposal {
     const hash = hashOf(block)

@@ -140,6 +140,7 @@ export const behaviourNames = [
   'time shifter',
   'overloader',
   'activator',
+  'false hashes',
 ] as const
 
 export type BehaviourName = (typeof behaviourNames)[number]

@@ -1,5 +1,6 @@
 /** Lists all mutants: the deliberate bugs that the simulator's checkers must catch. */
 import { disk } from './disk.ts'
+import { divergence } from './divergence.ts'
 import { documents } from './documents.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
@@ -48,5 +49,6 @@ export const mutants: readonly Mutant[] = [
   ...mesh,
   ...bft,
   ...stateTransfer,
+  ...divergence,
   ...gray,
 ]

@@ -6,6 +6,7 @@
 import { openNode } from '../../../src/node/index.ts'
 import { simulate } from '../../../src/testing/simulator/simulation.ts'
 import type { SimulationOptions } from '../../../src/testing/simulator/simulation.ts'
+import { differingPrograms } from '../divergence/scenario.ts'
 import { simulateMesh } from '../mesh/runs.ts'
 import { replaysWithChangedCode } from '../replay/scenario.ts'
 import { climates } from './climates.ts'
@@ -19,6 +20,8 @@ const earlier: NonNullable<SimulationOptions['older']> = {
 }
 
 async function run(climate: Climate, seed: number): Promise<readonly string[]> {
+  if (climate === 'differing programs') return differingPrograms(seed, 'raft')
+  if (climate === 'differing programs on BFT') return differingPrograms(seed, 'bft')
   if (climate === 'mesh') return (await simulateMesh(seed)).violations
   if (climate === 'replay') return (await replaysWithChangedCode(seed, 'raft')).violations
   if (climate === 'replay-bft') return (await replaysWithChangedCode(seed, 'bft')).violations

@@ -397,4 +397,4 @@ export const climates = {
 } satisfies Readonly<Record<string, Partial<Knobs>>>
 
 /** The name of a climate. */
-export type Climate = keyof typeof climates | 'mesh'
+export type Climate = keyof typeof climates | 'mesh' | 'differing programs' | 'differing programs on BFT'

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { properties } from '../../../src/testing/checkers/checker.ts'
+import { divergenceProperties } from '../divergence/checker.ts'
 import { meshProperties } from '../mesh/checks.ts'
 import { mutants } from './all.ts'
 import { patched } from './mutant.ts'
@@ -21,7 +22,8 @@ test('mutants have names of their own, a reason, and promises that checkers know
   for (const { why, breaks } of mutants) {
     expect(why.length).toBeGreaterThan(20)
     expect(breaks.length).toBeGreaterThan(0)
-    for (const property of breaks) expect([...properties, ...meshProperties]).toContain(property)
+    for (const property of breaks)
+      expect([...properties, ...meshProperties, ...divergenceProperties]).toContain(property)
   }
 })
 
