@@ -14,7 +14,7 @@ function variantOf(variant: number, ranAt: (index: number) => void): Program {
     name: 'shop',
     version: 1,
     methods: {
-      same: (tx) => void tx.put('same', `${tx.index}`),
+      same: (tx) => tx.put('same', `${tx.index}`),
       key(tx) {
         ranAt(tx.index)
         tx.put('key', `${variant}`)
@@ -27,7 +27,9 @@ function variantOf(variant: number, ranAt: (index: number) => void): Program {
         ranAt(tx.index)
         tx.leases.grant(600_000 + variant, leaseId)
       },
-      revoke: (tx) => void (tx.leases.get(leaseId) && tx.leases.revoke(leaseId)),
+      revoke(tx) {
+        if (tx.leases.get(leaseId) !== undefined) tx.leases.revoke(leaseId)
+      },
     },
   }
 }
