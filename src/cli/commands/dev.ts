@@ -25,6 +25,7 @@ interface DevOptions {
   readonly port: number
   readonly dataDir?: string
   readonly programs?: string
+  readonly acceptChangedResults?: boolean
   readonly allowOrigin?: string
   readonly tls?: true
   readonly certFile?: string
@@ -77,6 +78,7 @@ export function devCommand(context: CliContext): Command {
       ),
     )
     .option('--programs <file.js,...>', 'modules with programs (state code of your own) that every node loads')
+    .option('--accept-changed-results', 'start once although a replay changes the results of calls (after ReplayRefused)')
     .option('--allow-origin <url,...>', 'web pages that may connect, by their origins (default: none)')
     .option('--tls', 'encrypt everything, and print the identity to use')
     .addOption(
@@ -133,6 +135,7 @@ async function run(context: CliContext, options: DevOptions, directory: DevDirec
     consensus,
     operator,
     programs,
+    acceptChangedResults: options.acceptChangedResults,
     allowOrigin,
     directory: directory.path,
     onProblem,

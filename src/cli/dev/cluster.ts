@@ -14,6 +14,7 @@ export interface ClusterOptions {
   /** The public key of the BFT operator, who may change the membership. */
   readonly operator: string | undefined
   readonly programs: string | undefined
+  readonly acceptChangedResults?: boolean | undefined
   /** Comma-separated origins of the web pages that may connect. */
   readonly allowOrigin: string | undefined
   /** Settings for encryption; none for plain text. */
@@ -68,6 +69,7 @@ export function startCluster(context: CliContext, options: ClusterOptions): read
         '--exit-with-parent',
       ],
       ...programs,
+      ...(options.acceptChangedResults === true ? ['--accept-changed-results'] : []),
       ...origins,
       ...options.encryption,
     ]

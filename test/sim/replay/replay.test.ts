@@ -11,7 +11,7 @@ const till = (fee: () => number): Program => ({
   version: 1,
   methods: {
     look: () => null,
-    charge: (tx) => void tx.put('total', String(Number(text.decode(tx.get('total'))) + fee())),
+    charge: (tx) => tx.put('total', String(Number(text.decode(tx.get('total'))) + fee())),
   },
 })
 
