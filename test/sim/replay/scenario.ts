@@ -32,6 +32,8 @@ class Scenario {
   private readonly world: Cluster
   private readonly checker: ReplaysKeepAnswers
   private calls = 0
+  /** Changed code has another outcome from this total on. */
+  private differsFrom = 0
 
   constructor(world: Cluster) {
     this.world = world
@@ -40,9 +42,10 @@ class Scenario {
   }
 
   private till(node: string, change: Change): Program {
-    const { isEdited, result, stored } = changes[change]
+    const { isEdited } = changes[change]
     const charge = (tx: Transaction, id: unknown): number => {
       const total = Number(text.decode(tx.get('total'))) + 1
+      const { result, stored } = changes[total >= this.differsFrom ? change : 'none']
       tx.put('total', String(total + stored))
       this.checker.ran(node, { id: Number(id), result: total + result, stored: total + stored })
       return total + result
@@ -85,7 +88,7 @@ class Scenario {
         checker.answers.set(id, Number(await client.programs.call('till', 'charge', id)))
       }
     }
-    const workers = Promise.allSettled([work(), work(), work()])
+    const workers = Promise.allSettled(Array.from({ length: random.pick([1, 3]) }, work))
     const enough = checker.answers.size + random.pick([1, 10, 60])
     if (!(await world.until(() => checker.answers.size >= enough, 20_000)))
       world.violations.add('progress', 'calls are not answered')
@@ -98,6 +101,8 @@ class Scenario {
     world.isolate(`c${number}`, 'cut')
     void client.close()
     await this.end(ending)
+    // Mostly only the last answer is at stake, so that no earlier call can give the change away.
+    this.differsFrom = random.chance(0.8) ? Math.max(...checker.answers.values()) : 0
     await this.start(change, change !== 'none' && ending !== 'stop' && !(change === 'harmless' && isAlone))
     await this.end('stop')
   }
