@@ -78,7 +78,10 @@ export function devCommand(context: CliContext): Command {
       ),
     )
     .option('--programs <file.js,...>', 'modules with programs (state code of your own) that every node loads')
-    .option('--accept-changed-results', 'start once although a replay changes the results of calls (after ReplayRefused)')
+    .option(
+      '--accept-changed-results',
+      'start once although a replay changes the results of calls (after ReplayRefused)',
+    )
     .option('--allow-origin <url,...>', 'web pages that may connect, by their origins (default: none)')
     .option('--tls', 'encrypt everything, and print the identity to use')
     .addOption(
