@@ -44,6 +44,7 @@ export const errorCodes = {
     'yes',
     'A program method did something non-deterministic; its effects were rolled back.',
   ),
+  CallInterrupted: row(false, 'no', 'A method or query took too much time or memory; it has changed nothing.'),
   InvalidModule: row(false, 'no', 'The WebAssembly module failed validation.'),
   NotFound: row(false, 'no', 'The named thing does not exist.'),
   Compacted: row(false, 'no', 'The revision is older than the history that is kept.'),

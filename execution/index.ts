@@ -105,3 +105,5 @@ export type {
 export { encodeShortageReport, shortageTtlMs } from './format/cluster-codec.ts'
 export type { CallObserver, CallOutcome, MethodCall, RunOutcome } from './user-programs/call-observer.ts'
 export { Thrown } from './user-programs/thrown.ts'
+export type { CallControl } from './user-programs/call-control.ts'
+export { callsUserProgram } from './format/entry.ts'

@@ -36,6 +36,8 @@ const allowed: Readonly<Record<string, string>> = {
     'node:async_hooks ' +
     // The last two stand in the program that runs a thread from sources.
     'net/gossip types:node:http types:node:net node:worker_threads node:module node:url ' +
+    // The adapter of the port that interrupts methods.
+    'node:inspector ' +
     // The adapter of the port for memory.
     'node:fs node:os node:v8 node:vm',
   'net/grpc': 'base net/http2 types:node:stream',
@@ -126,7 +128,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   execution:
     'format keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
-    'ports members replay data commands health snapshots divergence raft simplex watch documents draws methods modules space group',
+    'ports members replay data commands health snapshots divergence interruptions raft simplex watch documents draws methods modules space group',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',
   'src/platform/gateway/http': 'catalog sites dashboard',

@@ -167,6 +167,22 @@ export function refuseUnknown(entry: Uint8Array, count: number, check: (header: 
 }
 const scratchHeader = new CommandHeader()
 
+/** Whether an entry has a command for a user's program. One that cannot be read has none. */
+export function callsUserProgram(entry: Uint8Array): boolean {
+  for (let at = entryHeaderBytes; at < entry.length;) {
+    const end = at + 4 + commandLengthAt(entry, at)
+    if (end > entry.length) return false
+    try {
+      decodeCommandHeader(entry, at + 4, end, scratchHeader)
+      if (scratchHeader.program === 0) return true
+    } catch (thrown) {
+      if (!isNitroError(thrown)) throw thrown
+    }
+    at = end
+  }
+  return false
+}
+
 /** The header is the seed of the body's hash, so that one pass covers both sides of the checksum field. */
 function entryChecksum(bytes: Uint8Array, end: number): number {
   hash128Into(lanes, 0, bytes, 0, entryHeaderBytes - 4)

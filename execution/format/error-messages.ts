@@ -103,6 +103,8 @@ const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
     `${String(program)}.${String(method)} failed with ${String(code)}${adviceByFailure.get(code) ?? ''}`,
   NonDeterministic: ({ program, method, what }) =>
     `${String(program)}.${String(method)} is not deterministic: ${String(what)}`,
+  CallInterrupted: ({ program, method }) =>
+    `${String(program)}.${String(method)} took too much time or memory, and was skipped: look for an endless loop`,
   UnknownProgram: withDetail('program', (program) => `no program ${program} is in force`),
   UnknownMethod: ({ program, method }) =>
     program === undefined ? undefined : `the program ${formatDetail(program)} has no method ${formatDetail(method)}`,

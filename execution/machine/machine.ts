@@ -44,11 +44,13 @@ import {
   unsealedBytes,
 } from './parts.ts'
 import type { MachineParts } from './parts.ts'
+import type { ClientSession } from '../sessions/session.ts'
 import type { Sessions } from '../sessions/sessions.ts'
 import { loadSpaceMetadata } from '../space/metadata.ts'
 import type { State } from '../keys/state.ts'
 import { Trust } from '../trust/trust.ts'
-import type { CallObserver } from '../user-programs/call-observer.ts'
+import type { CallControl } from '../user-programs/call-control.ts'
+import type { CallObserver, MethodCall } from '../user-programs/call-observer.ts'
 import { NamedPrograms } from './named-programs.ts'
 import { FailureTrackingReader } from '../keys/failure-tracking-reader.ts'
 
@@ -118,6 +120,8 @@ export class Machine {
   private count = 0
   private position = 0
   private at = 0
+  /** The session of the latest command that was admitted. */
+  private admitted: ClientSession | undefined
   private readonly header = new CommandHeader()
   /** Releases spare memory. Call it between entries, after the machine has been idle for a while. */
   readonly rest = (): void => releaseSpareMemory(this.parts)
@@ -186,6 +190,21 @@ export class Machine {
   /** Sets who is told of the calls of programs in code. */
   observeCalls(observers: readonly CallObserver[]): void {
     this.programs.observe(observers)
+  }
+
+  /** Sets who limits and skips the calls of programs in code. */
+  controlCalls(control: CallControl): void {
+    this.programs.inCode.control = control
+  }
+
+  /** The call at which {@link step} was interrupted. The next step begins it anew. */
+  get interruptedCall(): MethodCall | undefined {
+    return this.programs.inCode.unfinished
+  }
+
+  /** Call it at once after a step or a query was interrupted. */
+  recover(): void {
+    this.programs.inCode.recover()
   }
 
   /** The revision of the last change. */
@@ -418,8 +437,10 @@ export class Machine {
     const deferral = header.program === 0 ? this.programs.deferralOf(entry, header, this.entryIndex) : undefined
     if (deferral !== undefined) return deferral
     if (header.sessionAt < 0) return this.run(entry, header)
-    const admitted = sessions.admit(entry, header)
+    // Admitting changes the session, so a call that is repeated after an interruption is not admitted twice.
+    const admitted = (this.interruptedCall && this.admitted) ?? sessions.admit(entry, header)
     if (typeof admitted === 'number' || admitted instanceof Uint8Array) return admitted
+    this.admitted = admitted
     return sessions.answer(admitted, header.seq, this.run(entry, header))
   }
 

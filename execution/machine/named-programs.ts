@@ -13,7 +13,7 @@ import type { MachineOptions } from './machine-types.ts'
 import type { MachineParts } from './parts.ts'
 
 export class NamedPrograms {
-  private readonly inCode: UserPrograms
+  readonly inCode: UserPrograms
   private readonly modules: Modules
 
   /** Throws `InvalidArgument` for bad programs. */

@@ -170,6 +170,11 @@ export class StateTransaction implements Transaction {
     if (this.damage !== undefined) throw this.damage
   }
 
+  /** Closes a transaction whose outcome is not used. */
+  abort(): void {
+    this.isOpen = false
+  }
+
   /** Applies the changes as one revision, if they change a key or emit anything. Throws `NoSpace`, with nothing applied. */
   commit(): void {
     assert(!this.isOpen, 'a transaction is closed before it is committed')

@@ -17,6 +17,7 @@ import {
 import type { Hash128, Value } from '../../base/index.ts'
 import { callsBuiltin } from '../format/command.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import type { CallControl } from './call-control.ts'
 import type { CallObserver, MethodCall } from './call-observer.ts'
 import { ProgramError } from './program.ts'
 import type { GuardedCall, Method, MethodGuard, Program } from './program.ts'
@@ -29,6 +30,8 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 /** The kinds 0 to 2 are those of entries. */
 const chainKindOfCalls = 3
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
+/** Tells a skip from the kinds of entries, 0 to 2, in the hash chain. */
+const skipKind = 3
 
 /** The determinism checks for the methods of user programs. */
 export interface ProgramChecks {
@@ -43,6 +46,11 @@ const reservedNames: ReadonlySet<string> = new Set(['call', 'query', 'then'])
 /** The user programs of a machine: several versions of each may be registered, one is active. */
 export class UserPrograms {
   observers: readonly CallObserver[] = []
+  control: CallControl | undefined
+  /** The call that has begun and has no result yet. Seen from outside, it is one that was interrupted. */
+  unfinished: MethodCall | undefined
+  /** The transaction of the method or query that is running. */
+  private running: StateTransaction | undefined
   /** Every version that is registered, by name and version. */
   private readonly registered = new Map<string, Program>()
   /** The active version of each program, by name. */
@@ -91,7 +99,9 @@ export class UserPrograms {
     const call = { program: name, version: program.version, method, index: times.index, position: times.position }
     const digestBefore = folded(this.base.state.chain)
     for (const observer of this.observers) observer.began?.(call)
-    const result = this.transact(call, run, args, times)
+    this.unfinished = call
+    const result = this.control?.isSkipped(call) === true ? this.skip(call) : this.transact(call, run, args, times)
+    this.unfinished = undefined
     const outcome = { result, digest: this.digestOf(result), digestBefore, thrown: this.causes.get(result) }
     for (const observer of this.observers) observer.ended?.(call, outcome)
     return result
@@ -107,6 +117,26 @@ export class UserPrograms {
     const ofLeases = folded(leases.hash())
     if (state.hasProgramsFlag()) state.mixChain(ofResult, ofLeases, leases.counter, chainKindOfCalls)
     return (folded(state.chain) + ofResult + ofLeases) >>> 0
+  }
+
+  /** A skip enters the hash, so that a member that has run the call differs even if the call changed nothing. */
+  private skip({ program, method, index, position }: MethodCall): Uint8Array {
+    this.base.state.mixChain(index, position, 0, skipKind)
+    return errorResult(new NitroError('CallInterrupted', '', { details: { program, method, index } }))
+  }
+
+  /** Does the cleanup that a terminated method or query has missed. */
+  recover(): void {
+    this.checks.guard?.leave()
+    this.running?.abort()
+    this.running = undefined
+  }
+
+  private limited(tx: StateTransaction, call: MethodCall | undefined, run: () => Uint8Array): Uint8Array {
+    this.running = tx
+    const result = this.control === undefined ? run() : this.control.limit(run, call)
+    this.running = undefined
+    return result
   }
 
   private transact({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Uint8Array {
@@ -127,7 +157,8 @@ export class UserPrograms {
     if (run === undefined) return unknownMethod(name, method)
     const view = new StateTransaction(this.base, times, this.base.state.revision)
     for (const observer of this.observers) observer.queryBegan?.()
-    const ask = (): Uint8Array => this.attempt(name, method, () => run(view, decodeValue(args)))
+    const ask = (): Uint8Array =>
+      this.limited(view, undefined, () => this.attempt(name, method, () => run(view, decodeValue(args))))
     const result = this.checks.guard?.runQuery?.(this.guardedCall(name, method, times), ask) ?? ask()
     view.close()
     const query = { program: name, version: program.version, method }
@@ -159,10 +190,12 @@ export class UserPrograms {
     let outcome: Uint8Array
     guard?.enter(this.guardedCall(program, name, times))
     try {
-      outcome = this.attempt(program, name, () => {
-        const value = decodeValue(args)
-        return method(tx, reversed ? withFieldsReversed(value) : value)
-      })
+      outcome = this.limited(tx, this.unfinished, () =>
+        this.attempt(program, name, () => {
+          const value = decodeValue(args)
+          return method(tx, reversed ? withFieldsReversed(value) : value)
+        }),
+      )
     } finally {
       used = guard?.leave()
     }

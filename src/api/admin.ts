@@ -291,6 +291,13 @@ export interface Admin extends Deployments, SettingsAdmin {
    * connected, or if a quorum serves clients with another state.
    */
   chooseState(name: string, options?: ChooseStateOptions): Promise<void>
+  /**
+   * Approves skipping the interrupted call at a position of a log entry, which `status().waiting` names. Resolves with
+   * whether the call is skipped: on BFT, more members than may be Byzantine must get the approval. Requires root.
+   *
+   * Throws `NotFound` if the answering node does not wait at that call, and `Unavailable` if no quorum does.
+   */
+  skipCall(index: number, position: number, options?: RequestOptions): Promise<boolean>
   hash(options?: RequestOptions): Promise<HashInfo>
   /**
    * Lists the open watches of the answering node. Requires root, and works without a majority. Older releases throw

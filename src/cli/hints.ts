@@ -53,6 +53,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   UnknownMethod: seePrograms,
   ProgramError: `nothing was changed; ${seeHelp}`,
   NonDeterministic: 'fix the program, and load it as a new version with "nitrostate server --programs FILE"',
+  CallInterrupted: 'fix the program, or give it more time with "nitrostate server --call-timeout-ms MS"',
   NotFound: seeHelp,
   Compacted: 'history does not go back that far: ask for a later revision; the newest is in "nitrostate status"',
   FutureRevision: 'the newest revision is in "nitrostate status"',

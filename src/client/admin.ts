@@ -85,6 +85,9 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       const { signed, ...request } = options ?? {}
       await calls.change('chooseState', { name, signed }, request)
     },
+    async skipCall(index, position, options) {
+      return (await calls.change('skipCall', { index, position }, options)) === true
+    },
     async hash(options) {
       return checked<HashInfo>(await calls.read('hash', {}, options), hashFields)
     },

@@ -17,6 +17,7 @@ import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
 import { threadFolding } from './folding/thread.ts'
 import { guardOf } from './method-guard.ts'
+import { processInterrupter } from './interrupter/process-interrupter.ts'
 import type { NodeOptions } from './options.ts'
 import { processMemory } from './process-memory.ts'
 import { NodeEncryption } from './trust/encryption.ts'
@@ -95,9 +96,16 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     wasm: given.wasm,
     loadSimplex: given.loadSimplex,
     loadModules: given.loadModules,
+    interrupter: interrupterOf(options),
     print: options.print ?? given.print,
     guard: guardOf(options, logger, clock),
   }
+}
+
+function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions): ReplicaPorts['interrupter'] {
+  if (callTimeoutMs === 0 || programs.every((program) => program?.isDeployed === true)) return undefined
+  const { interrupter, scheduler = systemScheduler } = ports
+  return interrupter ?? (scheduler === systemScheduler ? processInterrupter() : undefined)
 }
 
 /**

@@ -172,6 +172,7 @@ export async function openNode<const List extends readonly Program[] = readonly 
         isInMemory: options.dataDir === undefined,
         programs: options.programs,
         checkPrograms: options.checkPrograms,
+        callTimeoutMs: options.callTimeoutMs,
         consensus: options.consensus,
         operator: options.operator,
         flags: flagsOf(options, ports),

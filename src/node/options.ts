@@ -113,6 +113,8 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly electionTimeoutMs?: number | undefined
   /** Deadline of requests on this node that give no `timeoutMs`. Default 10,000 ms. */
   readonly timeoutMs?: number | undefined
+  /** A method or query of a program in code is interrupted after this time; 0 for never. Default 5,000 ms. */
+  readonly callTimeoutMs?: number | undefined
   /** How long a user's token is valid, in milliseconds. Default: one hour. */
   readonly authTokenTtlMs?: number | undefined
   /** With less free room than this, the disk is short and growth is refused. Default: 480 MiB, less on disks below 5 GB. */
@@ -161,6 +163,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     tickMs: 'numeric',
     electionTimeoutMs: 'numeric',
     timeoutMs: 'number',
+    callTimeoutMs: 'number',
     minFreeDiskBytes: 'number',
     sizes: 'any',
     watchMemory: 'string',

@@ -18,6 +18,7 @@ export { leaseGraceMs } from './data/protocol.ts'
 export { readMembership } from './members/membership-file.ts'
 export { isMemberName } from './ports/options.ts'
 export { type Memory, type MemoryMode, type MemoryUsage, memoryModes } from './ports/memory.ts'
+export { type Interrupter, Interruption } from './ports/interrupter.ts'
 export { type Consensus, protocols } from './ports/protocols.ts'
 export { decodeOffer, offersOf } from './members/offers.ts'
 export {

@@ -23,6 +23,7 @@ import { Bootstrap, askToJoin } from './members/formation.ts'
 import { AlarmFile } from './divergence/alarm-file.ts'
 import { Group } from './group/group.ts'
 import type { GroupParts } from './data/group-parts.ts'
+import { ReportFile } from './interruptions/report-file.ts'
 import { Handshakes } from './members/handshakes.ts'
 import { Links } from './members/links.ts'
 import { OwnOffer } from './members/offers.ts'
@@ -71,6 +72,7 @@ export class Replica {
   private readonly signal = new ChangeSignal()
   private readonly refusals: Refusals
   private readonly alarmFile: AlarmFile
+  private readonly interruptedCalls: ReportFile
 
   /**
    * Opens the data directory and begins to form, join or run. Throws `InvalidArgument`, `IdentityLost`, `LogDamaged`,
@@ -108,6 +110,7 @@ export class Replica {
     this.stopped = new Promise((resolve) => (this.settle = resolve))
     this.alarmFile = new AlarmFile(ports, options.dataDir)
     this.refusals = new Refusals(ports.logger)
+    this.interruptedCalls = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
     this.handshakes = new Handshakes({
       bans: new PeerBans(ports),
       settings: options,
@@ -154,6 +157,7 @@ export class Replica {
     const { peers, join } = this.options
     if (identity.stage === 'member') {
       await this.alarmFile.load()
+      if (this.options.programs.length > 0) await this.interruptedCalls.read()
       this.run(await this.dataDirectory.openMember())
     } else if (join.length > 0 || identity.stage === 'joining') {
       this.join().catch((error: unknown) => this.fatal(error))
@@ -232,6 +236,8 @@ export class Replica {
       timing: this.options.timing,
       watchMemory: this.options.watchMemory,
       acceptChangedResults: this.options.acceptChangedResults === true,
+      callTimeoutMs: this.options.callTimeoutMs,
+      interruptedCalls: this.interruptedCalls,
       sizes: this.options.sizes,
       links: this.links,
       keys: () => this.publicKeys(),

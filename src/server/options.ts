@@ -71,6 +71,7 @@ export interface ServerOptions {
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
+  readonly callTimeoutMs?: number | undefined
   readonly minFreeDiskBytes?: number | undefined
   readonly logLevel: (typeof logLevels)[number]
   readonly logFormat: (typeof logFormats)[number]
@@ -149,6 +150,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),
+    callTimeoutMs: readMilliseconds(given.callTimeoutMs, 0, 3_600_000),
     minFreeDiskBytes: readSize(given.minFreeDiskBytes),
     logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
     logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',

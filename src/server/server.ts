@@ -147,6 +147,7 @@ function nodeOptionsOf(
     ...(flagsUpTo === undefined ? {} : { flagsUpTo }),
     ...(tickMs === undefined ? {} : { tickMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
+    callTimeoutMs: options.callTimeoutMs,
     minFreeDiskBytes: options.minFreeDiskBytes,
     acceptChangedResults: options.acceptChangedResults,
     ...(hooks === undefined ? {} : { ports: { hooks } }),

@@ -234,6 +234,12 @@ export const settings = {
     'NITROSTATE_ELECTION_TIMEOUT_MS',
     'milliseconds without a leader before an election, at least 3 ticks (default: 500)',
   ),
+  callTimeoutMs: setting(
+    'milliseconds',
+    '--call-timeout-ms <ms>',
+    'NITROSTATE_CALL_TIMEOUT_MS',
+    'milliseconds until a method of --programs is interrupted; 0 for never (default: 5000)',
+  ),
   minFreeDiskBytes: setting(
     'size',
     '--min-free-disk-bytes <bytes>',

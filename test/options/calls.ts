@@ -128,6 +128,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
       transferLeadership: ['n9'],
       newDrawKey: [],
       chooseState: ['n9'],
+      skipCall: [1, 0],
       hash: [],
       watches: [],
       snapshot: [],

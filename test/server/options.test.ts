@@ -105,6 +105,7 @@ test('every setting can be given in each of its three ways', () => {
     flagsUpTo: '1',
     tickMs: '20',
     electionTimeoutMs: '300',
+    callTimeoutMs: '2000',
     minFreeDiskBytes: '1000000',
     logLevel: 'debug',
     logFormat: 'json',

@@ -1,5 +1,5 @@
 /**
- * `nitrostate program deploy|call|list|rollback|remove`: manages the WebAssembly programs of the replicated state
+ * `nitrostate program deploy|call|list|rollback|remove|skip`: manages the WebAssembly programs of the replicated state
  * machine. `call` and `list` also cover programs that the servers load as code.
  */
 import { Command } from 'commander'
@@ -16,6 +16,7 @@ import { callFailure, changeFailure } from '../programs/hints.ts'
 import { argumentsOf } from '../programs/call-arguments.ts'
 import { nameOfFile, readModule } from '../programs/module-file.ts'
 import { addSharedOptions, withClient } from '../shared-options.ts'
+import { skipCommand } from './program-skip.ts'
 
 const examples = `
 A program is state code of your own that runs on every member. A deployed one is a module of
@@ -43,6 +44,7 @@ export function programCommand(context: CliContext): Command {
     .addCommand(listCommand(context))
     .addCommand(rollbackCommand(context))
     .addCommand(removeCommand(context))
+    .addCommand(skipCommand(context))
 }
 
 /**

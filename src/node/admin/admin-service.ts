@@ -36,7 +36,7 @@ import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
-import { count, movedTo, newAddress, newName, optionalText, targetOf, text } from './params.ts'
+import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from './params.ts'
 import { resourceStatus } from './resource-status.ts'
 import { version } from '../version.ts'
 import { watchList } from './watch-list.ts'
@@ -113,6 +113,11 @@ export class AdminService {
         await this.group.divergence.choose(text(params, 'name'), signed instanceof Uint8Array ? signed : undefined)
         return null
       }
+      case 'skipCall':
+        return this.group.interruptions.approve({
+          index: wholeNumber(params, 'index'),
+          position: wholeNumber(params, 'position'),
+        })
       case 'changeMembers':
         return this.changeMembers(params)
       case 'addMember':
@@ -358,6 +363,7 @@ export class AdminService {
   async hash(): Promise<HashInfo> {
     const { group, replica } = this
     while (!group.applier.atBoundary && !group.halted) {
+      if (group.applier.isBlocked) throw new NitroError('Unavailable', this.waitingFor)
       await nextTurn(replica.ports.scheduler)
     }
     const { machine } = group.applier

@@ -49,6 +49,7 @@ const fields = {
   transferLeadership: ['to'],
   newDrawKey: [],
   chooseState: ['name'],
+  skipCall: ['index', 'position'],
 } as const satisfies Record<string, readonly string[]>
 
 /** Describes a call for the audit log. Returns undefined if the call is not audited. */

@@ -72,6 +72,7 @@ export function localAdmin(
       const { signed = signChoice?.(name), ...request } = options ?? {}
       await change('chooseState', { name, signed }, request)
     },
+    skipCall: async (index, position, options) => (await change('skipCall', { index, position }, options)) === true,
     async *snapshot(options) {
       checkLocalRequest(options, 'snapshot')
       for await (const chunk of service.snapshot()) {

@@ -15,6 +15,12 @@ export function count(params: CallParams, name: string): number | undefined {
   return typeof value === 'number' && value >= 0 ? value : undefined
 }
 
+export function wholeNumber(params: CallParams, name: string): number {
+  const value = count(params, name)
+  if (value !== undefined && Number.isSafeInteger(value)) return value
+  throw new NitroError('InvalidArgument', `${name} must be a whole number`)
+}
+
 export function optionalText(params: CallParams, name: string): string | undefined {
   const value = params[name]
   return typeof value === 'string' && value !== '' ? value : undefined

@@ -51,6 +51,7 @@ export function guardedAdmin(admin: ClusterAdmin, check: (needed: Privilege) => 
     transferLeadership: (...args) => guarded(() => admin.transferLeadership(...args)),
     newDrawKey: (options) => guarded(() => admin.newDrawKey(options)),
     chooseState: (...args) => guarded(() => admin.chooseState(...args)),
+    skipCall: (...args) => guarded(() => admin.skipCall(...args)),
     hash: (options) => guarded(() => admin.hash(options)),
     watches: (options) => guarded(() => admin.watches(options)),
     async *snapshot(options) {

@@ -37,10 +37,10 @@ export class AsyncOrigins {
     this.context.enterWith(origin)
   }
 
-  /** Returns whether the call has left work behind. Does nothing outside a call. */
+  /** Returns whether the call has left work behind. Outside a call it only clears the context. */
   leave(): boolean {
+    if (this.current() !== undefined) this.context.enterWith(undefined)
     if (!this.isInCall) return false
-    this.context.enterWith(undefined)
     const hasLeftWork = this.promisesOfCall > 0 || nextAsyncId() > this.asyncIdAtEntry + 1
     this.hasLeftWork ||= hasLeftWork
     this.isInCall = false

@@ -8,15 +8,22 @@
  *
  * The machine can be absent while its state is being repaired, and a machine loaded from a snapshot can replace it. The
  * applier skips entries that the new machine already contains.
+ *
+ * A slice that calls a program in code runs within the interrupter. After an interruption the applier is blocked: its
+ * entry stays open, and continues with the same call when it is unblocked.
  */
 import { NitroError, assert } from '../../../base/index.ts'
 import type { Clock, Scheduler } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
-import { answerBytes, readEntryHeader } from '../../../execution/index.ts'
-import type { Answer, Machine, Trust } from '../../../execution/index.ts'
+import { answerBytes, callsUserProgram, readEntryHeader } from '../../../execution/index.ts'
+import type { Answer, Machine, MethodCall, Trust } from '../../../execution/index.ts'
 import { nextTurn } from '../../waiting/index.ts'
+import { ChangeSignal } from '../ports/change-signal.ts'
+import { Interruption } from '../ports/interrupter.ts'
+import type { Interrupter } from '../ports/interrupter.ts'
 import type { CommittedRun } from './ordering.ts'
 import type { Proposals, ProposedBatch } from './proposals.ts'
+import { recover } from './recover.ts'
 
 export interface ApplierEvents {
   /** Applies a configuration entry: updates the core and gives the new member table to the machine. */
@@ -29,6 +36,8 @@ export interface ApplierEvents {
   done(run: CommittedRun): void
   /** The machine or the log is broken; the node can't go on as it is. */
   failed(error: unknown): void
+  /** A call was interrupted, and the applier is blocked. */
+  interrupted?(call: MethodCall, interruption: Interruption): void
   /** Whether applying has to wait, because flushing is behind. */
   mustWait(): boolean
 }
@@ -40,6 +49,10 @@ export class Applier {
   machine: Machine | undefined
   /** Commands applied by this process. */
   commands = 0
+  /** Whether applying waits in the middle of an entry, at a call that was interrupted. */
+  isBlocked = false
+  private readonly unblocked = new ChangeSignal()
+  private readonly interrupter: Interrupter | undefined
   private readonly clock: Clock
   private readonly scheduler: Scheduler
   private readonly proposals: Proposals
@@ -70,7 +83,14 @@ export class Applier {
     else owner.completedWith(tag, answer)
   }
 
-  constructor(clock: Clock, scheduler: Scheduler, proposals: Proposals, events: ApplierEvents) {
+  constructor(
+    clock: Clock,
+    scheduler: Scheduler,
+    proposals: Proposals,
+    events: ApplierEvents,
+    interrupter?: Interrupter,
+  ) {
+    this.interrupter = interrupter
     this.clock = clock
     this.scheduler = scheduler
     this.proposals = proposals
@@ -86,8 +106,14 @@ export class Applier {
   async boundary(): Promise<void> {
     while (!this.atBoundary) {
       if (this.stopped) throw new NitroError('Closed', 'the node stopped in the middle of an entry')
-      await nextTurn(this.scheduler)
+      await (this.isBlocked ? this.unblocked.next() : nextTurn(this.scheduler))
     }
+  }
+
+  /** As {@link boundary}, but also returns at an interrupted call, which may block the entry for long. */
+  async boundaryOrBlocked(): Promise<void> {
+    while (!this.atBoundary && !this.isBlocked && !this.stopped) await nextTurn(this.scheduler)
+    if (this.stopped && !this.atBoundary) await this.boundary()
   }
 
   /** The number of entries that are queued and not yet applied. */
@@ -123,6 +149,13 @@ export class Applier {
     if (!this.scheduled) this.run()
   }
 
+  /** Continues with the call that was interrupted. */
+  unblock(): void {
+    this.isBlocked = false
+    this.unblocked.fire()
+    if (!this.scheduled) this.schedule()
+  }
+
   /** Replaces the machine. Allowed only between entries. */
   exchange(machine: Machine | undefined): void {
     assert(this.open === undefined, 'the machine is exchanged between entries')
@@ -144,14 +177,17 @@ export class Applier {
     const { open } = this
     this.open = undefined
     this.stopped = false
+    this.isBlocked = false
+    this.unblocked.fire()
     if (open?.batch === undefined) return
-    const error = new NitroError('Unavailable', 'this node met damaged state', { executed: 'maybe' })
+    const error = new NitroError('Unavailable', 'this node replaces its state', { executed: 'maybe' })
     this.proposals.abandon(open.batch, open.done, error)
   }
 
   /** Stops applying. A partly applied entry stays open, and its remaining commands fail with `executed: 'maybe'`. */
   stop(): void {
     this.stopped = true
+    this.unblocked.fire()
     const { open } = this
     if (open?.batch === undefined) return
     this.open = { batch: undefined, done: 0 }
@@ -173,16 +209,37 @@ export class Applier {
   private run(): void {
     if (this.stopped) return
     try {
-      this.slice()
+      this.slice(this.interrupter)
     } catch (error) {
+      this.failed(error)
+    }
+  }
+
+  private runWithin(interrupter: Interrupter): void {
+    this.scheduled = true
+    interrupter.run(() => {
+      this.scheduled = false
+      this.slice(undefined)
+    }, this.failed)
+  }
+
+  private readonly failed = (error: unknown): void => {
+    const { machine } = this
+    if (error instanceof Interruption && machine?.interruptedCall !== undefined) {
+      recover(machine, this.interrupter, this.failed)
+      this.isBlocked = true
+      this.open?.batch?.owners[this.open.done - 1]?.runEnded?.()
+      this.events.interrupted?.(machine.interruptedCall, error)
+    } else {
       this.stopped = true
       this.events.failed(error)
     }
   }
 
-  private slice(): void {
+  /** With `interrupter`, the slice ends before an entry that calls a program, and the next one runs within it. */
+  private slice(interrupter: Interrupter | undefined): void {
     const untilMs = this.clock.monotonicMs() + sliceMs
-    while (this.work.length > 0 && !this.stopped) {
+    while (this.work.length > 0 && !this.stopped && !this.isBlocked) {
       const machine = this.machine
       if (machine === undefined) return
       const run = this.work[0] as CommittedRun
@@ -191,6 +248,8 @@ export class Applier {
         const entry = run.entries[this.position] as Entry
         if (entry.index <= machine.appliedIndex) this.pass(entry)
         else if (this.open === undefined && awaitsModule(machine, entry)) return
+        else if (interrupter !== undefined && entry.type === 'normal' && callsUserProgram(entry.data))
+          return this.runWithin(interrupter)
         else if (!this.applyEntry(machine, entry, run, untilMs)) return this.schedule()
         this.position++
         if (this.machine !== machine) break

@@ -18,10 +18,12 @@ import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../exe
 import type { Consistency } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
+import { Interruption } from '../ports/interrupter.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import type { BuiltinHooks, DeployedHooks } from './hooks.ts'
 import type { Proposals } from './proposals.ts'
 import type { BarrierWaiter, ReadBarrier } from './reads.ts'
+import { recover } from './recover.ts'
 
 /**
  * From this flag (feature gate) on, the error reports whether a member lacks the flag. For earlier flags, released
@@ -228,8 +230,34 @@ export class Intake {
       return this.options.deployed.query(program, { run, fail: (error) => owner.failed(tag, error) })
     } else if (machine?.activation.awaits(program) === true) {
       return owner.failed(tag, notActive(program))
+    } else if (this.options.ports.interrupter !== undefined) {
+      return this.options.ports.interrupter.run(
+        () =>
+          this[owner.isFull === true && owner.whenRoom ? 'answer' : 'answerNow'](
+            program,
+            method,
+            args,
+            owner,
+            tag,
+            caller,
+          ),
+        (error) => owner.failed(tag, this.queryFailed(program, method, error)),
+      )
     }
     this.answerNow(program, method, args, owner, tag, caller)
+  }
+
+  /** Handles a query that has ended without a result, and returns the error for its caller. */
+  private queryFailed(program: string, method: string, error: unknown): NitroError {
+    const { failed, memberStatus, ports } = this.options
+    if (!(error instanceof Interruption)) {
+      failed(error)
+      return stopping()
+    }
+    recover(memberStatus.machine, ports.interrupter, failed)
+    ports.logger.error({ program, method, limit: error.limit }, 'a query was interrupted')
+    const message = `${program}.${method} took too much ${error.limit}, and was interrupted: look for an endless loop`
+    return new NitroError('CallInterrupted', message, { details: { program, method } })
   }
 
   private answerNow(

@@ -209,13 +209,14 @@ export class Flusher {
 
   /**
    * Flushes everything applied so far, including a partly applied entry. Returns false if the database is being
-   * repaired or replaced, or could not be written.
+   * repaired or replaced, or could not be written, or if an interrupted call blocks the entry.
    */
   async flushAll(): Promise<boolean> {
     const wanted = (this.machine?.appliedIndex ?? 0) + (this.events.atBoundary() ? 0 : 1)
     while (this.isIntact && this.durable.index < wanted) {
       if (this.running !== undefined) await this.running
       else if (this.events.atBoundary()) this.start()
+      else if (this.machine?.interruptedCall !== undefined) return false
       else await nextTurn(this.scheduler)
     }
     return this.isIntact

@@ -4,6 +4,7 @@ import type { DiskSpace } from '../../storage/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { AlarmFile } from '../divergence/alarm-file.ts'
 import type { DrawsHome } from '../draws/options.ts'
+import type { ReportFile } from '../interruptions/report-file.ts'
 import type { AddressBook } from '../members/address-book.ts'
 import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
@@ -30,6 +31,8 @@ export interface GroupOptions {
   readonly disk: DiskSpace
   readonly watchMemory: MemoryMode
   readonly acceptChangedResults: boolean
+  readonly callTimeoutMs: number
+  readonly interruptedCalls: ReportFile
   /** Names and addresses, by the newest table known. */
   readonly directory: AddressBook
   /** An empty machine that reads its blocks through the function given. */

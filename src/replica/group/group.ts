@@ -19,6 +19,7 @@ import { Health } from '../health/health.ts'
 import type { Activity } from '../health/stalls.ts'
 import { MethodCounts } from '../methods/method-counts.ts'
 import { MethodMonitor } from '../methods/method-monitor.ts'
+import { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
 import { modulesOf } from '../modules/member-modules.ts'
 import type { MemberModules } from '../modules/member-modules.ts'
 import { ChangeSignal } from '../ports/change-signal.ts'
@@ -40,7 +41,7 @@ import { ReplayCheck } from '../replay/replay-check.ts'
 import { isLacking } from '../members/offers.ts'
 import { Peers } from '../members/peers.ts'
 import { Proposals } from '../commands/proposals.ts'
-import { ReadBarrier } from '../commands/reads.ts'
+import { ReadBarrier, isOwnContext } from '../commands/reads.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
 import { StreamReads } from '../commands/stream-reads.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
@@ -59,6 +60,7 @@ export class Group implements MemberStatus {
   readonly reads: ReadBarrier
   readonly applier: Applier
   readonly divergence: Divergence
+  readonly interruptions: InterruptedCalls
   readonly watches: Watches
   /** Undefined if there is no `folding` port. */
   readonly folds: Folds | undefined
@@ -116,15 +118,26 @@ export class Group implements MemberStatus {
       },
     })
     this.proposals = new Proposals(sizes.pendingMax)
-    this.applier = new Applier(clock, scheduler, this.proposals, {
-      configuration: (entry) => this.ordering.configure(this.applier.machine as Machine, entry),
-      passed: (entry) => this.ordering.passed(entry),
-      applied: (entry) => this.applied(entry),
-      done: (run) => this.ordering.applied(run),
-      failed: (error) => this.fail(error),
-      mustWait: () =>
-        this.divergence.mustWait || this.stored.mustWait || this.replay?.mustWait() === true || this.space.mustWait(),
-    })
+    this.applier = new Applier(
+      clock,
+      scheduler,
+      this.proposals,
+      {
+        configuration: (entry) => this.ordering.configure(this.applier.machine as Machine, entry),
+        passed: (entry) => this.ordering.passed(entry),
+        applied: (entry) => this.applied(entry),
+        done: (run) => this.ordering.applied(run),
+        failed: (error) => this.fail(error),
+        interrupted: (call, interruption) => this.interruptions.interrupted(call, interruption),
+        mustWait: () =>
+          this.divergence.mustWait ||
+          this.interruptions.mustWait ||
+          this.stored.mustWait ||
+          this.replay?.mustWait() === true ||
+          this.space.mustWait(),
+      },
+      ports.interrupter,
+    )
     this.applier.machine = machine
     machine?.observeCalls(this.callObservers)
     const order = options.ordering ?? ((given: RaftOptions): Ordering => new RaftOrdering(given))
@@ -151,7 +164,10 @@ export class Group implements MemberStatus {
         },
         apply: (run) => this.applier.push(run),
         statusChanged: (status) => this.statusChanged(status),
-        readState: (context, index) => this.reads.answered(context, index),
+        readState: (context, index) => {
+          if (isOwnContext(context, options.startId)) this.interruptions.readConfirmed(index)
+          this.reads.answered(context, index)
+        },
         sendSnapshot: (to) => this.snapshots.start(to),
         needState: (index) => this.snapshots.fetch(index),
         peerFetches: (peer, index) => this.stored.holds.hold(peer, index),
@@ -164,6 +180,22 @@ export class Group implements MemberStatus {
       },
     })
     this.replay = parts.journal && this.checkReplay(parts.journal)
+    this.interruptions = new InterruptedCalls({
+      memberStatus: this,
+      ports,
+      peers: this.peers,
+      applier: this.applier,
+      health: this.health,
+      file: options.interruptedCalls,
+      timeoutMs: options.callTimeoutMs,
+      // On BFT an entry is applied before it is written to the log.
+      replayIndex: this.ordering.isBft && parts.isFounded !== true ? Infinity : parts.log.lastIndex(),
+      configuration: () => this.configuration,
+      faultyAmong: (voters) => this.ordering.states?.faultyAmong(voters) ?? 0,
+      quorumOf,
+    })
+    this.callObservers.push(this.interruptions)
+    machine?.controlCalls(this.interruptions)
     this.reads = new ReadBarrier(
       {
         readIndex: (context) => this.ordering.readIndex(context),
@@ -383,7 +415,7 @@ export class Group implements MemberStatus {
     return {
       commitWrite: foreground.pendingWrite,
       backgroundWrites: [background.pendingWrite, log.pendingWitnessWrite, this.flusher.pendingWrite],
-      commitIndex: shouldKeepUp ? ordering.commitIndex : 0,
+      commitIndex: shouldKeepUp && !this.applier.isBlocked ? ordering.commitIndex : 0,
       appliedIndex: machine?.appliedIndex ?? 0,
     }
   }
@@ -424,6 +456,7 @@ export class Group implements MemberStatus {
     this.lateness.add(lateMs)
     ports.metrics.observe('nitrostate_event_loop_lateness_seconds', lateMs / 1000)
     this.space.tick()
+    this.interruptions.tick()
     this.health.tick(lateMs)
     this.catchUp.tick(this.machine?.appliedIndex ?? 0)
     ports.metrics.set('nitrostate_disk_pending_write_seconds', this.health.pendingWriteMs / 1000)
@@ -465,6 +498,8 @@ export class Group implements MemberStatus {
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
     this.divergence.linkChanged(id)
+    if (up) this.interruptions.tick()
+    else this.interruptions.linkLost(id)
     if (up) this.snapshots.linkUp(id)
     else this.ordering.linkLost(id)
     this.ordering.wake()
@@ -503,6 +538,7 @@ export class Group implements MemberStatus {
   private exchanged(machine: Machine, repaired: boolean, chosenFrom: number | undefined): void {
     const { appliedIndex: index, appliedTerm: term } = machine
     machine.observeCalls(this.callObservers)
+    machine.controlCalls(this.interruptions)
     this.ordering.stateReplaced(machine, repaired)
     if (!this.stopped) this.replay?.drop()
     this.options.ports.observer?.loaded(machine)
@@ -590,6 +626,7 @@ export class Group implements MemberStatus {
     await this.draws.stop(reason?.code === 'Removed')
     await this.ordering.idle()
     await this.options.alarmFile.written
+    await this.interruptions.idle()
     if (healthy && this.applier.atBoundary) await this.flusher.flushAll()
     await this.flusher.pause()
     await this.parts.state.close()

@@ -5,6 +5,7 @@ import type { Divergence } from '../divergence/divergence.ts'
 import type { Folds } from '../documents/folds.ts'
 import type { MemberDraws } from '../draws/member-draws.ts'
 import type { Health } from '../health/health.ts'
+import type { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberSpace } from '../space/member-space.ts'
 
@@ -15,6 +16,7 @@ export interface PeerMessageHandlers {
   readonly draws: MemberDraws
   readonly space: MemberSpace
   readonly health: Health
+  readonly interruptions: InterruptedCalls
 }
 
 /** Handles one message of member `from`. Throws `MalformedFrame`. */
@@ -40,6 +42,9 @@ export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, ki
       return
     case frameKinds.health:
       parts.health.reports.receive(from, payload)
+      return
+    case frameKinds.interruptedCalls:
+      parts.interruptions.message(from, payload)
       return
     case frameKinds.space:
       parts.space.message(from, payload)

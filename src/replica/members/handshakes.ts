@@ -114,6 +114,7 @@ export class Handshakes {
         capabilities.errorMessages,
         capabilities.healthReports,
         capabilities.linkHeartbeats,
+        capabilities.interruptedCalls,
         capabilities.divergence,
         capabilities.space,
       ],

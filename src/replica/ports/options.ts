@@ -44,6 +44,8 @@ export interface ReplicaOptions {
   readonly acceptChangedResults?: boolean | undefined
   /** Whether the data ends with the process, so that nothing is ever replayed. */
   readonly isInMemory?: boolean | undefined
+  /** The time after which the `interrupter` port, if there is one, interrupts a method or a query. */
+  readonly callTimeoutMs: number
   /** Limits of the machine that differ from the defaults; the same on every member. */
   readonly limits: Partial<MachineLimits>
   readonly timing: ReplicaTiming
@@ -71,6 +73,7 @@ export interface ReplicaSettings {
   readonly checkPrograms?: boolean | undefined
   readonly acceptChangedResults?: boolean | undefined
   readonly isInMemory?: boolean | undefined
+  readonly callTimeoutMs?: number | undefined
   readonly limits?: Partial<MachineLimits> | undefined
   readonly timing?: Partial<ReplicaTiming> | undefined
   readonly sizes?: Partial<ReplicaSizes> | undefined
@@ -116,7 +119,10 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   if (sizes.logSegmentBytes % 512 !== 0 || sizes.logSegmentBytes < 1024) {
     bad('logSegmentBytes', 'must be a multiple of 512 from 1,024 on')
   }
-  const { minFreeDiskBytes } = settings
+  const { callTimeoutMs = 5_000, minFreeDiskBytes } = settings
+  if (!(Number.isSafeInteger(callTimeoutMs) && callTimeoutMs >= 0)) {
+    bad('callTimeoutMs', 'must be a whole number of milliseconds, or 0 for no limit')
+  }
   if (minFreeDiskBytes !== undefined && !(Number.isSafeInteger(minFreeDiskBytes) && minFreeDiskBytes >= 0)) {
     bad('minFreeDiskBytes', 'must be a whole number of bytes, 0 or more')
   }
@@ -139,6 +145,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     checkPrograms: settings.checkPrograms === true,
     acceptChangedResults: settings.acceptChangedResults,
     isInMemory: settings.isInMemory,
+    callTimeoutMs,
     limits: settings.limits ?? {},
     watchMemory: settings.watchMemory ?? 'shared',
     timing,

@@ -23,6 +23,7 @@ import type { Machine, MethodGuard, StreamSizes } from '../../../execution/index
 import type { Transport } from '../../../net/index.ts'
 import type { DurableLog, LogBatch } from '../../storage/index.ts'
 import type { Folding } from './folding.ts'
+import type { Interrupter } from './interrupter.ts'
 import type { Memory } from './memory.ts'
 
 /** A member that begins to take part, as its observer sees it. The observer may look at it, but must never change it. */
@@ -93,6 +94,8 @@ export interface ReplicaPorts {
   readonly print?: ((text: string, program: string) => void) | undefined
   /** Blocks program methods from using nondeterministic APIs. */
   readonly guard?: MethodGuard | undefined
+  /** Interrupts methods that run for too long. Default: that of the process, but none with a custom `scheduler`. */
+  readonly interrupter?: Interrupter | undefined
 }
 
 /** Timing of the protocol, in milliseconds and ticks. */

@@ -24,7 +24,9 @@ export function chunksOf(crypto: Crypto, position: DurablePosition, view: KvSnap
  */
 export async function* backup(crypto: Crypto, flusher: Flusher): AsyncGenerator<Uint8Array> {
   if (!(await flusher.flushAll()))
-    throw noState('this node is repairing its state, waiting for room on its disk, or stopping')
+    throw noState(
+      'this node is repairing its state, waiting for room on its disk or at an interrupted call, or stopping',
+    )
   const { position, view } = await flusher.snapshot()
   try {
     if (position.index === 0) throw noState('this node has no state yet')

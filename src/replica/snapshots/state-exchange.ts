@@ -80,12 +80,13 @@ export class StateExchange {
 
   private async switchTo(received: ReceivedState): Promise<void> {
     const { applier, flusher, ports, exchanged, snapshots } = this.options
-    await applier.boundary()
+    await applier.boundaryOrBlocked()
     const isAsked = received.message === undefined && received.chosenFrom === undefined
     // Applying the log has overtaken the requested state.
     if (isAsked && received.machine.appliedIndex <= (this.machine?.appliedIndex ?? -1)) return snapshots.drop(received)
     // The operator has chosen another state meanwhile.
     if (received.chosenFrom !== undefined && received !== snapshots.chosenState) return snapshots.drop(received)
+    if (applier.isBlocked) applier.abandonEntry()
     this.detached = undefined
     applier.exchange(undefined)
     await flusher.pause()

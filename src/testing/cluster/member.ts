@@ -14,6 +14,7 @@ import type { SentFrame } from '../checkers/trust/frames.ts'
 import type { OlderRelease } from './cluster-options.ts'
 import type { DrawPorts } from '../ports/draw-ports.ts'
 import { simulatedFolding } from '../ports/folding.ts'
+import { SimulatedInterrupter } from '../ports/interrupter.ts'
 import type { FoldSizes } from '../ports/folding.ts'
 import { simulatedSecrets } from '../ports/secrets.ts'
 import { VirtualMemory } from '../ports/memory.ts'
@@ -99,6 +100,7 @@ export class Member {
   readonly address: string
   readonly process: VirtualProcess
   disk: VirtualDisk
+  readonly interrupter: SimulatedInterrupter = new SimulatedInterrupter()
   readonly memory: VirtualMemory = new VirtualMemory(() => this.node?.status().keys ?? 0)
   /** The running node; undefined while it is down or opening. */
   node: Node | undefined
@@ -214,6 +216,7 @@ export class Member {
         logger: world.logger(name),
         metrics: silentMetrics,
         memory: this.memory,
+        interrupter: this.interrupter,
         observer: world.observer(name),
         folding: simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference)),
         hooks: (point) => this.passed(point, number),

@@ -1,0 +1,78 @@
+/** Tests methods that never end, on real servers and in an application that embeds a node. */
+import { join } from 'node:path'
+import { isNitroError } from '../../base/index.ts'
+import { Cluster, expect, main, nitrostate, root, until } from './harness/index.ts'
+
+const folder = join(root, 'test/e2e/endless')
+
+async function expectInterrupted(cluster: Cluster, method: string): Promise<void> {
+  const client = await cluster.client(cluster.running, 60_000)
+  const answer = await client.programs.call('pages', method, null).catch((error: unknown) => error)
+  expect(isNitroError(answer, 'CallInterrupted'), () => `${String(answer)}\n${cluster.tails(cluster.running)}`)
+  await client.store.put('key', method)
+}
+
+async function allReady(cluster: Cluster): Promise<void> {
+  for (const name of cluster.running) await until(`${name} is ready`, async () => (await cluster.status(name))?.ready)
+}
+
+await main('endless', async ({ report, directory }) => {
+  const make = (name: string, founders: readonly string[], ...more: string[]): Promise<Cluster> =>
+    Cluster.make({
+      directory: join(directory, name),
+      founders,
+      args: ['--programs', join(folder, 'programs.mjs'), ...more],
+    })
+
+  await report.check(
+    'an application keeps its timers, globals and async context, also in a worker thread',
+    async () => {
+      const { code, err } = await nitrostate([], '', join(folder, 'application.mjs'))
+      expect(code === 0 && err === '', `exit code ${code}: ${err}`)
+    },
+  )
+
+  const lone = await make('lone', ['n1'], '--call-timeout-ms', '60000')
+  await report.check('a loop that allocates is interrupted before the heap is full', async () => {
+    const server = lone.start('n1', { environment: { NODE_OPTIONS: '--max-old-space-size=256' } })
+    await lone.whole(['n1'])
+    for (let round = 0; round < 3; round++) await expectInterrupted(lone, 'allocate')
+    await server.wrote(/allocate.*memory/)
+  })
+  await lone.close()
+
+  for (const [consensus, size] of [
+    ['raft', 3],
+    ['bft', 4],
+  ] as const) {
+    const names = Array.from({ length: size }, (_, at) => `n${at + 1}`)
+    const cluster = await make(consensus, names, '--call-timeout-ms', '1000', '--consensus', consensus)
+    await report.check(`${consensus}: the members skip endless calls by themselves`, async () => {
+      for (const name of names) cluster.start(name)
+      await allReady(cluster)
+      for (const method of ['spin', 'read']) await expectInterrupted(cluster, method)
+      return cluster.hashesAgree(names)
+    })
+    await report.check(`${consensus}: with a member down, the others obey SIGTERM and the operator`, async () => {
+      const advice = (name: string): Promise<string> =>
+        until(
+          `${name} names the call`,
+          async () => /program skip \d+ \d+/.exec((await cluster.status(name))?.waiting ?? '')?.[0],
+        )
+      const operate = async (): Promise<void> => {
+        await advice('n2')
+        const { code } = await cluster.server('n2').stop()
+        expect(code === 0, `n2 ended with ${code}`)
+        cluster.start('n2')
+        const words = [...(await advice('n2')).split(' '), '--endpoints', cluster.at('n2').address]
+        await until('the command succeeds', async () => (await nitrostate(words)).code === 0)
+      }
+      await cluster.server('n1').kill()
+      await Promise.all([expectInterrupted(cluster, 'spin'), operate()])
+      cluster.start('n1')
+      await allReady(cluster)
+      return cluster.hashesAgree(names)
+    })
+    await cluster.close()
+  }
+})

@@ -1,0 +1,203 @@
+/** Calls that never end, or that are slow on some members, in virtual clusters. */
+import { describe, expect, test } from 'vitest'
+import type { Program } from '../../../execution/index.ts'
+import { cluster } from '../../../src/testing/index.ts'
+
+/** `durationMs` says how long `pages.count` takes on each member; it is endless where nothing is said. */
+async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo?: number) {
+  const lines: string[] = []
+  const sizes = { logRetainEntries: 8, logSegmentBytes: 4096 }
+  const all = cluster(size, { seed: 1, consensus, sizes, log: (line) => lines.push(line) })
+  const durationMs: Record<string, number> = {}
+  const runs: string[] = []
+  for (const name of all.names) {
+    const member = all.member(name)
+    const pages: Program = {
+      name: 'pages',
+      version: 1,
+      methods: {
+        count(tx) {
+          runs.push(name)
+          tx.put('counted', 'yes')
+          member.interrupter.spend(durationMs[name] ?? Infinity)
+          return 'counted'
+        },
+        quick: () => 'done',
+      },
+      queries: {
+        endless() {
+          member.interrupter.spend(Infinity)
+          return null
+        },
+      },
+    }
+    member.flagsUpTo = flagsUpTo
+    all.install(name, [pages])
+  }
+  all.startAll()
+  const node = (name = 'n1') => all.node(name)!
+  const call = (method = 'count') =>
+    node()
+      .programs.call('pages', method, null, { timeoutMs: 50_000 })
+      .catch((error) => error)
+  const expectConverged = async () => expect(await all.until(() => all.converged(), 60_000)).toBe(true)
+  const commandOf = (name: string) => /program skip (\d+) (\d+)/.exec(all.node(name)?.status().waiting ?? '')
+  const blockedAt = async (name = 'n1') => {
+    await all.until(() => commandOf(name) !== null, 20_000)
+    await all.run(2_000)
+    return commandOf(name)!.slice(1).map(Number) as [number, number]
+  }
+  const skip = async () => {
+    const place = await blockedAt()
+    if (await all.answer(node().admin.skipCall(...place))) return 1
+    await all.run(500)
+    expect(await all.answer(node('n2').admin.skipCall(...place))).toBe(true)
+    return 2
+  }
+  const isCounted = async () => (await all.answer(node().store.get('counted'))) !== undefined
+  await expectConverged()
+  expect(await all.answer(call('quick'))).toBe('done')
+  await all.run(1_000)
+  return { all, blockedAt, call, durationMs, expectConverged, isCounted, lines, node, runs, skip }
+}
+
+const interrupted = { code: 'CallInterrupted', retryable: false, executed: 'no', details: { method: 'count' } }
+
+describe.each([
+  ['raft', 3],
+  ['bft', 4],
+] as const)('on %s', (consensus, size) => {
+  const last = `n${size}`
+
+  test('endless calls are skipped on all members, and the commands between them apply', async () => {
+    const { all, call, expectConverged, isCounted, lines, runs } = await started(consensus, size)
+    const answers = await all.answer(Promise.all([call('quick'), call(), call(), call('quick'), call()]))
+    expect(answers).toMatchObject(['done', interrupted, interrupted, 'done', interrupted])
+    expect(lines.find((line) => line.includes('a call was interrupted'))).toMatch(/pages.*count.*index/)
+    for (const name of all.names) all.restart(name)
+    await expectConverged()
+    expect([await isCounted(), runs.length]).toEqual([false, 3 * size])
+  })
+
+  test.each([1, size - 1])('slow members run a call again that %i of the members completed', async (fast) => {
+    const { all, call, durationMs, expectConverged, isCounted } = await started(consensus, size)
+    for (const [at, name] of all.names.toReversed().entries()) durationMs[name] = at < fast ? 4_000 : 6_000
+    expect(await all.answer(call())).toBe('counted')
+    await expectConverged()
+    expect(await isCounted()).toBe(true)
+  })
+
+  test.each([1, size])('a call that %i members answered before a crash is not skipped in the replay', async (count) => {
+    const { all, call, durationMs, expectConverged, isCounted, lines } = await started(consensus, count)
+    for (const name of all.names) durationMs[name] = 1
+    expect(await all.answer(call())).toBe('counted')
+    for (const name of all.names) durationMs[name] = 6_000
+    for (const name of all.names) all.restart(name)
+    await expectConverged()
+    expect(await isCounted()).toBe(true)
+    expect(lines.join()).toContain('again with more time')
+  })
+
+  test('members that have restarted earlier still skip a new call by themselves', async () => {
+    const { all, call, expectConverged } = await started(consensus, size)
+    for (const name of all.names) all.restart(name)
+    await expectConverged()
+    expect(await all.answer(call())).toMatchObject(interrupted)
+  })
+
+  test('while a member is down only an operator skips, and that member follows when it returns', async () => {
+    const { all, blockedAt, call, expectConverged, node, runs, skip } = await started(consensus, size)
+    all.crash(last)
+    const answer = call()
+    const [index, position] = await blockedAt()
+    expect(node().status().waiting).toContain(`no report from ${last}`)
+    await expect(all.answer(node().admin.hash())).rejects.toMatchObject({ code: 'Unavailable' })
+    await expect(all.answer(node().admin.snapshot()[Symbol.asyncIterator]().next())).rejects.toThrow('interrupted')
+    await expect(all.answer(node().admin.skipCall(index, position + 1))).rejects.toMatchObject({ code: 'NotFound' })
+    expect(await skip()).toBe(consensus === 'bft' ? 2 : 1)
+    expect(await all.answer(answer)).toMatchObject(interrupted)
+    all.start(last)
+    await expectConverged()
+    expect(runs.filter((name) => name === 'n1')).toHaveLength(1)
+  })
+
+  test('a member keeps its promise through a crash, even if the call would end now', async () => {
+    const { all, blockedAt, call, durationMs, expectConverged, isCounted } = await started(consensus, size)
+    all.isolate(last, 'cut')
+    void call()
+    await blockedAt()
+    durationMs['n1'] = 1
+    all.restart('n1')
+    await blockedAt()
+    all.rejoin(last)
+    await expectConverged()
+    expect(await isCounted()).toBe(false)
+  })
+
+  test('without flag 11 a long call completes, and an endless one waits for the operator', async () => {
+    const { all, call, durationMs, expectConverged, skip } = await started(consensus, size, 10)
+    const answer = call()
+    await skip()
+    expect(await all.answer(answer)).toMatchObject(interrupted)
+    for (const name of all.names) durationMs[name] = 6_000
+    expect(await all.answer(call())).toBe('counted')
+    await expectConverged()
+  })
+
+  test('an operator cannot skip a call that a quorum has completed', async () => {
+    const { all, blockedAt, call, durationMs, node } = await started(consensus, size)
+    for (const name of all.names.slice(0, -1)) durationMs[name] = 1
+    expect(await all.answer(call())).toBe('counted')
+    const place = await blockedAt(last)
+    await expect(all.answer(node(last).admin.skipCall(...place))).rejects.toThrow('no quorum')
+  })
+
+  test('an endless query fails, and changes nothing', async () => {
+    const { all, call, node } = await started(consensus, size)
+    const query = node().programs.query('pages', 'endless', null)
+    await expect(all.answer(query)).rejects.toMatchObject({ code: 'CallInterrupted' })
+    expect(await all.answer(call('quick'))).toBe('done')
+  })
+})
+
+test('a snapshot replaces the state of a member that waits at a call', async () => {
+  const { all, blockedAt, call, durationMs, expectConverged, node } = await started('raft', 3)
+  Object.assign(durationMs, { n1: 1, n2: 1 })
+  await all.answer(call())
+  await blockedAt('n3')
+  all.isolate('n3', 'cut')
+  for (let at = 0; at < 60; at++) await all.answer(node().store.put(`key ${at}`, 'x'.repeat(1_000)))
+  await all.run(2_000)
+  all.rejoin('n3')
+  await expectConverged()
+})
+
+test('root can log in while the cluster waits at a call, and nobody else can skip it', async () => {
+  const { all, blockedAt, call, node } = await started('raft', 3)
+  const { auth } = node()
+  await all.answer(auth.userAdd('root', { password: 'a long password' }))
+  await all.answer(auth.userGrantRole('root', 'root'))
+  await all.answer(auth.enable())
+  all.crash('n3')
+  void call()
+  const place = await blockedAt()
+  const skipAs = async (token?: string) =>
+    node()
+      .as(await auth.principalOf(token))
+      .admin.skipCall(...place)
+  await expect(all.answer(skipAs())).rejects.toMatchObject({ code: 'UserEmpty' })
+  const { token } = await all.answer(auth.authenticate('root', 'a long password'))
+  expect(await all.answer(skipAs(token))).toBe(true)
+})
+
+test('a member that has completed a call which the operator skips does not go on silently', async () => {
+  const { all, blockedAt, call, durationMs, lines, node } = await started('raft', 3)
+  durationMs['n3'] = 1
+  void call()
+  const place = await blockedAt()
+  expect(node().status().waiting).toContain('n3 completed it')
+  expect(await all.answer(node().admin.skipCall(...place))).toBe(true)
+  await all.run(5_000)
+  expect(lines.find((line) => line.includes('StateDiverged'))).toContain('n3')
+  expect(node().status().ready).toBe(true)
+})
