@@ -69,6 +69,7 @@ export async function differingPrograms(seed: number, consensus: 'raft' | 'bft')
   }
   await world.supervise(5_000)
   for (const name of doubtful) checker.hasAlarm(name, method)
+  if (checker.violations.length > 0) return checker.violations
   for (const name of doubtful) await checker.refuses(name, healthy.length > 0)
   for (const name of healthy) await checker.serves(name, 'no false alarm')
   if (checker.violations.length > 0) return checker.violations
