@@ -37,6 +37,7 @@ const scripts: Readonly<Record<string, string>> = {
   draws: 'draws through crashes, new members and a backup, with a dealer that cheats; needs chromium',
   modules: 'deployed programs through crashes, a backup and an upgrade, and a hostile one; needs clang and lld',
   endless: 'methods that never end are interrupted and skipped, under Raft and BFT',
+  programs: 'each mistake that the rules of determinism name, in a method under load',
   lottery: 'the example lottery in a browser; needs chromium',
   service: 'apps call each other while they restart, die, and have no servers; clients of gRPC and Connect',
   streams: 'broadcasts, streams, config and records of apps; needs etcdctl and PostgreSQL',
