@@ -30,8 +30,6 @@ import type { ViewBase, ViewTimes } from './transaction.ts'
 /** The kinds 0 to 2 are those of entries. */
 const chainKindOfCalls = 3
 const latin1Name = /^[\x21-\x7e\xa1-\xff]{1,64}$/
-/** Tells a skip from the kinds of entries, 0 to 2, in the hash chain. */
-const skipKind = 3
 
 /** The determinism checks for the methods of user programs. */
 export interface ProgramChecks {
@@ -121,7 +119,7 @@ export class UserPrograms {
 
   /** A skip enters the hash, so that a member that has run the call differs even if the call changed nothing. */
   private skip({ program, method, index, position }: MethodCall): Uint8Array {
-    this.base.state.mixChain(index, position, 0, skipKind)
+    this.base.state.mixChain(index, position, 0, chainKindOfCalls)
     return errorResult(new NitroError('CallInterrupted', '', { details: { program, method, index } }))
   }
 

@@ -47,7 +47,8 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   InvalidModule:
     'build the module as the message says; "nitrostate program deploy FILE --check" tries it without deploying',
   HostFailed: `the node lacks WebAssembly, memory or addresses (ulimit -v): read its log, and ${seeStatus}`,
-  ReplayRefused: 'start that node once with the earlier code of its programs; its log names the method',
+  ReplayRefused:
+    'start that node once with the earlier code of its programs; its log names the method, and "nitrostate server --help" has the last resort, --accept-changed-results',
   NotCanonical: seeHelp,
   UnknownProgram: seePrograms,
   UnknownMethod: seePrograms,

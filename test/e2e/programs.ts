@@ -67,7 +67,14 @@ await main('programs', async ({ report, directory }) => {
         operator.blamed.clear()
         const leader = await cluster.whole(members)
         const follower = members.find((name) => name !== leader)
-        const calls = [await callUnderLoad(method, follower), await callUnderLoad(method)]
+        const first = await callUnderLoad(method, follower)
+        if (method === 'memory') {
+          // The replay after a kill rebuilds the variable. A clean stop leaves nothing to replay.
+          await cluster.server(leader).stop()
+          operator.start(leader)
+          await operator.restoreService()
+        }
+        const calls = [first, await callUnderLoad(method)]
         const blamed = [...operator.blamed].join()
         const holds: Record<Ending, boolean> = {
           alarm: blamed === `mistakes.${method}`,

@@ -28,7 +28,7 @@ function setUp() {
   const ends: (() => void)[] = []
   const applier = {
     machine: machineAt(120) as Machine | undefined,
-    boundary: () => Promise.resolve(),
+    boundaryOrBlocked: () => Promise.resolve(),
     abandonEntry: () => void told.push('abandon'),
     exchange(machine: Machine | undefined) {
       applier.machine = machine
@@ -89,7 +89,7 @@ describe('an exchange', () => {
   test('waits for the end of the entry that is being applied', async () => {
     const { told, applier, install } = setUp()
     let end: (() => void) | undefined
-    applier.boundary = () => new Promise((resolve) => (end = resolve))
+    applier.boundaryOrBlocked = () => new Promise((resolve) => (end = resolve))
     void install(150)
     await settled()
     expect(told).toEqual([])

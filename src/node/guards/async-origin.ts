@@ -47,6 +47,11 @@ export class AsyncOrigins {
     return hasLeftWork
   }
 
+  /** Whether the latest call has made a promise. */
+  get hasMadePromise(): boolean {
+    return this.promisesOfCall > 0
+  }
+
   /** The origin of the code that is running, or undefined if it stems from no call. */
   current(): Origin | undefined {
     return this.context.getStore()

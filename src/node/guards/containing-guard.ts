@@ -19,6 +19,9 @@ export class ContainingGuard implements MethodGuard {
   private readonly errors = (processErrors ??= new UncaughtErrors(new AsyncOrigins()))
   /** For each method, the time of its last report and the number of errors since. */
   private readonly reports = new Map<string, { readonly atMs: number; suppressed: number }>()
+  /** The methods that are known to use promises. */
+  private readonly asynchronous = new Set<string>()
+  private call: GuardedCall | undefined
 
   constructor(inner: MethodGuard, logger: Logger, clock: Clock) {
     this.inner = inner
@@ -46,15 +49,29 @@ export class ContainingGuard implements MethodGuard {
     }
   }
 
-  private track({ program, method, times: { index } }: GuardedCall): void {
-    this.errors.origins.enter((error) => this.report(program, method, index, error))
+  private track(call: GuardedCall): void {
+    this.call = call
+    this.errors.origins.enter((error) => this.report(call, error))
   }
 
   private stopTracking(): void {
-    if (this.errors.origins.leave()) this.errors.intercept()
+    const { call, errors } = this
+    if (!errors.origins.leave()) return
+    errors.intercept()
+    if (call !== undefined && errors.origins.hasMadePromise) this.warnOfPromises(call)
   }
 
-  private report(program: string, method: string, index: number, thrown: unknown): void {
+  /** Code after an `await` cannot be interrupted, so its method is named before it runs. */
+  private warnOfPromises({ program, method, times: { index } }: GuardedCall): void {
+    const name = `${program} ${method}`
+    if (this.asynchronous.has(name)) return
+    this.asynchronous.add(name)
+    const message =
+      'a program uses promises: code after an await cannot change the state, and hangs the node if it loops'
+    this.logger.warn({ program, method, index }, message)
+  }
+
+  private report({ program, method, times: { index } }: GuardedCall, thrown: unknown): void {
     const name = `${program} ${method}`
     const atMs = this.clock.monotonicMs()
     const last = this.reports.get(name)

@@ -41,8 +41,7 @@ export class Operator {
         const serving = statuses.filter(({ ready }) => ready)
         const isQuorum = serving.length === 2 && serving[0]?.stateHash === serving[1]?.stateHash
         if (!hasChosen && this.blamed.size > 0 && alarms.length === (isQuorum ? 1 : members.length)) {
-          await this.choose(serving[0]?.name ?? 'n2')
-          hasChosen = true
+          hasChosen = await this.choose(serving[0]?.name ?? 'n2')
         }
       }
       expect(performance.now() < endMs, () => `the members do not serve with equal states\n${cluster.tails(members)}`)
@@ -63,7 +62,8 @@ export class Operator {
     this.start(name)
   }
 
-  private async choose(name: string): Promise<void> {
+  /** Resolves with false if an outvoted member has stopped meanwhile, and must be started first. */
+  private async choose(name: string): Promise<boolean> {
     const { code, err } = await nitrostate([
       'member',
       'choose-state',
@@ -71,6 +71,7 @@ export class Operator {
       '--endpoints',
       this.cluster.endpoints().join(),
     ])
-    expect(code === 0, err)
+    expect(code === 0 || err.includes('if one has stopped, start it first'), err)
+    return code === 0
   }
 }
