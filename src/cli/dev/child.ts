@@ -48,7 +48,7 @@ export interface Child {
 export function startChild(options: ChildOptions): Child {
   const { name, mainPath, args, environment, logPath, colors, onProblem } = options
   const child = spawn(process.execPath, [...serverFlags, mainPath, 'server', ...args], {
-    stdio: ['pipe', 'ignore', 'pipe'],
+    stdio: ['pipe', 'pipe', 'pipe'],
     detached: true,
     env: serverEnvironment(withoutSettings(environment)),
   })
@@ -59,6 +59,11 @@ export function startChild(options: ChildOptions): Child {
   lines.on('line', (line) => {
     log.write(`${line}\n`)
     if (isProblemLine(line)) onProblem(prettyLine(line, colors).trimEnd())
+  })
+  // A server logs to standard error, so these lines are the output of its programs.
+  createInterface({ input: child.stdout, crlfDelay: Number.POSITIVE_INFINITY }).on('line', (line) => {
+    log.write(`${line}\n`)
+    onProblem(line)
   })
   const ended = new Promise<ChildEnd>((resolve) => {
     child.once('error', (error) => {
