@@ -122,6 +122,36 @@ describe('problems of the cluster', () => {
     expect(whats({}, status, {})).toEqual([what])
   })
 
+  test('an alarm is one problem, which names the call and asks for a choice until one is made', () => {
+    const divergence = { index: 7, program: 'shop', method: 'buy', differsFrom: [], isOutvoted: false, chosen: '' }
+    const alarmed = ['a', 'b', 'c'].map((stateHash) => ({ ready: false, stateHash, divergence }))
+    expect(clusterProblems(round(alarmed))).toMatchObject([
+      {
+        stopsAll: true,
+        follows: 'n1, n2 and n3 serve no clients. The first call that differed is shop.buy, in entry 7.',
+        command: ['nitrostate', 'member', 'choose-state', 'NAME'],
+      },
+    ])
+    const fetching = { ready: false, divergence: { ...divergence, chosen: 'n1' } }
+    expect(clusterProblems(round([{}, {}, fetching]))).toMatchObject([
+      { stopsAll: false, helps: expect.stringContaining('n1 has been chosen') },
+    ])
+  })
+
+  test('an interrupted call is one problem with its command, and is not blamed on the processor', () => {
+    const reason = 'the call of shop.buy in entry 7 was interrupted; there is no report from n3'
+    const waiting = `${reason}; if it never ends, run "nitrostate program skip 7 0"`
+    const stopped = { ready: false, waiting, worstLateMs: 5000 }
+    expect(clusterProblems(round([stopped, stopped, 'away']))).toMatchObject([
+      { what: 'n3 is away' },
+      {
+        stopsAll: true,
+        follows: `n1 and n2 serve no clients: ${reason}.`,
+        command: ['nitrostate', 'program', 'skip', '7', '0'],
+      },
+    ])
+  })
+
   test('hashes of different places in the log are not compared, and a certificate for two days is no problem', () => {
     expect(whats({}, { stateHash: 'b', appliedIndex: 199_999, certificateEndMs: now + 2 * 86_400_000 }, {})).toEqual([])
   })

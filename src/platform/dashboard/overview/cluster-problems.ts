@@ -7,6 +7,7 @@ import { countText, counted, listed, durationText } from '../components/format.t
 import { greatest, leaderOf, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
 import type { Finding } from './problem.ts'
+import { isStoppedByProgram, programProblems } from './program-problems.ts'
 import { resourceProblems } from './resource-problems.ts'
 
 const thresholds = {
@@ -45,6 +46,7 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
     ...leadership(cluster, spare),
     ...cluster.members.flatMap((member) => absence(member, spare)),
     ...statuses.flatMap((status) => memberProblems(status, newest, cluster.at, hasLeader)),
+    ...programProblems(statuses),
     ...resourceProblems(statuses),
     ...clusterWideProblems(statuses),
   ]
@@ -142,14 +144,16 @@ function memberProblems(status: NodeStatus, newest: number, now: number, hasLead
   const findings: Finding[] = []
   const add = (kind: string, what: string, follows: string, helps: string, tone: Finding['tone'] = 'warn'): void =>
     void findings.push({ id: `${kind}/${name}`, tone, what, follows, helps })
-  if (!status.ready && hasLeader) {
+  // A member that a program has stopped is not ready and lags, but the usual remedies would not help it.
+  const isStopped = isStoppedByProgram(status)
+  if (!isStopped && !status.ready && hasLeader) {
     add(
       'ready',
       `${name} is not ready`,
       `It serves no clients: ${status.waiting}.`,
       'Do not restart it: it becomes ready by itself when that cause has ended.',
     )
-  } else if (newest - appliedIndex > thresholds.behindEntries) {
+  } else if (!isStopped && newest - appliedIndex > thresholds.behindEntries) {
     const follows = `It has ${countText(newest - appliedIndex)} entries to apply, so its reads are stale.`
     add(
       'behind',
@@ -166,13 +170,13 @@ function memberProblems(status: NodeStatus, newest: number, now: number, hasLead
       'Use a faster disk, or write less.',
     )
   }
-  if (worstLateMs >= thresholds.lateMs) {
+  if (!isStopped && worstLateMs >= thresholds.lateMs) {
     const follows = `In the last minute the event loop lagged by ${countText(worstLateMs)} ms. Requests wait meanwhile, and elections may follow.`
     add(
       'late',
       `The event loop of ${name} lags`,
       follows,
-      'Take other work off its machine, or give it a faster processor.',
+      `${status.methods ? 'Look for a slow method, take' : 'Take'} other work off its machine, or give it a faster processor.`,
     )
   }
   if (certificateEndMs - now < thresholds.certificateMs) {
@@ -204,20 +208,6 @@ function clusterWideProblems(statuses: readonly NodeStatus[]): readonly Finding[
       command: ['nitrostate', 'status'],
       follows: 'It has signed two conflicting votes. The cluster tolerates only a limited number of such members.',
       helps: 'Look at its machine and its software.',
-    })
-  }
-  const hashed = statuses.filter(({ stateHash }) => stateHash !== '')
-  const differing = hashed.filter((one) =>
-    hashed.some((other) => other.appliedIndex === one.appliedIndex && other.stateHash !== one.stateHash),
-  )
-  if (differing.length > 0) {
-    findings.push({
-      id: 'hash',
-      tone: 'bad',
-      what: `The states of ${listed(differing.map(({ name }) => name))} are not all the same`,
-      follows: 'After the same entries of the log, they answer differently.',
-      command: ['nitrostate', 'hash'],
-      helps: 'Save a snapshot of each, and replace the member that differs from the others.',
     })
   }
   const sessions = greatest(statuses, (one) => one.sessions) ?? 0
