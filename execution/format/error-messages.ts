@@ -87,6 +87,7 @@ export const moreFuelAdvice = 'allow more fuel with "nitrostate config cluster s
 /** The end of the message of a `ProgramError`, by its code. */
 const adviceByFailure: ReadonlyMap<unknown, string> = new Map([
   ['Error', " (see the node's log)"],
+  ['Thenable', ': it must not be async or return a promise'],
   ['OutOfFuel', `: do less in one call, or ${moreFuelAdvice}`],
 ])
 

@@ -53,7 +53,8 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   UnknownProgram: seePrograms,
   UnknownMethod: seePrograms,
   ProgramError: `nothing was changed; ${seeHelp}`,
-  NonDeterministic: 'fix the program, and load it as a new version with "nitrostate server --programs FILE"',
+  NonDeterministic:
+    'nothing was changed; use tx.random() or an argument instead, and load the new version beside the old one with "nitrostate server --programs FILE"',
   CallInterrupted: 'fix the program, or give it more time with "nitrostate server --call-timeout-ms MS"',
   NotFound: seeHelp,
   Compacted: 'history does not go back that far: ask for a later revision; the newest is in "nitrostate status"',
@@ -104,7 +105,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
     'get an identity with "nitrostate login INVITE", use a password and --trust, or --data-dir on the machine of a member',
 
   Unavailable: `is the cluster running at --endpoints? ${seeStatus}; "nitrostate dev" starts one on this machine`,
-  Timeout: `the cluster may have no leader: ${seeStatus}, or allow more time with --timeout`,
+  Timeout: `the cluster may have no leader, or its members may not be ready: ${seeStatus}, or allow more time with --timeout`,
   Cancelled: mayHaveHappened,
   NotLeader: `the cluster may be electing a leader: ${tryAgain}`,
   ProposalDropped: `the leader is busy or changing: ${tryAgain}`,

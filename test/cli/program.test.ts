@@ -38,6 +38,10 @@ const bank: Program = {
   version: 2,
   methods: {
     echo: (_tx, args) => args,
+    mistype() {
+      throw new TypeError('no cart')
+    },
+    defer: () => Promise.resolve(null) as never,
     refuse() {
       throw new ProgramError('TooPoor', { has: 3 })
     },
@@ -118,6 +122,8 @@ describe('with a node', () => {
       ['call counter add key=a by=1 --query', 1, /: ReadOnly\nhint: .*leave --query out/],
       ['call odd spin', 1, /: OutOfFuel\nhint: .*set module-fuel.*several calls.*program rollback/],
       ['call bank refuse', 1, /^error: ProgramError: bank.refuse: TooPoor {"has":3}\n/],
+      ['call bank mistype', 1, /: Error\nhint: .*the node's log has the message/],
+      ['call bank defer', 1, /: Thenable\nhint: .*must not be async/],
       ['call counter sub', 3, /^error: UnknownMethod: counter has no method sub\nhint: it has add, count, step\n$/],
       ['call bank rate', 3, /\nhint: .* needs --query/],
       ['call streams add', 3, /^error: UnknownProgram: there is no program streams\nhint: .*program list/],

@@ -6,6 +6,7 @@ import type { Client } from '../../client/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { endpoint } from '../arguments.ts'
 import { note, type CliContext } from '../context.ts'
+import { withHint } from '../failure.ts'
 import { printRecord, printRows } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
 import { changeMembers, operatorKeyOption, signedChoice, type NewMember } from '../signed-membership.ts'
@@ -208,9 +209,16 @@ function chooseStateCommand(context: CliContext): Command {
     .action((name: string, { operatorKey }: OperatorKeyFlag, command: Command) =>
       change(context, command, { chosen: name }, async (client, options) => {
         const signed = await signedChoice(context, client, sharedOptions(context, command), operatorKey, name)
-        await client.admin.chooseState(name, { ...options, signed })
         const { evidence, name: asked } = await client.admin.status(options)
         const isBft = evidence !== undefined
+        await client.admin.chooseState(name, { ...options, signed }).catch((error: unknown) => {
+          // The usual hint asks for a login, but BFT has no users.
+          if (!isBft || !isNitroError(error, 'PermissionDenied')) throw error
+          throw withHint(
+            error,
+            '--operator-key takes the file that "nitrostate trust operator-key" wrote for this cluster',
+          )
+        })
         return isBft && operatorKey === undefined
           ? `This choice holds for ${asked} only. Repeat it for each member that reports a difference, ${name} included.`
           : `The members that differ now take the state of ${name}. See when they are ready: ${context.invocation} status --cluster`

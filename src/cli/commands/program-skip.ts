@@ -1,4 +1,4 @@
-/** `nitrostate program skip`: lets the cluster pass over a call that its members have interrupted. */
+/** `nitrostate program skip`: lets the cluster skip a call that its members have interrupted. */
 import { Command } from 'commander'
 import { NitroError } from '../../../base/index.ts'
 import { probeNodes } from './node-probe.ts'
@@ -16,7 +16,7 @@ Examples:
 
 export function skipCommand(context: CliContext): Command {
   return addSharedOptions(new Command('skip'))
-    .description('pass over an interrupted call that never ends')
+    .description('skip an interrupted call that never ends')
     .argument('<entry>', 'index of the log entry')
     .argument('<position>', 'position of the call in that entry')
     .addHelpText('after', about)
@@ -31,7 +31,12 @@ export function skipCommand(context: CliContext): Command {
       for (let round = 0; round < 2 && !isSkipped(); round++) probes = await ask(true)
       if (isSkipped()) {
         const { output = 'table' } = sharedOptions(context, command)
-        return printDone(context, output, { index, position }, `Skipped call ${position} of entry ${index}.`)
+        return printDone(
+          context,
+          output,
+          { index, position },
+          `Skipped the call at position ${position} of entry ${index}.`,
+        )
       }
       for (const { endpoint, error } of probes)
         await note(context, `${endpoint}: ${error || 'approved, but not skipped yet; run the command again'}`)

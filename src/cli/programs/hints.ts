@@ -11,12 +11,18 @@ import { reportFailure, withHint } from '../failure.ts'
 const seeList = 'see "nitrostate program list"; "nitrostate program deploy FILE" adds a program'
 const fixHint = 'fix the module, or if an earlier version worked, go back with "nitrostate program rollback NAME"'
 
-/** Hints by the code with which the WebAssembly host aborted a call. */
+/** Hints by the code with which a node aborted a call. */
 const abortHints: ReadonlyMap<unknown, string> = new Map([
+  ['Error', `nothing was changed; the node's log has the message and the stack of what the method threw`],
+  ['Thenable', 'nothing was changed; a method must not be async or return a promise'],
+  [
+    'NotCanonical',
+    `nothing was changed; a result must not hold undefined, NaN, a Date or a Map; the node's log names the value`,
+  ],
   ['BadArguments', `give each argument as NAME=VALUE; a text of digits needs --json '{"key":"7"}'`],
   [
     'OutOfFuel',
-    `a call may do only so much: allow more with "nitrostate config cluster set module-fuel", spread the work over several calls, ${fixHint}`,
+    `a call may do only so much: allow more with "nitrostate config cluster set module-fuel AMOUNT", spread the work over several calls, ${fixHint}`,
   ],
   ['TooDeep', `its functions call each other too deeply: ${fixHint}`],
   [
