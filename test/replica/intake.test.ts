@@ -50,6 +50,7 @@ function setUp(leaderId: number) {
     ports,
     reads: reads as unknown as ReadBarrier,
     isBft: false,
+    refusal: () => undefined,
     isLacking: () => false,
     now: () => 0,
     wake: () => undefined,

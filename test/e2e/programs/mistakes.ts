@@ -50,7 +50,7 @@ export function environmentOf(member: string, directory: string): Record<string,
 
 /** Writes the module for `--programs`, which also has the counter of the background load. */
 export function writePrograms(directory: string): string {
-  writeCounterProgram(join(directory, 'counter.mjs'))
+  const counter = writeCounterProgram(join(directory, 'counter.mjs'))
   const methods = Object.entries(mistakes).map(
     ([name, [, body]]) => `${name}: (tx, args) => store(tx, '${name}', () => { ${body} }),`,
   )
@@ -61,7 +61,7 @@ export function writePrograms(directory: string): string {
 import { readFile, readFileSync } from 'node:fs'
 import { hrtime } from 'node:process'
 import pino from ${JSON.stringify(pathToFileURL(join(root, 'node_modules/pino/pino.js')))}
-import counter from './counter.mjs'
+import counter from ${JSON.stringify(pathToFileURL(counter))}
 
 const member = process.env.MEMBER
 const log = pino({ level: member === 'n1' ? 'debug' : 'info' })
