@@ -4,6 +4,7 @@
  */
 import { plainBytes } from '../../base/index.ts'
 import type { BlockReader } from './block-store.ts'
+import { rethrowStackOverflow } from './stack-overflow.ts'
 
 export class FailureTrackingReader {
   private readonly readStored: BlockReader
@@ -18,6 +19,7 @@ export class FailureTrackingReader {
       const block = this.readStored(...which)
       return block === undefined ? undefined : plainBytes(block)
     } catch (error) {
+      rethrowStackOverflow(error)
       this.failure = { error }
       throw error
     }

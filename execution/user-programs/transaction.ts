@@ -12,6 +12,7 @@ import type { MachineLimits } from '../format/limits.ts'
 import { checkPutOptions, checkRangeOptions } from './option-checks.ts'
 import type { GrantInput, KeyInput, PutOptions, RangeInput, Transaction } from './program.ts'
 import { SeededRandom } from './seeded-random.ts'
+import { rethrowStackOverflow } from '../keys/stack-overflow.ts'
 import type { State } from '../keys/state.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import type { Space } from '../space/space.ts'
@@ -321,6 +322,7 @@ export class StateTransaction implements Transaction {
     try {
       value = this.state.readValue(entry).slice()
     } catch (thrown) {
+      rethrowStackOverflow(thrown)
       this.damage = thrown
       throw thrown
     }

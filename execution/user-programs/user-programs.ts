@@ -228,7 +228,7 @@ export class UserPrograms {
       case 'assertion':
         throw thrown
       case 'nitro':
-        return this.causedBy(thrown, programError(program, method, (thrown as NitroError).code, null))
+        return this.causedBy(thrown, resultOfCode(program, method, thrown as NitroError))
       case 'other':
         return this.causedBy(thrown, programError(program, method, 'Error', null))
       case 'program':
@@ -331,6 +331,15 @@ function ownOf<T>(table: Readonly<Record<string, T>>, name: string): T | undefin
 
 export function programError(program: string, method: string, code: string, details: Value): Uint8Array {
   return errorResult(new NitroError('ProgramError', '', { details: { program, method, code, details } }))
+}
+
+/** A method may have changed the error's code. Nothing may escape here, or the call would count as interrupted. */
+function resultOfCode(program: string, method: string, thrown: NitroError): Uint8Array {
+  try {
+    return programError(program, method, thrown.code, null)
+  } catch (error) {
+    return isNitroError(error, 'NotCanonical') ? errorResult(error) : programError(program, method, 'Error', null)
+  }
 }
 
 function nonDeterministic(program: string, method: string, what: string): Uint8Array {
