@@ -19,6 +19,7 @@ import { threadFolding } from './folding/thread.ts'
 import { guardOf } from './method-guard.ts'
 import { processInterrupter } from './interrupter/process-interrupter.ts'
 import type { NodeOptions } from './options.ts'
+import { withOutputRepair } from './output-repair.ts'
 import { processMemory } from './process-memory.ts'
 import { NodeEncryption } from './trust/encryption.ts'
 import { OperatorCertificates } from './trust/operator-certificates.ts'
@@ -105,7 +106,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
 function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions): ReplicaPorts['interrupter'] {
   if (callTimeoutMs === 0 || programs.every((program) => program?.isDeployed === true)) return undefined
   const { interrupter, scheduler = systemScheduler } = ports
-  return interrupter ?? (scheduler === systemScheduler ? processInterrupter() : undefined)
+  return interrupter ?? (scheduler === systemScheduler ? withOutputRepair(processInterrupter()) : undefined)
 }
 
 /**
