@@ -32,6 +32,11 @@ await main('endless', async ({ report, directory }) => {
     },
   )
 
+  await report.check('standard output works after an interruption inside a write', async () => {
+    const { code, err, out } = await nitrostate([], '', join(folder, 'printing.mjs'))
+    expect(code === 0 && out.endsWith('still printing\n'), `exit code ${code}: ${err}`)
+  })
+
   const lone = await make('lone', ['n1'], '--call-timeout-ms', '60000')
   await report.check('a loop that allocates is interrupted before the heap is full', async () => {
     const server = lone.start('n1', { environment: { NODE_OPTIONS: '--max-old-space-size=256' } })

@@ -55,11 +55,11 @@ export class Choices {
 
   private checkMember(name: string): void {
     const { known } = this
-    const { memberStatus, ordering, peers } = this.options
+    const { interruptions, memberStatus, ordering, peers } = this.options
     const { configuration } = ordering
     const member = memberByName(configuration, name)
     if (member === undefined || !isClaimed(member)) throw new NitroError('MemberUnknown', `no member is called ${name}`)
-    if (!configuration.members.some(({ id }) => known.hasAlarm(id)))
+    if (!configuration.members.some(({ id }) => known.hasAlarm(id) || interruptions.isWaiting(id)))
       throw invalid('no connected member reports that its state differs; if one has stopped, start it first')
     const quorum = known.servingQuorum().map((id) => peers.nameOf(id))
     if (known.hasAlarm(member.id) && quorum.length > 0)

@@ -143,6 +143,7 @@ export class Divergence {
     if (halted) return
     const nowMs = this.options.ports.clock.monotonicMs()
     if (isQuiet && machine !== undefined) exchange.paused(machine, nowMs)
+    this.giveUpInterruptedCall()
     exchange.ask(nowMs, this.record.alarm !== undefined)
     if (!exchange.hasNews && this.doubt === undefined) return
     if (!this.mustWait) this.judge(nowMs)
@@ -267,6 +268,18 @@ export class Divergence {
     ports.logger.info({ chosen: choice.member }, 'an operator has chosen the state of a member')
     if (choice.member !== memberStatus.selfName) this.update({ choice, stage: 'pending', hasStopped: false })
     else this.update({ choice, stage: 'followed', hasStopped: false, alarm: alarm && { ...alarm, isOutvoted: false } })
+  }
+
+  /** A member that cannot finish a call has no hash to compare. It differs from a chosen member that has completed the call. */
+  private giveUpInterruptedCall(): void {
+    const { alarm, choice, stage } = this.record
+    if (alarm !== undefined || choice === undefined || stage !== 'pending') return
+    const { interruptions, peers } = this.options
+    const call = interruptions.completedBy(peers.idOf(choice.member) ?? 0)
+    if (call === undefined) return
+    const { index, program, method } = call
+    this.update({ alarm: { index, program, method, differsFrom: [choice.member], isOutvoted: false } })
+    this.logAlarm()
   }
 
   /** Whether members differ again after following the choice. Members that are still following it report no hashes. */

@@ -2,6 +2,7 @@
 import type { NitroError } from '../../../base/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { Health } from '../health/health.ts'
+import type { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
@@ -16,6 +17,7 @@ export interface DivergenceOptions {
   readonly health: Health
   readonly stored: StoredState
   readonly file: AlarmFile
+  readonly interruptions: Pick<InterruptedCalls, 'completedBy' | 'isWaiting'>
   readonly quorumOf: (voters: number) => number
   /** Whether a text was signed with this member's own key. */
   readonly isOwnSignature: (text: Uint8Array, signature: Uint8Array) => boolean

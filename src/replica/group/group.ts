@@ -188,6 +188,7 @@ export class Group implements MemberStatus {
       health: this.health,
       file: options.interruptedCalls,
       timeoutMs: options.callTimeoutMs,
+      isRecorded: (call) => parts.journal?.digestOf(call) !== undefined,
       // On BFT an entry is applied before it is written to the log.
       replayIndex: this.ordering.isBft && parts.isFounded !== true ? Infinity : parts.log.lastIndex(),
       configuration: () => this.configuration,
@@ -258,6 +259,7 @@ export class Group implements MemberStatus {
       health: this.health,
       stored: this.stored,
       file: options.alarmFile,
+      interruptions: this.interruptions,
       quorumOf,
       isOwnSignature: (text, signature) => options.home.hasSigned(this.selfName, text, signature),
       interrupt: (refusal) => this.interruptRequests(refusal),
@@ -334,6 +336,7 @@ export class Group implements MemberStatus {
       logger: this.options.ports.logger,
       // A member with an alarm serves nothing, and must come up for the choice of a state.
       acceptsChanges: this.options.acceptChangedResults || this.options.alarmFile.record.alarm !== undefined,
+      isSkipped: (call) => this.interruptions.isSkipped(call),
       isRebuilding,
       lastIndex: this.ordering.isBft ? Infinity : log.lastIndex(),
       appliedIndex: () => this.machine?.appliedIndex ?? 0,

@@ -59,6 +59,11 @@ export class PeerReports {
     return this.received.get(id)?.slowness ?? (this.sendsReports(id) ? 0 : slownessAtLimit)
   }
 
+  /** The index that a peer has reported as applied; 0 without a report. */
+  appliedIndexOf(id: number): number {
+    return this.received.get(id)?.appliedIndex ?? 0
+  }
+
   /** The highest index that at least `count` peers have reported as applied; 0 if fewer have reported. */
   appliedBy(count: number): number {
     const indexes = Array.from(this.received.values(), ({ appliedIndex }) => appliedIndex)

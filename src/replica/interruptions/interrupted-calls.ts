@@ -29,6 +29,8 @@ export interface InterruptedCallsOptions {
   readonly timeoutMs: number
   /** The last entry that an earlier process of this member may have applied; infinite if that is not known. */
   readonly replayIndex: number
+  /** Whether an earlier process of this member has recorded an outcome of the call. */
+  readonly isRecorded: (call: MethodCall) => boolean
   readonly configuration: () => Configuration
   readonly faultyAmong: (voters: number) => number
   readonly quorumOf: (voters: number) => number
@@ -223,14 +225,29 @@ export class InterruptedCalls implements CallControl, CallObserver {
 
   // ---- operators
 
-  /** Whether a quorum has interrupted the call at which this member waits, so that the cluster applies nothing. */
+  /** Whether a member is known to wait at an interrupted call. */
+  isWaiting(id: number): boolean {
+    const { health, memberStatus } = this.options
+    if (id === memberStatus.selfId) return this.pending !== undefined
+    return (this.exchange.of(id).blocked?.index ?? 0) > health.reports.appliedIndexOf(id)
+  }
+
+  /** The call at which this member waits, if that peer has completed it. */
+  completedBy(peer: number): MethodCall | undefined {
+    const call = this.pending?.call
+    return call !== undefined && stateOf(this.exchange.of(peer), call) === 'completed' ? call : undefined
+  }
+
+  /** Whether a quorum waits at the same call as this member or at an earlier one, so that the cluster applies nothing. */
   get blocksCluster(): boolean {
-    const { configuration, memberStatus, quorumOf } = this.options
+    const { configuration, quorumOf } = this.options
     const call = this.pending?.call
     if (call === undefined) return false
     const { voters } = configuration().confState
-    const isBlocked = (id: number): boolean =>
-      id === memberStatus.selfId || !['completed', 'unknown'].includes(stateOf(this.exchange.of(id), call))
+    const isBlocked = (id: number): boolean => {
+      const state = stateOf(this.exchange.of(id), call)
+      return state === 'unknown' ? this.isWaiting(id) : state !== 'completed'
+    }
     return voters.filter(isBlocked).length >= quorumOf(voters.length)
   }
 
@@ -243,7 +260,7 @@ export class InterruptedCalls implements CallControl, CallObserver {
       throw new NitroError('NotFound', `${message}; "nitrostate status" shows the call that a member waits at`)
     }
     if (!this.blocksCluster) {
-      const remedy = `start the members that are down, or restart ${selfName} with a higher --call-timeout-ms`
+      const remedy = `start the members that are down, restart ${selfName} with a higher --call-timeout-ms, or choose the state of a member that has completed it`
       throw new NitroError('Unavailable', `no quorum has interrupted this call: ${remedy}`, { retryable: false })
     }
     this.pending.isApproved = true
@@ -260,12 +277,19 @@ export class InterruptedCalls implements CallControl, CallObserver {
         .map((id) => this.options.peers.nameOf(id))
         .join(', ')
     const mayBeAnswered = this.blockedAt(call)?.stance === 'retrying' || names('retrying') !== ''
+    const ahead = this.others.find((id) => this.completedBy(id) !== undefined)
+    const keep =
+      ahead === undefined
+        ? ''
+        : `"nitrostate member choose-state ${this.options.peers.nameOf(ahead)}" to keep its outcome, or `
     const parts = [
       `the call of ${program}.${method} in entry ${index} was interrupted`,
       names('completed') ? `${names('completed')} completed it` : mayBeAnswered && 'it may have been answered earlier',
+      this.options.isRecorded(call) &&
+        'it had an outcome before the restart, so if its code has changed, start the earlier code',
       names('unknown') && `there is no report from ${names('unknown')}`,
       retries === retriesMax && 'if it is only slow, restart with a higher --call-timeout-ms',
-      `if it never ends, run "nitrostate program skip ${index} ${position}"`,
+      `if it never ends, run ${keep}"nitrostate program skip ${index} ${position}"`,
     ]
     return parts.filter(Boolean).join('; ')
   }

@@ -15,6 +15,7 @@ export interface ReplayCheckOptions {
   readonly journal: CallJournal
   readonly logger: Logger
   readonly acceptsChanges: boolean
+  readonly isSkipped: (call: MethodCall) => boolean
   /** Whether the state was lost, and is being rebuilt from the first entry of the log. */
   readonly isRebuilding: boolean
   /** The last index of the log at the start; `Infinity` on BFT, whose log is written after the answers. */
@@ -51,7 +52,7 @@ export class ReplayCheck implements CallObserver {
     const recorded = journal.digestOf(call)
     if (recorded === digest) return
     if (recorded !== undefined) this.refuse(call, 'differs')
-    else if (this.isUnverifiable(call)) this.refuse(call, 'unverifiable')
+    else if (this.isUnverifiable(call) && !this.options.isSkipped(call)) this.refuse(call, 'unverifiable')
     // A caller in this process gets its answer in a later microtask than this one.
     if (!journal.hasUnwritten) void Promise.resolve().then(this.beforeSend)
     journal.add(call, digest, this.options.obsoleteIndex())
@@ -64,10 +65,11 @@ export class ReplayCheck implements CallObserver {
   }
 
   private refuse(call: MethodCall, reason: keyof typeof reasons): void {
-    const { acceptsChanges, isRebuilding, logger } = this.options
+    const { acceptsChanges, isRebuilding, isSkipped, logger } = this.options
     const { isAlone } = this.journal
     const details = { ...call, reason }
-    if (acceptsChanges) {
+    // Only an operator skips a call that has an outcome, and no code could bring that outcome back.
+    if (acceptsChanges || isSkipped(call)) {
       logger.warn(details, 'accepting changed results: answers from this entry on may no longer hold')
       return this.drop()
     }

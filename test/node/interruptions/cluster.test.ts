@@ -54,11 +54,15 @@ async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo?: numb
     expect(await all.answer(node('n2').admin.skipCall(...place))).toBe(true)
     return 2
   }
+  const choose = async (chosen: string) => {
+    for (const name of consensus === 'bft' ? all.names.toReversed() : [chosen])
+      await all.answer(node(name).admin.chooseState(chosen))
+  }
   const isCounted = async () => (await all.answer(node().store.get('counted'))) !== undefined
   await expectConverged()
   expect(await all.answer(call('quick'))).toBe('done')
   await all.run(1_000)
-  return { all, blockedAt, call, durationMs, expectConverged, isCounted, lines, node, runs, skip }
+  return { all, blockedAt, call, choose, durationMs, expectConverged, isCounted, lines, node, runs, skip }
 }
 
 const interrupted = { code: 'CallInterrupted', retryable: false, executed: 'no', details: { method: 'count' } }
@@ -152,6 +156,22 @@ describe.each([
     await expect(all.answer(node(last).admin.skipCall(...place))).rejects.toThrow('no quorum')
   })
 
+  test.each([1, size - 1])('%i members that never finish a call take the state of one that did', async (stuck) => {
+    const { all, blockedAt, call, choose, durationMs, expectConverged, isCounted, node } = await started(
+      consensus,
+      size,
+    )
+    for (const name of all.names.slice(stuck)) durationMs[name] = 1
+    void call()
+    await blockedAt()
+    expect(node().status().waiting).toContain(`member choose-state n${stuck + 1}`)
+    await choose(last)
+    await expectConverged()
+    await all.run(2_000)
+    expect(await isCounted()).toBe(true)
+    await expect(choose(last)).rejects.toMatchObject({ code: 'InvalidArgument' })
+  })
+
   test('an endless query fails, and changes nothing', async () => {
     const { all, call, node } = await started(consensus, size)
     const query = node().programs.query('pages', 'endless', null)
@@ -200,4 +220,31 @@ test('a member that has completed a call which the operator skips does not go on
   await all.run(5_000)
   expect(lines.find((line) => line.includes('StateDiverged'))).toContain('n3')
   expect(node().status().ready).toBe(true)
+})
+
+test('an operator frees members that each wait at another call', async () => {
+  const { all, blockedAt, call, choose, durationMs, expectConverged, node } = await started('raft', 3)
+  Object.assign(durationMs, { n1: 1, n2: 1 })
+  for (const name of ['n3', 'n2', 'n1']) {
+    durationMs[name] = Infinity
+    void call()
+    await blockedAt(name)
+  }
+  expect(await all.answer(node().admin.skipCall(...(await blockedAt())))).toBe(true)
+  await choose('n1')
+  await expectConverged()
+})
+
+test('a member says that it had completed a call before its restart, and still obeys a skip', async () => {
+  const { all, blockedAt, call, durationMs, node, skip } = await started('raft', 1)
+  durationMs['n1'] = 1
+  expect(await all.answer(call())).toBe('counted')
+  all.kill('n1')
+  durationMs['n1'] = Infinity
+  all.start('n1')
+  await blockedAt()
+  const { waiting } = node().status()
+  await skip()
+  expect(await all.answer(call('quick'))).toBe('done')
+  expect(waiting).toContain('start the earlier code')
 })
