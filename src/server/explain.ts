@@ -64,7 +64,10 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
     `  nitrostate invite --data-dir DIR\n  ${startCommand(options, true)}`,
   Unavailable: silentAdvice,
   Timeout: silentAdvice,
-  DataCorrupt: replaceAdvice,
+  DataCorrupt: (options, error) =>
+    error.details['removable'] === undefined
+      ? replaceAdvice(options)
+      : 'Remove only that file, and start the node again.',
   SnapshotInvalid: () => 'Restore another backup; "nitrostate snapshot verify FILE" checks one.',
   NotBootstrapped: (options) =>
     `A new cluster forms once every node of --peers is running with the same list: ${peerList(options)}.`,

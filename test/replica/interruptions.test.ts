@@ -38,5 +38,8 @@ test('the file of another member is refused', async () => {
   const files = new MemoryFiles({ mayCrash: false })
   await files.makeDirectory('data')
   await new ReportFile(files, 'data', Uint8Array.of(1)).write(skipped)
-  await expect(new ReportFile(files, 'data', Uint8Array.of(2)).read()).rejects.toMatchObject({ code: 'DataCorrupt' })
+  await expect(new ReportFile(files, 'data', Uint8Array.of(2)).read()).rejects.toMatchObject({
+    code: 'DataCorrupt',
+    details: { removable: 'data/interrupted-calls' },
+  })
 })

@@ -60,7 +60,9 @@ export class Choices {
     const member = memberByName(configuration, name)
     if (member === undefined || !isClaimed(member)) throw new NitroError('MemberUnknown', `no member is called ${name}`)
     if (!configuration.members.some(({ id }) => known.hasAlarm(id) || interruptions.isWaiting(id)))
-      throw invalid('no connected member reports that its state differs; if one has stopped, start it first')
+      throw invalid(
+        'no connected member reports that its state differs; if one has stopped, start it first, and if one is retrying an interrupted call, try again when it pauses',
+      )
     const quorum = known.servingQuorum().map((id) => peers.nameOf(id))
     if (known.hasAlarm(member.id) && quorum.length > 0)
       throw invalid(`${quorum.join(', ')} agree and serve clients; name one of them, and ${name} takes its state`)

@@ -33,7 +33,9 @@ export class ReportFile {
     const body = bytes.subarray(checksumBytes)
     if (!equalBytes(bytes, this.withChecksum(body))) {
       const remedy = 'remove it, and this member learns from its peers or from an operator which calls to skip'
-      throw new NitroError('DataCorrupt', `${path} is damaged or belongs to another member: ${remedy}`)
+      throw new NitroError('DataCorrupt', `${path} is damaged or belongs to another member: ${remedy}`, {
+        details: { removable: path },
+      })
     }
     // The process that wrote the file may have died before it synced the directory.
     await this.files.syncDirectory(this.directory)
