@@ -1,8 +1,8 @@
 /** The dependencies of the code that compares the members' states. */
 import type { NitroError } from '../../../base/index.ts'
+import type { MethodCall } from '../../../execution/index.ts'
 import type { Ordering } from '../commands/ordering.ts'
 import type { Health } from '../health/health.ts'
-import type { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Peers } from '../members/peers.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
@@ -17,7 +17,12 @@ export interface DivergenceOptions {
   readonly health: Health
   readonly stored: StoredState
   readonly file: AlarmFile
-  readonly interruptions: Pick<InterruptedCalls, 'completedBy' | 'isWaiting'>
+  readonly interruptions: {
+    /** Whether a member waits at an interrupted call. */
+    isWaiting(id: number): boolean
+    /** The call at which this member waits, if that peer has completed it. */
+    completedBy(peer: number): MethodCall | undefined
+  }
   readonly quorumOf: (voters: number) => number
   /** Whether a text was signed with this member's own key. */
   readonly isOwnSignature: (text: Uint8Array, signature: Uint8Array) => boolean
