@@ -34,13 +34,17 @@ describe.each(['raft', 'bft'] as const)('on %s', (consensus) => {
     throttle(70_000)
     all.start('n3')
     const lag = () => all.node('n1').status().appliedIndex - (all.node('n3')?.status().appliedIndex ?? 0)
+    let snapshotsAtCut = 0
     for (let at = 0; at < 600 && lag() > 4; at++) {
       // By now the member has its snapshot, and is fetching the log.
-      if (at === 190) for (const name of all.names) all.network.cut(name, 'n3')
+      if (at === (consensus === 'bft' ? 90 : 190)) {
+        snapshotsAtCut = count('state replaced by a snapshot')
+        for (const name of all.names) all.network.cut(name, 'n3')
+      }
       await put('hot', 3_000)
       await all.run(100)
     }
-    expect([count('sending a snapshot'), lag() <= 4]).toEqual([1, true])
+    expect([count('sending a snapshot'), snapshotsAtCut, lag() <= 4]).toEqual([1, 1, true])
     await converge(20_000)
   }, 60_000)
 

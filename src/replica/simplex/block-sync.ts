@@ -19,6 +19,8 @@ const priceOfBlock = 512
 const priceOfId = 32
 /** Peers repeat their requests quickly. While so much is on its way to one, another answer would only clog a slow link with copies. */
 const bufferedMax = 256 << 10
+/** While anything is on its way to a peer, it gets the same blocks again only after this time. */
+const repeatMs = 2_000
 /** The hash in a request that names only an index. */
 const noHash = latin1(new Uint8Array(32))
 
@@ -40,6 +42,8 @@ export class BlockSync {
   readonly backfill: Backfill
   private readonly options: BlockSyncOptions
   private readonly quota: ResponseQuota
+  /** The blocks of the latest answer to each peer. */
+  private readonly served = new Map<number, { readonly first: number; readonly last: number; readonly atMs: number }>()
   private asked = 0
   private askedAtMs = -Infinity
   private missingSinceMs: number | undefined
@@ -73,13 +77,13 @@ export class BlockSync {
 
   /** Serves a peer's request for a block, or for all blocks from an index on. */
   serveBlocks(core: Simplex | undefined, from: number, hash: string, index: number): void {
-    const { batches, finalLog, outbox, buffered, reached } = this.options
+    const { batches, clock, finalLog, outbox, reached } = this.options
     if (hash !== noHash) reached(from, index - 1)
     if (!this.quota.allows(from)) return
     // After its own state transfer this member lacks the recent history that the requester needs. Another peer will
     // answer.
     if (hash === noHash && (core?.view ?? 0) <= batches.historyMissingUntil) return
-    const isClogged = buffered(from) > bufferedMax && index >= finalLog.firstBlock
+    const isClogged = this.wouldClog(from, index) && index >= finalLog.firstBlock
     const history = isClogged ? undefined : finalLog.historyFrom(index, hash === noHash ? viewsAllowed : 0)
     const block = core?.chain.get(hash)
     // Reading the log is work even if nothing of it is sent.
@@ -88,9 +92,17 @@ export class BlockSync {
     if (history !== undefined && (hash === noHash || (history.blocks.at(-1)?.index ?? 0) >= index)) {
       const { blocks, certificate, tail } = history
       outbox.sendOnBulk(from, { type: 'chain', blocks: [...blocks, ...tail], certificate })
+      this.served.set(from, { first: index, last: blocks.at(-1)?.index ?? index, atMs: clock.monotonicMs() })
       for (const bytes of history.batches) outbox.batch(from, bytes)
     } else if (block !== undefined) outbox.add(from, { type: 'chain', blocks: [block], certificate: undefined })
     else if (history === undefined && !isClogged) outbox.gone(from, finalLog.firstBlock)
+  }
+
+  private wouldClog(peer: number, index: number): boolean {
+    const { buffered, clock } = this.options
+    const { first = 0, last = 0, atMs = -Infinity } = this.served.get(peer) ?? {}
+    const isRepetition = first <= index && index <= last && clock.monotonicMs() - atMs < repeatMs
+    return buffered(peer) > (isRepetition ? 0 : bufferedMax)
   }
 
   /** Serves a peer's request for batches. */
