@@ -2,6 +2,7 @@
  * Assembles the guard of a node's programs from the parts in `guards/`. It catches mistakes, not malice: it cannot replace
  * a function that a module has already copied (`const { now } = Date`).
  */
+import { silentLogger } from '../../base/index.ts'
 import type { Clock, Logger } from '../../base/index.ts'
 import type { MethodGuard } from '../../execution/index.ts'
 import { ContainingGuard } from './guards/containing-guard.ts'
@@ -16,10 +17,17 @@ export const methodGuard: MethodGuard = new SwappingGuard(alwaysGuarded, false)
 /** As {@link methodGuard}, but files and other processes can't be used either. */
 export const strictMethodGuard: MethodGuard = new SwappingGuard([...alwaysGuarded, ...guardedIfStrict], true)
 
+/** Without the guard, a failed promise would have ended the process. On a node without a log it must not pass in silence. */
+const processWarnings: Pick<Logger, 'warn'> = {
+  warn: (fields, message) =>
+    process.emitWarning(message, { type: 'NitroStateWarning', detail: JSON.stringify(fields) }),
+}
+
 /** The guard of a node with these options. A node without programs has none, and leaves the process untouched. */
 export function guardOf(options: NodeOptions, logger: Logger, clock: Clock): MethodGuard | undefined {
   const { programs = [], checkPrograms = false, ports } = options
   if (programs.every((program) => program.isDeployed === true)) return undefined
   if (ports?.guard === undefined) guardModuleExports(checkPrograms)
-  return new ContainingGuard(ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard), logger, clock)
+  const inner = ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard)
+  return new ContainingGuard(inner, logger === silentLogger ? processWarnings : logger, clock)
 }

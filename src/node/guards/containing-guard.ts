@@ -14,7 +14,7 @@ let processErrors: UncaughtErrors | undefined
 
 export class ContainingGuard implements MethodGuard {
   private readonly inner: MethodGuard
-  private readonly logger: Logger
+  private readonly logger: Pick<Logger, 'warn'>
   private readonly clock: Clock
   private readonly errors = (processErrors ??= new UncaughtErrors(new AsyncOrigins()))
   /** For each method, the time of its last report and the number of errors since. */
@@ -23,7 +23,7 @@ export class ContainingGuard implements MethodGuard {
   private readonly asynchronous = new Set<string>()
   private call: GuardedCall | undefined
 
-  constructor(inner: MethodGuard, logger: Logger, clock: Clock) {
+  constructor(inner: MethodGuard, logger: Pick<Logger, 'warn'>, clock: Clock) {
     this.inner = inner
     this.logger = logger
     this.clock = clock

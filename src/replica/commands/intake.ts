@@ -38,6 +38,7 @@ export interface IntakeOptions {
   readonly ports: ReplicaPorts
   readonly hooks: Readonly<Partial<Record<Builtin, BuiltinHooks>>>
   readonly deployed: DeployedHooks
+  readonly queryInterrupted: (program: string, method: string) => void
   readonly isBft: boolean
   /** The error for requests while this member's state may be wrong. */
   readonly refusal: () => NitroError | undefined
@@ -232,15 +233,10 @@ export class Intake {
       return owner.failed(tag, notActive(program))
     } else if (this.options.ports.interrupter !== undefined) {
       return this.options.ports.interrupter.run(
-        () =>
-          this[owner.isFull === true && owner.whenRoom ? 'answer' : 'answerNow'](
-            program,
-            method,
-            args,
-            owner,
-            tag,
-            caller,
-          ),
+        () => {
+          if (owner.isFull === true && owner.whenRoom) this.answer(program, method, args, owner, tag, caller)
+          else this.answerNow(program, method, args, owner, tag, caller)
+        },
         (error) => owner.failed(tag, this.queryFailed(program, method, error)),
       )
     }
@@ -255,6 +251,7 @@ export class Intake {
       return stopping()
     }
     recover(memberStatus.machine, ports.interrupter, failed)
+    this.options.queryInterrupted(program, method)
     ports.logger.error({ program, method, limit: error.limit }, 'a query was interrupted')
     const message = `${program}.${method} took too much ${error.limit}, and was interrupted: look for an endless loop`
     return new NitroError('CallInterrupted', message, { details: { program, method } })

@@ -91,7 +91,8 @@ export class Group implements MemberStatus {
     const { machine } = parts
     const { clock, scheduler } = ports
     this.peers = new Peers(options.links, options.directory)
-    this.callObservers.push(new MethodMonitor(ports, this.methodCounts))
+    const monitor = new MethodMonitor(ports, this.methodCounts)
+    this.callObservers.push(monitor)
     this.lateness = new EventLoopLag(clock)
     this.leaderlessSinceMs = clock.monotonicMs()
     const quorumOf = (voters: number): number =>
@@ -128,7 +129,10 @@ export class Group implements MemberStatus {
         applied: (entry) => this.applied(entry),
         done: (run) => this.ordering.applied(run),
         failed: (error) => this.fail(error),
-        interrupted: (call, interruption) => this.interruptions.interrupted(call, interruption),
+        interrupted: (call, interruption) => {
+          monitor.interrupted(call)
+          this.interruptions.interrupted(call, interruption)
+        },
         mustWait: () =>
           this.divergence.mustWait ||
           this.interruptions.mustWait ||
@@ -295,6 +299,7 @@ export class Group implements MemberStatus {
       ports,
       hooks: { streams: this.streamReads, draws: this.draws, modules: this.modules },
       deployed: this.modules,
+      queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
       refusal: () => this.divergence.refusal,
       isBft: this.ordering.isBft,
       isLacking: (flag) => isLacking(flag, this.configuration, this, this.peers),

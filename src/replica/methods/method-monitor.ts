@@ -35,6 +35,11 @@ export class MethodMonitor implements CallObserver {
     this.ports.logger.warn(fields, index === undefined ? 'a query threw an error' : 'a method threw an error')
   }
 
+  /** A run that was interrupted counts as a failed call of its own, so that its time shows. */
+  interrupted({ program, method }: Pick<Run, 'program' | 'method'>): void {
+    this.counts.add(program, method, this.ports.clock.monotonicMs() - this.beganMs, true)
+  }
+
   queryBegan(): void {
     this.began()
   }

@@ -176,6 +176,7 @@ describe.each([
     const { all, call, node } = await started(consensus, size)
     const query = node().programs.query('pages', 'endless', null)
     await expect(all.answer(query)).rejects.toMatchObject({ code: 'CallInterrupted' })
+    expect(node().status().methods).toContainEqual(expect.objectContaining({ method: 'endless', failures: 1 }))
     expect(await all.answer(call('quick'))).toBe('done')
   })
 })
