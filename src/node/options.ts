@@ -113,7 +113,7 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
   readonly electionTimeoutMs?: number | undefined
   /** Deadline of requests on this node that give no `timeoutMs`. Default 10,000 ms. */
   readonly timeoutMs?: number | undefined
-  /** A method or query of a program in code is interrupted after this time; 0 for never. Default 5,000 ms. */
+  /** A method or query of a program in code is interrupted after this time; 0 for never. Default 30,000 ms. */
   readonly callTimeoutMs?: number | undefined
   /** How long a user's token is valid, in milliseconds. Default: one hour. */
   readonly authTokenTtlMs?: number | undefined

@@ -238,7 +238,7 @@ export const settings = {
     'milliseconds',
     '--call-timeout-ms <ms>',
     'NITROSTATE_CALL_TIMEOUT_MS',
-    'milliseconds until a method of --programs is interrupted; 0 for never (default: 5000)',
+    'milliseconds until a method of --programs is interrupted; 0 for never (default: 30000)',
   ),
   minFreeDiskBytes: setting(
     'size',

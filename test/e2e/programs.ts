@@ -43,7 +43,7 @@ await main('programs', async ({ report, directory }) => {
   try {
     for (const name of members) operator.start(name)
     await cluster.whole(members)
-    const client = await cluster.client(members, 60_000)
+    const client = await cluster.client(members, 120_000)
     const writers = [await cluster.client(), await cluster.client()]
 
     const callUnderLoad = async (method: string, victim?: string): Promise<readonly [string, string | undefined]> => {

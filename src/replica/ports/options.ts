@@ -119,7 +119,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   if (sizes.logSegmentBytes % 512 !== 0 || sizes.logSegmentBytes < 1024) {
     bad('logSegmentBytes', 'must be a multiple of 512 from 1,024 on')
   }
-  const { callTimeoutMs = 5_000, minFreeDiskBytes } = settings
+  const { callTimeoutMs = 30_000, minFreeDiskBytes } = settings
   if (!(Number.isSafeInteger(callTimeoutMs) && callTimeoutMs >= 0)) {
     bad('callTimeoutMs', 'must be a whole number of milliseconds, or 0 for no limit')
   }

@@ -121,6 +121,8 @@ export class Member {
   programs: readonly Program[]
   /** The highest flag that the node offers when it is started next; undefined for all. */
   flagsUpTo: number | undefined
+  /** The time limit of calls when the node is started next; undefined for the default. */
+  callTimeoutMs: number | undefined
   /** Whether the node's next start accepts a replay with other results. */
   acceptChangedResults = false
   /** If set, `ReplayRefused` is reported here instead of as a violation, and the node stays down. */
@@ -184,6 +186,7 @@ export class Member {
       listen: this.address,
       ...this.entry,
       ...flags,
+      ...(this.callTimeoutMs === undefined ? {} : { callTimeoutMs: this.callTimeoutMs }),
       ...(this.acceptChangedResults ? { acceptChangedResults: true } : {}),
       ...(open === openNode ? { watchMemory: 'dedicated' } : {}),
       programs,

@@ -32,6 +32,7 @@ async function started(consensus: 'raft' | 'bft', size: number, flagsUpTo?: numb
       },
     }
     member.flagsUpTo = flagsUpTo
+    member.callTimeoutMs = 5_000
     all.install(name, [pages])
   }
   all.startAll()
@@ -248,4 +249,13 @@ test('a member says that it had completed a call before its restart, and still o
   await skip()
   expect(await all.answer(call('quick'))).toBe('done')
   expect(waiting).toContain('start the earlier code')
+})
+
+test('by default, a call may take longer than its caller usually waits', async () => {
+  const { all, call, durationMs, expectConverged } = await started('raft', 1)
+  all.member('n1').callTimeoutMs = undefined
+  all.restart('n1')
+  await expectConverged()
+  durationMs['n1'] = 25_000
+  expect(await all.answer(call())).toBe('counted')
 })
