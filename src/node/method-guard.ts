@@ -10,6 +10,7 @@ import { alwaysGuarded, guardedIfStrict } from './guards/functions.ts'
 import { guardModuleExports } from './guards/module-exports.ts'
 import { SwappingGuard } from './guards/swapping-guard.ts'
 import type { NodeOptions } from './options.ts'
+import { isRealNode } from './runtime.ts'
 
 /** The normal guard: no real clock, no randomness, no `fetch`. It replaces functions of the whole process. */
 export const methodGuard: MethodGuard = new SwappingGuard(alwaysGuarded, false)
@@ -29,5 +30,6 @@ export function guardOf(options: NodeOptions, logger: Logger, clock: Clock): Met
   if (programs.every((program) => program.isDeployed === true)) return undefined
   if (ports?.guard === undefined) guardModuleExports(checkPrograms)
   const inner = ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard)
+  if (!isRealNode) return inner
   return new ContainingGuard(inner, logger === silentLogger ? processWarnings : logger, clock)
 }

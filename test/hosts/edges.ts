@@ -2,6 +2,7 @@
  * A WebAssembly module that exercises behaviour in which engines and CPUs may differ, and the results that it must
  * return everywhere.
  */
+import { moreFuelAdvice } from '../../execution/format/error-messages.ts'
 import { guestModule } from '../support/wasm.ts'
 
 const n = `(call $arg_int 'n')`
@@ -39,7 +40,11 @@ export const knownAnswers = [
   ...['shop.add: 16', 'shop.add: shop.add failed with Negative'],
   ...['counter.add: 16', 'counter.add: counter.add failed with Negative'],
   ...['counter.nans: 32760', 'counter.divide: 120', 'counter.kept: 0', 'counter.grow: -1'],
-  ...Object.entries({ divide: 'Trap', convert: 'Trap', across: 'Trap', spin: 'OutOfFuel', recurse: 'TooDeep' }).map(
-    ([method, code]) => `counter.${method}: counter.${method} failed with ${code}`,
-  ),
+  ...Object.entries({
+    divide: 'Trap',
+    convert: 'Trap',
+    across: 'Trap',
+    spin: `OutOfFuel: do less in one call, or ${moreFuelAdvice}`,
+    recurse: 'TooDeep',
+  }).map(([method, code]) => `counter.${method}: counter.${method} failed with ${code}`),
 ]

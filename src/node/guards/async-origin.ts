@@ -5,7 +5,8 @@
  * Tracking slows down all promises of the process. So it ends after each batch of calls, unless a call has left work behind.
  */
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
-import { getHeapStatistics, promiseHooks } from 'node:v8'
+// Deno lacks `promiseHooks`, so it could not load a named import of it.
+import * as v8 from 'node:v8'
 
 /** Stands for one call, and takes the errors of the work that it has left behind. */
 export type Origin = (error: unknown) => void
@@ -16,7 +17,7 @@ const heapBytesPerPromise = 4096
 export class AsyncOrigins {
   private readonly context = new AsyncLocalStorage<Origin | undefined>()
   private readonly promises = new WeakMap<object, Origin>()
-  private readonly promisesAtFullSpeed = getHeapStatistics().heap_size_limit / heapBytesPerPromise
+  private readonly promisesAtFullSpeed = v8.getHeapStatistics().heap_size_limit / heapBytesPerPromise
   private readonly neverNotified = new Int32Array(new SharedArrayBuffer(4))
   private stopPromiseHook: (() => void) | undefined
   private isInCall = false
@@ -28,7 +29,7 @@ export class AsyncOrigins {
   enter(origin: Origin): void {
     if (this.stopPromiseHook === undefined) {
       void Promise.resolve().then(this.stopUnlessNeeded)
-      this.stopPromiseHook = promiseHooks.onInit(this.record) as () => void
+      this.stopPromiseHook = v8.promiseHooks.onInit(this.record) as () => void
     }
     this.promisesOfCall = 0
     this.asyncIdAtEntry = nextAsyncId()

@@ -12,6 +12,7 @@ import { Script, createContext } from 'node:vm'
 import { MessageChannel, isMainThread } from 'node:worker_threads'
 import { Interruption } from '../../replica/index.ts'
 import type { Interrupter } from '../../replica/index.ts'
+import { isRealNode } from '../runtime.ts'
 import { Watchdog } from './watchdog.ts'
 
 interface Task {
@@ -97,10 +98,10 @@ class ProcessInterrupter implements Interrupter {
   }
 }
 
-/** Node's permission model forbids the inspector, and other runtimes only imitate it. */
+/** Node's permission model forbids the inspector. */
 function usableInspector(): typeof import('node:inspector') | undefined {
-  const { features, permission, versions } = process
-  const isUsable = features.inspector && permission === undefined && !('bun' in versions) && !('deno' in versions)
+  const { features, permission } = process
+  const isUsable = features.inspector && permission === undefined && isRealNode
   return isUsable ? process.getBuiltinModule('node:inspector') : undefined
 }
 

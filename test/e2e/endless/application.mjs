@@ -9,6 +9,7 @@ const { openNode } = await import(new URL('../../../dist/src/node/index.js', imp
 createHook({ before() {} }).enable()
 const storage = new AsyncLocalStorage()
 const { random } = Math
+const logger = { debug() {}, info() {}, warn() {}, error() {}, child: () => logger }
 let isDone = false
 
 async function repeat(wait) {
@@ -20,7 +21,7 @@ async function repeat(wait) {
 }
 
 await storage.run('request', async () => {
-  const node = await openNode({ programs, callTimeoutMs: 200 })
+  const node = await openNode({ programs, callTimeoutMs: 200, logger })
   const others = [setImmediate, () => setTimeout(1), () => crypto.subtle.digest('SHA-256', new Uint8Array(1))].map(
     repeat,
   )
