@@ -2,8 +2,8 @@
  * Sends and retries a client's calls to the control interface of a node. A call that was certainly not executed is
  * retried until its deadline. A call with an unknown outcome is retried only if it is read-only.
  */
-import { emptyBytes } from '../../base/index.ts'
-import type { Executed, NitroError } from '../../base/index.ts'
+import { NitroError, emptyBytes } from '../../base/index.ts'
+import type { Executed } from '../../base/index.ts'
 import { readRules } from '../api/codec.ts'
 import type { RequestOptions } from '../api/index.ts'
 import { decodeReply, Request, Requests } from '../wire/index.ts'
@@ -65,7 +65,10 @@ export class Calls extends Requests<CallRequest, CallValue> {
   }
 
   protected override refused(request: CallRequest, error: NitroError): void {
-    if (request.read || error.executed === 'no') super.refused(request, error)
+    // A member of release 0.2.0 passes on the leader's stop as "not executed". A repetition would give up a second key.
+    if (request.method === 'newDrawKey' && error.code === 'Closed')
+      this.fail(request, new NitroError('Closed', error.message, { executed: 'maybe' }))
+    else if (request.read || error.executed === 'no') super.refused(request, error)
     else this.fail(request, error)
   }
 

@@ -55,6 +55,19 @@ test('the end of a node is not taken for the own end of who asked it', async () 
   world.stop()
 })
 
+test('a call whose node stops before it answers may have been executed', async () => {
+  const world = new World()
+  const [a, ...others] = await world.form('a', 'b', 'c')
+  await Promise.all(others.map((node) => node.close({ transfer: false })))
+  await world.pass(3_000)
+  const target = { ports: outside(world, 1), startId: new Uint8Array(16), address: 'a:1', timeoutMs: 5_000 }
+  const answer = callOnce(target, 'newDrawKey', {}).catch((error: unknown) => error)
+  await world.pass(100)
+  await a!.close({ transfer: false })
+  expect(await answer).toMatchObject({ code: 'Closed', executed: 'maybe' })
+  world.stop()
+})
+
 test('a leader that is asked to take itself out answers before it ends', async () => {
   for (let seed = 1; seed <= 12; seed++) {
     const world = new World()

@@ -50,7 +50,10 @@ export async function callOnce(target: CallTarget, method: string, params: CallP
         },
         close(error) {
           timer.cancel()
-          reject(error ?? new NitroError('ConnectionClosed', `${address} closed the connection`))
+          const { code, message, details, retryable } =
+            error ?? new NitroError('ConnectionClosed', `${address} closed the connection`)
+          // The call has left, and a client would repeat one that is reported as not executed.
+          reject(new NitroError(code, message, { details, retryable, executed: 'maybe' }))
         },
       })
       session.send(frameKinds.call, encodeCall({ id: 1, method, params }))
