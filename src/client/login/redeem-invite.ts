@@ -33,7 +33,6 @@ export async function enter(
   const transport = given?.encrypted?.(encryption)
   const options = {
     endpoints,
-    followLeader: false,
     encryption,
     signal,
     ports: transport === undefined ? others : { ...others, transport },
