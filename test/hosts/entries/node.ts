@@ -7,7 +7,6 @@ const dataDir = process.argv[2]
 const inCode = defineProgram({
   name: 'inCode',
   version: 1,
-  // oxlint-disable-next-line no-restricted-properties -- the guards of these functions are under test
   methods: { hasLogTime: (tx) => Date.now() === tx.wallTime, roll: () => Math.random() },
   queries: { one: () => 1 },
 })
