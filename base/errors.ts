@@ -127,6 +127,7 @@ export const errorCodes = {
   LearnerNotReady: row(true, 'no', 'The learner has not caught up yet, so it cannot be promoted.'),
   UnsafeMembershipChange: row(false, 'no', 'The change would leave the cluster without a healthy quorum.'),
   Removed: row(false, 'no', 'This member has been removed from the cluster.'),
+  QuorumLost: row(false, 'no', 'Most voters are gone with their data, so this replica starts again without its own.'),
   // links
   WrongCluster: row(false, 'no', 'The other side belongs to another cluster.'),
   DuplicateName: row(false, 'no', 'A different process already uses this name.'),

@@ -70,6 +70,7 @@ export const memberFrames = {
   divergence: 29,
   space: 30,
   linkHeartbeat: 31,
+  replicaStatus: 48,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -125,6 +126,8 @@ export const helloFields = {
   foundingProof: 4,
   consensus: 5,
   capabilities: 6,
+  joinProofs: 7,
+  callee: 8,
 } as const
 
 /** The values of the `role` field of a hello message. */
@@ -141,6 +144,7 @@ export const capabilities = {
   interruptedCalls: 7,
   divergence: 8,
   space: 9,
+  discovery: 10,
 } as const
 
 /**

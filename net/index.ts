@@ -14,7 +14,7 @@ export type {
 } from './link/encryption.ts'
 export { securityOf } from './link/encryption.ts'
 export { type Endpoint, isUrl, linkPath, normalEndpoint, readEndpoint } from './link/endpoint.ts'
-export { type Address, formatAddress, isLoopback, parseAddress } from './link/address.ts'
+export { type Address, formatAddress, isLoopback, isWildcard, parseAddress } from './link/address.ts'
 export {
   hostNameOf,
   isPreflight,
@@ -49,7 +49,7 @@ export {
   maxHelloBytes,
   protocolVersions,
 } from './session/hello.ts'
-export type { Role } from './session/hello-fields.ts'
+export { joinProofBytes, joinProofsMax, type Role } from './session/hello-fields.ts'
 export { MemoryNetwork, type MemoryNetworkOptions, type PartitionMode } from './memory/memory.ts'
 export { linkPair, type PairOptions } from './memory/pair.ts'
 export type { Passed } from './link/proxied-link.ts'

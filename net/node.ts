@@ -12,3 +12,4 @@ export {
 } from './sockets/ws.ts'
 export type { HttpHandler } from './sockets/ws-requests.ts'
 export type { TextSocket, TextSocketHandler, TextSocketHandlers } from './sockets/text-socket.ts'
+export { resolveHost } from './sockets/system-names.ts'

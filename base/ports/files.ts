@@ -55,7 +55,7 @@ export interface Files {
   list(directory: string): Promise<string[]>
   /** Creates a directory and its parents; nothing happens if it exists. */
   makeDirectory(directory: string): Promise<void>
-  /** Replaces `to` atomically. */
+  /** Replaces `to` atomically. If `from` is a directory, `to` must not exist. */
   rename(from: string, to: string): Promise<void>
   /** Removes a file, or a directory with everything in it; nothing happens if it does not exist. */
   remove(path: string): Promise<void>

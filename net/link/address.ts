@@ -30,3 +30,8 @@ export function formatAddress(host: string, port: number): string {
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^(?:::ffff:)?127(\.\d{1,3}){3}$/.test(host)
 }
+
+/** Whether a host stands for all interfaces. It can be listened on, but not dialed. */
+export function isWildcard(host: string): boolean {
+  return host === '0.0.0.0' || host === '::'
+}

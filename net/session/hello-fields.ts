@@ -20,6 +20,10 @@ export interface HelloFields {
   readonly foundingProof?: Uint8Array
   /** The capability numbers of this side, ascending, each below 128. */
   readonly capabilities?: readonly number[]
+  /** In a call between discovered replicas: 32 bytes for each join secret, derived from it and {@link linkMessage}. */
+  readonly joinProofs?: Uint8Array
+  /** The incarnation of the member that the dialer means, 16 bytes. Sent where addresses pass from one member to another. */
+  readonly callee?: Uint8Array
 }
 
 /** What the sender is: a member of a cluster (or a node that wants to be a member), a client of one, an app, or a device. */
@@ -29,6 +33,10 @@ const lengths = { keys: 64, signature: 64, foundingProof: 32 } as const
 /** Bytes of all fields together, with their tags and lengths. */
 const allBytesMax = 1024
 const capabilitiesMax = 64
+/** The length of the proof of one join secret. */
+export const joinProofBytes = 32
+/** The most join secrets that one hello proves. */
+export const joinProofsMax = 4
 
 /** Appends the fields that are given. */
 export function writeHelloFields(writer: ByteWriter, hello: HelloFields): void {
@@ -47,6 +55,12 @@ export function writeHelloFields(writer: ByteWriter, hello: HelloFields): void {
     writer.uint(helloFields.capabilities)
     writer.blob(Uint8Array.from(capabilities))
   }
+  for (const name of ['joinProofs', 'callee'] as const) {
+    const bytes = hello[name] ?? emptyBytes
+    if (bytes.length === 0) continue
+    writer.uint(helloFields[name])
+    writer.blob(bytes)
+  }
 }
 
 /** Reads all remaining fields. Throws `MalformedFrame` for a field that is too long, repeated or truncated. */
@@ -63,12 +77,20 @@ export function readHelloFields(reader: ByteReader): HelloFields {
     if (name !== undefined) fields[name] = readExactly(bytes, lengths[name], name)
     else if (tag === helloFields.role) fields.role = readRole(bytes)
     else if (tag === helloFields.capabilities) fields.capabilities = readCapabilities(bytes)
+    else if (tag === helloFields.joinProofs) fields.joinProofs = readJoinProofs(bytes)
+    else if (tag === helloFields.callee) fields.callee = readExactly(bytes, 16, 'callee')
   }
   return fields
 }
 
 function readExactly(bytes: Uint8Array, length: number, name: string): Uint8Array {
   if (bytes.length !== length) throw malformed(`${name} of ${bytes.length} bytes`)
+  return bytes.slice()
+}
+
+function readJoinProofs(bytes: Uint8Array): Uint8Array {
+  const count = bytes.length / joinProofBytes
+  if (!Number.isInteger(count) || count < 1 || count > joinProofsMax) throw malformed('join proofs')
   return bytes.slice()
 }
 

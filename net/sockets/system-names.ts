@@ -36,3 +36,8 @@ export const lookup: LookupFunction = (host, { all }, done) => {
     (error: NodeJS.ErrnoException) => done(error, []),
   )
 }
+
+/** Returns all IP addresses of a host. */
+export async function resolveHost(host: string): Promise<readonly string[]> {
+  return (await systemNames.resolve(host)).map(({ address }) => address)
+}

@@ -55,6 +55,7 @@ export class Clients {
         return link.page === undefined ? this.answerPeer(theirs, link.security) : noMember(link.page)
       }
       if (link.provisional !== undefined && theirs.name !== memberCallName) return link.provisional.refuse()
+      if (theirs.joinProofs !== undefined) return this.answerReplica(theirs, link)
       try {
         certified = this.clientAt(link)
         passed = this.passedAt(link)
@@ -69,6 +70,7 @@ export class Clients {
           link.provisional?.admit()
           return this.options.replica.adoptPeer(session)
         }
+        if (session.remote.joinProofs !== undefined) return this.options.replica.discovery?.serve(session, link.remote)
         const closed = (one: ClientPort): void => {
           this.all.delete(one)
           this.count()
@@ -78,6 +80,12 @@ export class Clients {
       },
       (error: unknown) => logger.debug({ remote: link.remote, reason: messageOf(error) }, 'handshake failed'),
     )
+  }
+
+  private answerReplica(hello: Hello, { page, remote, security }: Link): Hello | NitroError {
+    if (page !== undefined) return noMember(page)
+    const answer = this.options.replica.discovery?.answer({ hello, security, hasDialed: true }, remote)
+    return answer ?? new NitroError('PermissionDenied', 'it was started without discover')
   }
 
   private answerPeer(hello: Hello, security: LinkSecurity | undefined): Hello | NitroError {

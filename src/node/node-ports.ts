@@ -11,7 +11,7 @@ import {
   systemWasm,
 } from '../../base/index.ts'
 import { flagsUpTo, wasmFlag } from '../../execution/index.ts'
-import { wsTransport } from '../../net/node.ts'
+import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
@@ -26,7 +26,8 @@ import { OperatorCertificates } from './trust/operator-certificates.ts'
 
 /** How a node with these options encrypts. */
 export function encryptionOf(options: NodeOptions, operator?: OperatorCertificates): NodeEncryption {
-  const { tls, listen, insecure = false, invite, ports } = options
+  const { listen, insecure = false, invite, ports } = options
+  const tls = options.discover === undefined ? options.tls : 'on'
   const clock = ports?.clock ?? systemClock
   // With a custom transport, TLS is off unless the caller sets `tls`.
   const mode = tls ?? (ports?.transport === undefined ? undefined : 'off')
@@ -83,6 +84,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
       given.transport?.encrypted?.(encryption) ??
       given.transport ??
       wsTransport({ scheduler, clock, insecure, encryption, logger, connectionRefused, ...taken }),
+    resolve: given.resolve ?? resolveHost,
     logger,
     metrics,
     memory: given.memory ?? (scheduler === systemScheduler ? processMemory() : undefined),

@@ -5,6 +5,7 @@
 import { NitroError, OptionRules, checkTimeout, systemAsyncContext, utf8 } from '../../base/index.ts'
 import { checkedChanges } from '../../execution/index.ts'
 import type { Program } from '../../execution/index.ts'
+import { parseAddress } from '../../net/index.ts'
 import { requestRules } from '../api/codec.ts'
 import type {
   Actor,
@@ -55,6 +56,7 @@ import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
 import { Clients } from './clients.ts'
+import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
@@ -131,7 +133,7 @@ const defaultTimeoutMs = 10_000
 const defaultTokenTtlMs = 3_600_000
 
 /**
- * Opens a node: in memory without options, durable with `dataDir`, a cluster member with `peers` or `join`. Resolves when
+ * Opens a node: in memory without options, durable with `dataDir`, a cluster member with `discover`, `peers` or `join`. Resolves when
  * its port is open and its data is read; `ready()` resolves when the node can serve requests. Throws `InvalidArgument`, `AddressInUse`,
  * `InsecureAddress`, `IdentityLost`, `LogDamaged`, `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`.
  */
@@ -143,6 +145,7 @@ export async function openNode<const List extends readonly Program[] = readonly 
   const timeoutMs = checkTimeout(options.timeoutMs ?? defaultTimeoutMs)
   if (options.dataDir === '')
     throw new NitroError('InvalidArgument', 'dataDir is empty; leave it out for a node in memory')
+  const discovery = discoveryOf(options)
   const invitation = options.invite === undefined ? undefined : decodeInvite(options.invite)
   const operator = operatorOf(options)
   const encryption = encryptionOf(options, operator)
@@ -155,14 +158,20 @@ export async function openNode<const List extends readonly Program[] = readonly 
   await checkFounding(options, encryption, ports.files)
   await operator?.read()
   const nodeListener = new NodeListener(ports)
+  let { advertise, dataDir } = options
   if (options.listen !== undefined) await nodeListener.open(options.listen)
+  else if (discovery !== undefined) {
+    advertise = await listenOnFree(nodeListener, discovery.list, ports)
+    dataDir &&= `${dataDir}/${parseAddress(advertise).port}`
+  }
   try {
     const tickMs = options.tickMs ?? defaultTickMs
     const replica = await Replica.open(
       {
-        name: options.name ?? 'node',
-        dataDir: options.dataDir ?? 'memory',
-        address: options.advertise ?? (nodeListener.address || 'local:0'),
+        name: options.name ?? (discovery === undefined ? 'node' : defaultReplicaName()),
+        dataDir: dataDir ?? 'memory',
+        address: advertise ?? (nodeListener.address || 'local:0'),
+        discovery,
         peers: options.peers,
         join: invitation?.endpoints ?? options.join,
         invite: invitation,

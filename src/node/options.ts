@@ -8,12 +8,19 @@ import type { MachineLimits, Program, SettingChanges } from '../../execution/ind
 import type { TextSocketHandler } from '../../net/node.ts'
 import type { OidcProvider } from '../identity/index.ts'
 import { defaultSizes, memoryModes, protocols } from '../replica/index.ts'
-import type { CodeLoaders, Consensus, MemoryMode, ReplicaPorts, ReplicaSizes } from '../replica/index.ts'
+import type {
+  CodeLoaders,
+  Consensus,
+  DiscoverySettings,
+  MemoryMode,
+  ReplicaPorts,
+  ReplicaSizes,
+} from '../replica/index.ts'
 import type { TlsMode } from './trust/encryption.ts'
 
 /** Options of `openNode`. Without any option, the node is a single node in memory. */
-export interface NodeOptions<List extends readonly Program[] = readonly Program[]> {
-  /** This member's name. Default `node`. */
+export interface NodeOptions<List extends readonly Program[] = readonly Program[]> extends DiscoverySettings {
+  /** This member's name. Default `node`. With `discover` the default is the host name, and eight random digits are added. */
   readonly name?: string | undefined
   /** The directory for log and state. Default: none; everything is in memory and lost when the process ends. */
   readonly dataDir?: string | undefined
@@ -138,6 +145,13 @@ const nodeRules = new OptionRules<NodeOptions>(
     advertise: 'any',
     peers: 'any',
     join: 'any',
+    discover: 'any',
+    joinSecret: 'any',
+    voters: 'number',
+    bootstrapExpect: 'number',
+    onQuorumLoss: 'string',
+    zone: 'string',
+    removeAfterMs: 'number',
     learner: 'boolean',
     insecure: 'truthy',
     programs: 'any',

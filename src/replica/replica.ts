@@ -35,6 +35,8 @@ import type { PeerChannel } from './members/links.ts'
 import type { ReplicaPorts } from './ports/ports.ts'
 import { voteLogLocation } from './data/vote-log-files.ts'
 import { DataDirectory } from './data/data-directory.ts'
+import { OldFiles } from './data/old-files.ts'
+import { Discovery } from './discovery/discovery.ts'
 
 type SimplexCode = typeof import('./simplex/index.ts')
 
@@ -61,6 +63,8 @@ export class Replica {
   readonly dataDirectory: DataDirectory
   readonly links: Links
   readonly handshakes: Handshakes
+  /** Undefined without the option `discover`. */
+  readonly discovery: Discovery | undefined
   /** Settles when the replica ends: with undefined after `close`, otherwise with the reason why the replica could not go on. */
   readonly stopped: Promise<NitroError | undefined>
   group: Group | undefined
@@ -76,9 +80,19 @@ export class Replica {
 
   /**
    * Opens the data directory and begins to form, join or run. Throws `InvalidArgument`, `IdentityLost`, `LogDamaged`,
-   * `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`. A damaged state is no error: it is fetched from a peer.
+   * `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`. A damaged state is no error: it is fetched from a peer. With
+   * `discover`, a damaged log or identity is none either: the replica becomes a new member.
    */
-  static async open(settings: ReplicaSettings, ports: ReplicaPorts & CodeLoaders): Promise<Replica> {
+  static open(settings: ReplicaSettings, ports: ReplicaPorts & CodeLoaders): Promise<Replica> {
+    const opening = Replica.openOnce(settings, ports)
+    if (settings.discovery === undefined) return opening
+    return opening.catch(async (error: unknown) => {
+      if (!(await new OldFiles(ports, settings.dataDir).markAfter(error))) throw error
+      return Replica.openOnce(settings, ports)
+    })
+  }
+
+  private static async openOnce(settings: ReplicaSettings, ports: ReplicaPorts & CodeLoaders): Promise<Replica> {
     const options = resolveOptions(settings)
     const { loadSimplex = () => import('./simplex/index.ts') } = ports
     const simplex = options.consensus === 'bft' ? await loadSimplex() : undefined
@@ -117,6 +131,7 @@ export class Replica {
       startId: this.startId,
       own: this.own,
       identity: () => dataDirectory.identity,
+      address: () => this.address,
       keys: () => this.publicKeys(),
       proofs: {
         sign: (message) => dataDirectory.keys.pair.sign(message),
@@ -135,7 +150,7 @@ export class Replica {
       logger: ports.logger,
     })
     this.links = new Links(options, ports, {
-      hello: (channel, security) => this.handshakes.hello(channel, security),
+      hello: (channel, security, peer) => this.handshakes.helloTo(peer, channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
       isAuthenticRefusal: (refusal, security) => this.handshakes.isAuthenticRefusal(refusal, security),
       changed: (name, up) => {
@@ -148,6 +163,12 @@ export class Replica {
       drained: (name, channel) => this.group?.drained(name, channel),
       refused: (name, error) => this.refused(name, error),
     })
+    this.discovery = options.discovery && new Discovery(this, options.discovery, (error) => this.fatal(error))
+  }
+
+  /** Where others reach this node. A discovered replica that listens on all interfaces learns that from its peers. */
+  get address(): string {
+    return this.discovery?.address() || this.options.address
   }
 
   // ---- becoming a member
@@ -159,6 +180,9 @@ export class Replica {
       await this.alarmFile.load()
       if (this.options.programs.length > 0) await this.interruptedCalls.read()
       this.run(await this.dataDirectory.openMember())
+    } else if (this.discovery !== undefined) {
+      const entering = this.discovery.enter(await this.dataDirectory.prepareSeed())
+      entering.then((parts) => this.run(parts)).catch((error: unknown) => this.fatal(error))
     } else if (join.length > 0 || identity.stage === 'joining') {
       this.join().catch((error: unknown) => this.fatal(error))
     } else {
@@ -247,6 +271,7 @@ export class Replica {
       alarmFile: this.alarmFile,
       disk: this.dataDirectory.space,
       directory,
+      discovery: this.discovery,
       newMachine: (readBlock) => this.dataDirectory.newMachine(readBlock),
       events: {
         configured: (copy) => this.dataDirectory.membership.remember(copy),
@@ -256,6 +281,7 @@ export class Replica {
     })
     this.handshakes.directory = directory
     this.group.start()
+    this.discovery?.follow(this.group, directory)
     this.changed()
   }
 
@@ -298,6 +324,7 @@ export class Replica {
   /** Takes over an incoming peer session whose hello has been validated. */
   adoptPeer(session: Session): void {
     const { channel } = session.remote
+    if (this.ending === undefined) this.discovery?.dialedBy(session.remote)
     // A peer that uses channel `client` only asks whether it would be accepted.
     if (channel === 'client') session.close()
     else this.links.adopt(session, channel)
@@ -351,6 +378,8 @@ export class Replica {
     const { group } = this
     if (this.ready) return ''
     if (group === undefined) return this.noGroupError().message
+    const missing = group.leaderId === 0 ? (this.discovery?.waitingFor ?? '') : ''
+    if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
     if (!group.modules.areReady) return 'preparing the deployed programs'
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
@@ -359,7 +388,7 @@ export class Replica {
   /** The error that says why there is no group. */
   noGroupError(): NitroError {
     if (this.ending !== undefined) return new NitroError('Closed', 'the node is stopping', { retryable: true })
-    const waiting = this.handshakes.bootstrap?.waitingFor ?? 'waiting to be admitted'
+    const waiting = (this.discovery ?? this.handshakes.bootstrap)?.waitingFor ?? 'waiting to be admitted'
     return new NitroError('NotBootstrapped', `this node has no configuration yet (${waiting})`)
   }
 
@@ -421,9 +450,11 @@ export class Replica {
     this.handshakes.bootstrap?.fail(new NitroError('Closed', 'the node was closed while forming the cluster'))
     this.links.close()
     this.dataDirectory.space.stopWaiting()
+    const discoveryStopped = this.discovery?.stop(reason)
     try {
       await this.group?.health.during(this.group.stop(reason))
     } finally {
+      if (discoveryStopped !== undefined) await discoveryStopped
       await this.dataDirectory.close(this.group === undefined)
     }
     this.changed()

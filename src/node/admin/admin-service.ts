@@ -295,7 +295,7 @@ export class AdminService {
       version,
       clusterId: hex(identity.clusterId ?? emptyBytes),
       incarnation: hex(identity.incarnation),
-      address: options.address,
+      address: replica.address,
       term: group?.ordering.term ?? 0,
       leader: group === undefined ? '' : group.nameOf(group.leaderId),
       commitIndex: group?.ordering.commitIndex ?? 0,

@@ -6,7 +6,16 @@
  *
  * Any member can verify another member's challenge, so a page need not reach the same member twice.
  */
-import { ByteReader, ByteWriter, NitroError, concatBytes, emptyBytes, latin1, utf8 } from '../../../base/index.ts'
+import {
+  ByteReader,
+  ByteWriter,
+  NitroError,
+  concatBytes,
+  emptyBytes,
+  latin1,
+  sameSecret,
+  utf8,
+} from '../../../base/index.ts'
 import type { Crypto, Random, Secrets, Signatures } from '../../../base/index.ts'
 import { deviceIdleMs, encodeTrustArgs } from '../../../execution/index.ts'
 import type { Device, Machine } from '../../../execution/index.ts'
@@ -14,7 +23,6 @@ import { requestRules } from '../../api/codec.ts'
 import type { DeviceLogin, Devices, Engine, RequestOptions } from '../../api/index.ts'
 import { decodeInvite } from '../../identity/index.ts'
 import type { TrustService } from '../trust/service.ts'
-import { sameSecret } from './same-secret.ts'
 import { base64url } from './tokens.ts'
 
 const format = 1

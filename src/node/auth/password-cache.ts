@@ -6,9 +6,8 @@
  * found, so guessing stays as expensive as without this cache. An attacker who can read the memory of the process can try passwords
  * faster against an HMAC than against scrypt, so each HMAC is kept only for minutes.
  */
-import { latin1, utf8 } from '../../../base/index.ts'
+import { latin1, sameSecret, utf8 } from '../../../base/index.ts'
 import type { Clock, Random, Secrets } from '../../../base/index.ts'
-import { sameSecret } from './same-secret.ts'
 
 const keyBytes = 32
 

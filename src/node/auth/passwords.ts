@@ -7,12 +7,11 @@
  * The cost parameters are those of OWASP's password storage cheat sheet for 16 MiB of memory. Each credential includes
  * them, so they can change.
  */
-import { ByteReader, ByteWriter, NitroError } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, sameSecret } from '../../../base/index.ts'
 import type { Clock, Random, Scheduler, ScryptCost, Secrets } from '../../../base/index.ts'
 import type { LoginOptions, RequestOptions } from '../../api/index.ts'
 import { LoginThrottle, throttleKey } from './login-throttle.ts'
 import { PasswordCache } from './password-cache.ts'
-import { sameSecret } from './same-secret.ts'
 import { FairQueue } from '../../waiting/index.ts'
 
 const format = 1

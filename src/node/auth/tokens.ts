@@ -7,9 +7,8 @@
  *
  * A token with an empty user name belongs to a member. Nodes use it to forward calls that they have authorized.
  */
-import { ByteReader, ByteWriter, isNitroError, utf8 } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, isNitroError, sameSecret, utf8 } from '../../../base/index.ts'
 import type { Secrets } from '../../../base/index.ts'
-import { sameSecret } from './same-secret.ts'
 
 const format = 1
 /** The greatest length of a token. No valid token is longer. */

@@ -11,7 +11,7 @@
  * | state damaged, missing, or behind the log     | the state is fetched from a peer; the node still votes           |
  * | state ahead of the log, or of another history | a snapshot install was interrupted: the log restarts after it    |
  */
-import { NitroError, equalBytes, isNitroError, present } from '../../../base/index.ts'
+import { NitroError, equalBytes, hex, isNitroError, present } from '../../../base/index.ts'
 import type { Kv } from '../../../base/index.ts'
 import { Machine, manifestOf } from '../../../execution/index.ts'
 import type { BlockReader } from '../../../execution/index.ts'
@@ -31,6 +31,7 @@ import {
   decodeConfiguration,
   emptyConfiguration,
   encodeConfiguration,
+  firstRevisionOf,
   foundingBytes,
   foundingConfiguration,
   memberByName,
@@ -40,6 +41,7 @@ import { sizesForDisk } from './disk-sizes.ts'
 import type { DurablePosition } from './flusher.ts'
 import type { GroupParts } from './group-parts.ts'
 import { MemberKeys } from './member-keys.ts'
+import { OldFiles } from './old-files.ts'
 import { MembershipFile, writeMembership } from '../members/membership-file.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
@@ -58,13 +60,14 @@ const dataNames = ['log', 'state', 'membership', votesFolder]
 /** One open data directory. */
 export class DataDirectory {
   identity: Identity
-  /** The options, with sizes that fit the disk. */
+  /** The options, with sizes that fit the disk, and the name that the directory holds. */
   readonly options: ReplicaOptions
   /** All writes to the directory must use these ports, which keep `space` up to date. */
   readonly ports: ReplicaPorts
   readonly space: DiskSpace
   readonly membership: MembershipFile
   readonly keys: MemberKeys
+  readonly oldFiles: OldFiles
   private state: StateDirectory | undefined
   private log: DurableLog | undefined
   private journal: CallJournal | undefined
@@ -85,11 +88,13 @@ export class DataDirectory {
     // Without the lock, a second process that forms or joins would remove the files that the first process has made.
     const lock = await lockDirectory(files, kv, dataDir)
     try {
+      const oldFiles = new OldFiles(ports, dataDir)
+      if (options.discovery !== undefined) await oldFiles.open()
       const identity = await DataDirectory.identify(options, ports)
       if (identity.stage === 'member') await checkProtocol(options, ports.files)
       const keys = await MemberKeys.open(ports, dataDir)
       checkKeys(keys, identity, identity.bootstrap ?? [])
-      return new DataDirectory(options, ports, space, identity, keys, lock)
+      return new DataDirectory({ ...options, name: identity.name }, ports, { space, identity, keys, oldFiles, lock })
     } catch (error) {
       await lock.close()
       throw error
@@ -98,10 +103,10 @@ export class DataDirectory {
 
   private static async identify(options: ReplicaOptions, ports: ReplicaPorts): Promise<Identity> {
     const { files, random } = ports
-    const { dataDir, name } = options
+    const { dataDir, discovery, name } = options
     const found = await readIdentity(files, dataDir)
     if (found !== undefined) {
-      if (found.name !== name) {
+      if (found.name !== name && discovery === undefined) {
         throw new NitroError('InvalidArgument', wrongName(dataDir, found.name, name), {
           details: { name, found: found.name },
         })
@@ -118,9 +123,11 @@ export class DataDirectory {
         { details: { name } },
       )
     }
+    const incarnation = random.bytes(incarnationBytes)
     const identity: Identity = {
-      name,
-      incarnation: random.bytes(incarnationBytes),
+      // Replicas share their options, and a name has at most 63 characters.
+      name: discovery === undefined ? name : `${name.slice(0, 54)}-${hex(incarnation).slice(0, 8)}`,
+      incarnation,
       clusterId: undefined,
       raftId: undefined,
       bootstrap: undefined,
@@ -133,16 +140,15 @@ export class DataDirectory {
   private constructor(
     options: ReplicaOptions,
     ports: ReplicaPorts,
-    space: DiskSpace,
-    identity: Identity,
-    keys: MemberKeys,
-    lock: Kv,
+    opened: Pick<DataDirectory, 'space' | 'identity' | 'keys' | 'oldFiles'> & { readonly lock: Kv },
   ) {
+    const { space, identity, keys, oldFiles, lock } = opened
     this.options = options
     this.ports = ports
     this.space = space
     this.identity = identity
     this.keys = keys
+    this.oldFiles = oldFiles
     this.membership = new MembershipFile(ports.files, options.dataDir, ports.logger)
     this.lock = lock
   }
@@ -184,9 +190,9 @@ export class DataDirectory {
     this.ports.hooks?.('bootstrap:intent-saved')
   }
 
-  /** Records durably that this directory was created to join a cluster. */
+  /** Records durably that this directory joins a cluster, and founds none. */
   saveJoining(): Promise<void> {
-    return this.save({ ...this.identity, stage: 'joining' })
+    return this.save({ ...this.identity, stage: 'joining', bootstrap: undefined })
   }
 
   /** Creates the log and state of a founding member. Discards the files of an interrupted earlier attempt. */
@@ -197,6 +203,7 @@ export class DataDirectory {
     const raftId = founders.findIndex((one) => one.name === this.identity.name) + 1
     const parts = await this.create(raftId, async (machine, state, log) => {
       if (machine.appliedIndex > 0) machine.raiseRevision(restoredRevisionGap)
+      startRevisions(machine, founders)
       const index = machine.appliedIndex + 1
       const term = machine.appliedTerm + 1
       machine.applyConfiguration(index, term, encodeConfiguration(configuration))
@@ -376,8 +383,9 @@ export class DataDirectory {
     const configuration = foundingConfiguration(clusterId, bootstrap)
     const machine = this.newMachine(blockReader(() => state.kv))
     machine.finishLoad()
+    startRevisions(machine, bootstrap)
     machine.applyConfiguration(1, 1, encodeConfiguration(configuration))
-    const position = { index: 1, term: 1, revision: 0, configuration }
+    const position = { index: 1, term: 1, revision: machine.revision, configuration }
     // This copy lists only the founders until replay reaches later changes. That is better than no copy if the state is
     // damaged again.
     if (copy === undefined) this.membership.remember(position)
@@ -463,6 +471,12 @@ export class DataDirectory {
 function checkKeys(keys: MemberKeys, { name, incarnation }: Identity, members: readonly Founder[]): void {
   const self = members.find((one) => equalBytes(one.incarnation, incarnation))
   if (members.length > 1) keys.check(name, self?.keys)
+}
+
+/** Raises the revision to the first one that a founding list sets. */
+function startRevisions(machine: Machine, founders: readonly Founder[]): void {
+  const gap = firstRevisionOf(founders) - machine.revision
+  if (gap > 0) machine.raiseRevision(gap)
 }
 
 const noVoters = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }

@@ -6,8 +6,8 @@
  * when they connect, and links follow the newest one. Raft and the machine follow only the log.
  */
 import { ByteReader, ByteWriter, equalBytes } from '../../../base/index.ts'
-import { decodeConfiguration, encodeConfiguration, memberByName } from './configuration.ts'
-import type { Configuration } from './configuration.ts'
+import { decodeConfiguration, encodeConfiguration, memberById, memberByName } from './configuration.ts'
+import type { Configuration, Member } from './configuration.ts'
 
 /** A table with an applied index at which it was in force. */
 export interface IndexedTable {
@@ -19,6 +19,8 @@ export class AddressBook {
   private readonly name: string
   private readonly incarnation: Uint8Array
   private newest: IndexedTable
+  /** Addresses from discovery, by raft id. They count before the table's, which only a leader can change. */
+  private readonly hints = new Map<number, string>()
 
   constructor(name: string, incarnation: Uint8Array, table: IndexedTable) {
     this.name = name
@@ -29,6 +31,16 @@ export class AddressBook {
   /** The newest table. */
   get configuration(): Configuration {
     return this.newest.configuration
+  }
+
+  /** Where to dial a member; empty if it is not to be dialed. */
+  addressOf({ id, address }: Member): string {
+    return this.hints.get(id) ?? address
+  }
+
+  setHint(member: Member, address: string): void {
+    for (const id of this.hints.keys()) if (memberById(this.configuration, id) === undefined) this.hints.delete(id)
+    this.hints.set(member.id, address)
   }
 
   /** Takes the table that was applied at an index. The log is the authority. */

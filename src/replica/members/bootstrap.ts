@@ -123,7 +123,7 @@ function identityConflict(mine: BootstrapFacts, name: string, facts: BootstrapFa
   return undefined
 }
 
-function sameFounders(a: readonly Founder[], b: readonly Founder[]): boolean {
+export function sameFounders(a: readonly Founder[], b: readonly Founder[]): boolean {
   return (
     a.length === b.length &&
     a.every((founder, at) => {

@@ -3,7 +3,7 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import { clientHello, connectSession } from '../../../net/index.ts'
-import type { OtherEnd } from '../../../net/index.ts'
+import type { Hello, OtherEnd } from '../../../net/index.ts'
 import { decodeReply, encodeCall, frameKinds } from '../../wire/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
@@ -17,16 +17,19 @@ export interface CallTarget {
   readonly startId: Uint8Array
   readonly address: string
   readonly timeoutMs: number
+  /** Adds a proof to this side's hello. */
+  readonly prove?: ((own: OtherEnd) => Hello) | undefined
   /** Checks the remote node's identity, and returns an error to abort the call. Default: no check. */
   readonly verify?: ((other: OtherEnd) => NitroError | undefined) | undefined
 }
 
 /** Calls `method` of the node at an address and resolves with the answer. Throws the error that the node answers, or `Unavailable`. */
 export async function callOnce(target: CallTarget, method: string, params: CallParams): Promise<CallValue> {
-  const { ports, startId, address, timeoutMs, verify } = target
+  const { ports, startId, address, timeoutMs, prove, verify } = target
   const { scheduler } = ports
   const link = await ports.transport.dial(address, { timeoutMs })
-  const session = await connectSession(link, clientHello(memberCallName, startId), {
+  const own = { hello: clientHello(memberCallName, startId), security: link.security, hasDialed: true }
+  const session = await connectSession(link, prove?.(own) ?? own.hello, {
     scheduler,
     timeoutMs,
     verify: (hello) => verify?.({ hello, security: link.security, hasDialed: false }),

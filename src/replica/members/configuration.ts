@@ -81,9 +81,31 @@ export function operatorOf(founders: readonly Founder[]): Uint8Array | undefined
   return founders.find(({ name }) => name === operatorName)?.keys
 }
 
+/** Like the operator's, this entry of a founding list is no member. */
+const revisionName = '~revision'
+
+/** Returns the founding list entry that sets the cluster's first revision. It has the number in place of an incarnation. */
+export function revisionEntry(revision: number): Required<Founder> {
+  const writer = new ByteWriter()
+  writer.u64(revision)
+  writer.u64(0)
+  return { name: revisionName, incarnation: writer.take(), address: '', keys: new Uint8Array(64) }
+}
+
+/** The revision at which the cluster of a founding list starts. */
+export function firstRevisionOf(list: readonly Founder[]): number {
+  const entry = list.find(({ name }) => name === revisionName)
+  return entry === undefined ? 0 : new ByteReader(entry.incarnation).u64()
+}
+
+/** The entries of a founding list that are members. */
+export function membersIn(list: readonly Founder[]): readonly Founder[] {
+  return list.filter(({ name }) => name !== operatorName && name !== revisionName)
+}
+
 /** The first configuration: ids 1..n in name order. */
 export function foundingConfiguration(clusterId: Uint8Array, list: readonly Founder[]): Configuration {
-  const founders = list.filter(({ name }) => name !== operatorName)
+  const founders = membersIn(list)
   const members = founders.map((founder, at): Member => ({ ...founder, id: at + 1, target: 'voter' }))
   return {
     clusterId,

@@ -189,7 +189,9 @@ export async function askToJoin(
       try {
         const answer = await ask(address, {})
         const { place } = (answer ?? {}) as { place?: unknown }
-        return await verify(admission(typeof place === 'number' ? await ask(address, { place }) : answer, request.name))
+        return await verify(
+          decodeAdmission(typeof place === 'number' ? await ask(address, { place }) : answer, request.name),
+        )
       } catch (error) {
         // One such error is not final: a single address may be intercepted, or its member may have just started and
         // have no certificate yet.
@@ -212,7 +214,8 @@ function isOtherCluster(error: unknown): boolean {
   return isNitroError(error, 'InviteInvalid') && error.details['reason'] === 'of another cluster'
 }
 
-function admission(answer: unknown, name: string): Admission {
+/** Reads the answer to a join request. Throws `MalformedFrame`. */
+export function decodeAdmission(answer: unknown, name: string): Admission {
   const { configuration, id, proof } = (answer ?? {}) as { configuration?: unknown; id?: unknown; proof?: unknown }
   if (!(configuration instanceof Uint8Array) || typeof id !== 'number') {
     throw new NitroError('MalformedFrame', `the answer to ${name}'s join request is not an admission`)

@@ -45,6 +45,8 @@ export interface HandshakeOptions {
   readonly startId: Uint8Array
   readonly own: OwnOffer
   readonly identity: () => Identity
+  /** Where others reach this node. */
+  readonly address: () => string
   /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   readonly proofs: LinkProofs
@@ -74,9 +76,9 @@ export class Handshakes {
   /** What this node knows of the founding of its cluster. */
   facts(): BootstrapFacts {
     if (this.bootstrap !== undefined && this.directory === undefined) return this.bootstrap.current
-    const { identity, settings } = this.options
+    const { address, identity } = this.options
     const { name, incarnation, stage, bootstrap } = identity()
-    return { name, incarnation, address: settings.address, stage, peers: '', founders: bootstrap ?? [] }
+    return { name, incarnation, address: address(), stage, peers: '', founders: bootstrap ?? [] }
   }
 
   /** The hello for a link that this node has dialed, or has accepted. */
@@ -87,6 +89,16 @@ export class Handshakes {
     const message = linkMessage({ hello, security, hasDialed })
     const foundingProof = this.directory === undefined ? proofs.founding(message) : undefined
     return { ...hello, signature: proofs.sign(message), ...(foundingProof === undefined ? {} : { foundingProof }) }
+  }
+
+  /**
+   * The hello for a link to a peer. A discovered replica says whom it means: another member that has taken over the address
+   * would otherwise accept the link, and drop the good one that it has.
+   */
+  helloTo(peer: string, channel: PeerChannel, security: LinkSecurity | undefined): Hello {
+    const hello = this.hello(channel, security)
+    const callee = this.options.settings.discovery && this.directory && memberByName(this.directory.configuration, peer)
+    return callee === undefined ? hello : { ...hello, callee: callee.incarnation }
   }
 
   private plainHello(channel: PeerChannel | 'client'): Hello {
@@ -102,7 +114,7 @@ export class Handshakes {
       name,
       incarnation,
       startId,
-      address: settings.address,
+      address: this.options.address(),
       formatMin: 1,
       formatMax: 1,
       flags: [own.machine],
@@ -117,6 +129,7 @@ export class Handshakes {
         capabilities.interruptedCalls,
         capabilities.divergence,
         capabilities.space,
+        ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
       ],
     }
   }
@@ -124,7 +137,10 @@ export class Handshakes {
   /** Decides whether to accept a link with a peer. Returns an error to refuse it. */
   checkPeer(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
-    const { name } = this.options.identity()
+    const { incarnation, name } = this.options.identity()
+    if (theirs.callee !== undefined && !equalBytes(theirs.callee, incarnation)) {
+      return new NitroError('Unavailable', `this address now belongs to ${name}`)
+    }
     const wrong = verifyPeer(this.plainHello('control'), theirs) ?? this.bans.refusal(theirs.name)
     if (wrong !== undefined) return wrong
     if (theirs.name === name) return new NitroError('DuplicateName', `two processes call themselves ${name}`)
@@ -219,7 +235,8 @@ export class Handshakes {
 
   private checkWhileForming(other: OtherEnd): NitroError | undefined {
     const { hello: theirs } = other
-    const { join, name, peers } = this.options.settings
+    const { discovery, join, name, peers } = this.options.settings
+    if (discovery !== undefined) return new NitroError('NotBootstrapped', `${name} is no member yet`)
     // A founder that finished forming before this node no longer sends a founding proof. Its keys identify it instead.
     const known = this.bootstrap?.current.founders.find((founder) => founder.name === theirs.name)?.keys
     const isFounder = other.security !== undefined && known !== undefined && this.hasSigned(known, other)

@@ -30,7 +30,7 @@ export interface PeerAddress {
 
 export interface LinkEvents {
   /** This node's own hello for a link that it has dialed. */
-  hello(channel: PeerChannel, security: LinkSecurity | undefined): Hello
+  hello(channel: PeerChannel, security: LinkSecurity | undefined, peer: string): Hello
   /** Decides whether this node may talk to a peer; an error refuses the peer. */
   checkPeer(theirs: OtherEnd): NitroError | undefined
   /** Whether a refusal really comes from a member. */
@@ -144,7 +144,7 @@ export class Links {
     transport
       .dial(peer.address, { timeoutMs: probeEveryMs })
       .then((link) => {
-        const hello = { ...this.events.hello('control', link.security), channel: 'client' as const }
+        const hello = { ...this.events.hello('control', link.security, peer.name), channel: 'client' as const }
         const believes = (refusal: NitroError): boolean => this.events.isAuthenticRefusal(refusal, link.security)
         return connectSession(link, hello, { scheduler, timeoutMs: probeEveryMs, verify: () => undefined, believes })
       })
@@ -173,7 +173,7 @@ export class Links {
       if (peer.address === one.address) continue
       peer.address = one.address
       for (const dialer of Object.values(peer.dialers)) dialer.stop()
-      if (this.self < one.name) for (const channel of channels) this.dial(peer, channel)
+      if (this.self < one.name && one.address !== '') for (const channel of channels) this.dial(peer, channel)
     }
   }
 
@@ -208,7 +208,7 @@ export class Links {
       backoffMaxMs: 500,
       slowRetryMs: 1_000,
       overlapMs: 500,
-      hello: ({ security }) => this.events.hello(channel, security),
+      hello: ({ security }) => this.events.hello(channel, security, peer.name),
       believes: (refusal, { security }) => this.events.isAuthenticRefusal(refusal, security),
       verify: (theirs, { security }) => {
         ours =

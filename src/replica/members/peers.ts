@@ -80,7 +80,8 @@ export class Peers {
 
   /** Updates the links after the address book changed. */
   relink(): void {
-    this.links.setPeers(this.addressBook.configuration.members)
+    const { members } = this.addressBook.configuration
+    this.links.setPeers(members.map((member) => ({ name: member.name, address: this.addressBook.addressOf(member) })))
     this.links.review()
   }
 

@@ -1,8 +1,10 @@
 /** The options with which a replica is opened. They are validated once, here, with errors that say what to change. */
-import { NitroError, flagNumbers, fromHex } from '../../../base/index.ts'
+import { flagNumbers, fromHex } from '../../../base/index.ts'
 import { manifestOf } from '../../../execution/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import { parseAddress } from '../../../net/index.ts'
+import { bad } from './discovery-options.ts'
+import type { DiscoveryOptions } from './discovery-options.ts'
 import type { MemoryMode } from './memory.ts'
 import { defaultSizes, defaultTiming } from './ports.ts'
 import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
@@ -29,6 +31,8 @@ export interface ReplicaOptions {
   readonly invite: InviteProof | undefined
   /** The shared secret with which founders authenticate each other on encrypted links, if any. */
   readonly foundingSecret: Uint8Array | undefined
+  /** Set if this replica finds its peers by itself. */
+  readonly discovery?: DiscoveryOptions | undefined
   /** The role that a joining node asks for. */
   readonly target: 'voter' | 'learner'
   /** The consensus protocol. */
@@ -64,6 +68,7 @@ export interface ReplicaSettings {
   readonly join?: readonly string[] | undefined
   readonly invite?: InviteProof | undefined
   readonly foundingSecret?: Uint8Array | undefined
+  readonly discovery?: DiscoveryOptions | undefined
   readonly learner?: boolean | undefined
   readonly consensus?: Consensus | undefined
   /** In hexadecimal digits. */
@@ -90,7 +95,7 @@ export function isMemberName(name: string): boolean {
 
 /** Fills in defaults. Throws `InvalidArgument`. */
 export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
-  const { name, address } = settings
+  const { name, address, discovery } = settings
   const peers = settings.peers ?? {}
   const join = settings.join ?? []
   if (!isMemberName(name))
@@ -133,8 +138,9 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     name,
     dataDir: settings.dataDir,
     address,
-    peers: Object.keys(peers).length > 0 || join.length > 0 ? peers : { [name]: address },
+    peers: Object.keys(peers).length > 0 || join.length > 0 || discovery !== undefined ? peers : { [name]: address },
     join,
+    discovery,
     invite: settings.invite,
     foundingSecret: settings.foundingSecret,
     target: settings.learner === true ? 'learner' : 'voter',
@@ -177,8 +183,4 @@ function operatorKey({ consensus, join = [], operator }: ReplicaSettings): Uint8
 function checkFounders(members: number): void {
   if (members === 2 || members === 3)
     bad('peers', `${members} members can't tolerate a Byzantine member: BFT needs four, or one for trying`)
-}
-
-function bad(option: string, why: string): never {
-  throw new NitroError('InvalidArgument', `${option}: ${why}`, { details: { option } })
 }

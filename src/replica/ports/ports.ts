@@ -72,6 +72,8 @@ export interface ReplicaPorts {
   /** Issues and parses certificates. Default: the platform's. */
   readonly certificates?: Certificates | undefined
   readonly transport: Transport
+  /** Returns the IP addresses of the name in `discover`. Default: the system's resolver. */
+  readonly resolve?: ((host: string) => Promise<readonly string[]>) | undefined
   readonly logger: Logger
   readonly metrics: Metrics
   /** Measures memory. Default: that of the process, but none with a custom `scheduler`, whose runs must be repeatable. */

@@ -1,6 +1,6 @@
 /**
- * Limits the part that a member with poor health or a slow disk takes in Raft. It only drops messages and delays
- * ticks. Raft tolerates both, so safety does not depend on anything here.
+ * Limits the part that a member with poor health or a slow disk takes in Raft. It only drops messages, delays
+ * ticks and forgets a silent leader. Raft tolerates all that, so safety does not depend on anything here.
  */
 import type { Clock } from '../../../base/index.ts'
 import type { Message, RawNode } from '../../../consensus/index.ts'
@@ -12,6 +12,8 @@ import type { LogWriter } from './log-writer.ts'
 const abstainTimeouts = 8
 /** The most election timeouts by which a slow write extends an election. */
 const extensionTimeouts = 8
+/** A learner never campaigns, so it would follow a dead leader for ever. It forgets one after this many election timeouts. */
+const forgetTimeouts = 4
 /** A leader repeats an append with every heartbeat, and each answer waits in memory for the disk. */
 const queuedWritesMax = 4_096
 
@@ -29,6 +31,7 @@ export class Participation {
   /** The write that was in flight at the last tick. */
   private write: object | undefined
   private ticksToSkip = 0
+  private ticksSinceLeader = 0
 
   constructor(options: ParticipationOptions) {
     this.options = options
@@ -38,6 +41,7 @@ export class Participation {
   /** Whether the core may handle a peer's message. */
   mayReceive({ type }: Message): boolean {
     const { health, writer } = this.options
+    if (type === 'MsgApp' || type === 'MsgHeartbeat') this.ticksSinceLeader = 0
     if (type === 'MsgApp') return !health.isHung && writer.queued < queuedWritesMax
     return type !== 'MsgTimeoutNow' || !health.isDraining
   }
@@ -61,6 +65,8 @@ export class Participation {
     const { clock, core, timing, writer } = this.options
     const isWriteSlow = writer.pendingWrite !== undefined && writer.pendingWrite === this.write
     this.write = writer.pendingWrite
+    // A leader ignores this.
+    if (++this.ticksSinceLeader % (forgetTimeouts * timing.electionTicks) === 0) core.forgetLeader()
     if (core.lead !== 0) {
       this.leaderKnownAtMs = clock.monotonicMs()
       this.ticksToSkip = 0

@@ -244,6 +244,7 @@ export class MemoryFiles implements Files {
 
   async rename(from: string, to: string): Promise<void> {
     await this.delay?.('rename', 0, from)
+    if (this.directories.has(from)) return this.renameDirectory(from, to)
     const [fromDirectory, fromName] = split(from)
     const [toDirectory, toName] = split(to)
     const inode = this.directories.get(fromDirectory)?.names.get(fromName)
@@ -254,6 +255,17 @@ export class MemoryFiles implements Files {
     } else {
       this.change(toDirectory, new Map([[toName, inode]]))
       this.change(fromDirectory, new Map([[fromName, undefined]]))
+    }
+  }
+
+  /** Like the creation and removal of a directory, this is durable at once. */
+  private renameDirectory(from: string, to: string): void {
+    if (!this.directories.has(split(to)[0])) throw notFound('rename', from)
+    if (this.directories.has(to)) throw new NitroError('DiskFailed', `rename ${from}: ${to} exists`)
+    for (const [path, directory] of [...this.directories]) {
+      if (path !== from && !path.startsWith(`${from}/`)) continue
+      this.directories.delete(path)
+      this.directories.set(to + path.slice(from.length), directory)
     }
   }
 

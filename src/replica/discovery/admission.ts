@@ -1,0 +1,34 @@
+/** The leader's side of joining by the secret: it adds the replica as a learner. */
+import { Fields, NitroError } from '../../../base/index.ts'
+import { parseAddress } from '../../../net/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
+import type { Group } from '../group/group.ts'
+import { encodeConfiguration, memberByName } from '../members/configuration.ts'
+import type { Handshakes } from '../members/handshakes.ts'
+import { planJoin, slotFor } from '../members/membership.ts'
+import { decodeOffer } from '../members/offers.ts'
+import { membersMax } from '../ports/discovery-options.ts'
+import { isMemberName } from '../ports/options.ts'
+import { decodeFounder } from './greeting.ts'
+
+/** One call is enough, unlike with `join`: the name contains the incarnation, so a late request takes nobody's slot. */
+export async function admit(group: Group, handshakes: Handshakes, params: CallParams): Promise<CallValue> {
+  const replica = decodeFounder(params)
+  const { name } = replica
+  if (!isMemberName(name)) throw new NitroError('InvalidArgument', `${JSON.stringify(name)} is not a name`)
+  parseAddress(replica.address)
+  const fields = new Fields(params, 'a request to join')
+  const unable = handshakes.checkNewcomer(name, [fields.text('machine')], decodeOffer(fields.bytes('offer')))
+  if (unable !== undefined) throw unable
+  await group.ordering.change((view) => {
+    const { configuration } = view
+    if (configuration.members.length >= membersMax && memberByName(configuration, name) === undefined) {
+      const message = `the cluster has ${membersMax} members, which is the limit; further processes can use connect`
+      throw new NitroError('Overloaded', message)
+    }
+    return planJoin(view, { ...replica, target: 'learner', place: slotFor(configuration, replica) })
+  })
+  const member = memberByName(group.configuration, name)
+  if (member === undefined) throw new NitroError('ProposalDropped', `${name} was not admitted; ask again`)
+  return { id: member.id, configuration: encodeConfiguration(group.configuration) }
+}

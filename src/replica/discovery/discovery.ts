@@ -1,0 +1,203 @@
+/** Connects the parts of discovery to a replica, and answers the calls of other replicas. */
+import { NitroError, emptyBytes, equalBytes, hex, messageOf } from '../../../base/index.ts'
+import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
+import { pause } from '../../waiting/index.ts'
+import type { Call, CallValue } from '../../wire/index.ts'
+import type { DataDirectory } from '../data/data-directory.ts'
+import type { GroupParts } from '../data/group-parts.ts'
+import type { Group } from '../group/group.ts'
+import type { AddressBook } from '../members/address-book.ts'
+import { decodeAdmission } from '../members/formation.ts'
+import type { Handshakes } from '../members/handshakes.ts'
+import type { OwnOffer } from '../members/offers.ts'
+import type { DiscoveryOptions } from '../ports/discovery-options.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+import { admit } from './admission.ts'
+import type { DiscoveryContext } from './context.ts'
+import { Entry } from './entry.ts'
+import { decodeGreeting, encodeGreeting } from './greeting.ts'
+import type { Greeting } from './greeting.ts'
+import { PeerSearch } from './peer-search.ts'
+import { SecretCalls } from './secret-calls.ts'
+import { Surveyor } from './survey.ts'
+
+/** The replica, as discovery sees it. */
+export interface DiscoveringReplica {
+  readonly ports: ReplicaPorts
+  readonly startId: Uint8Array
+  readonly own: OwnOffer
+  readonly dataDirectory: DataDirectory
+  readonly handshakes: Handshakes
+  readonly group: Group | undefined
+}
+
+/** A reason that has lasted this long is logged again, as a warning. */
+const warnEveryMs = 30_000
+
+export class Discovery {
+  readonly options: DiscoveryOptions
+  /** Whom this replica waits for; empty if discovery knows of nobody. */
+  waitingFor = ''
+  private readonly replica: DiscoveringReplica
+  private readonly fatal: (error: unknown) => void
+  private readonly calls: SecretCalls
+  private readonly context: DiscoveryContext
+  private search: PeerSearch | undefined
+  private seed = ''
+  private loggedAtMs = 0
+  private refusalLoggedAtMs = -Infinity
+  private diskWork: Promise<unknown> = Promise.resolve()
+  private readonly stopping = new AbortController()
+
+  constructor(replica: DiscoveringReplica, options: DiscoveryOptions, fatal: (error: unknown) => void) {
+    const { dataDirectory, ports, startId } = replica
+    this.replica = replica
+    this.options = options
+    this.fatal = fatal
+    this.calls = new SecretCalls(ports, startId, options.secrets)
+    this.context = {
+      ports,
+      options,
+      dataDirectory,
+      surveyor: new Surveyor({
+        ports,
+        discovery: options,
+        address: dataDirectory.options.address,
+        calls: this.calls,
+        self: () => this.greeting(),
+        heard: (greeting) => this.heard(greeting),
+      }),
+      waitsFor: (why) => this.waitsFor(why),
+      onDisk: (work) => {
+        this.mustRun()
+        return (this.diskWork = work())
+      },
+      pause: async (ms) => {
+        await pause(ports.scheduler, ms, this.stopping.signal)
+        this.mustRun()
+      },
+    }
+  }
+
+  /** Where others reach this replica; empty while that is unknown. */
+  address(): string {
+    return this.context.surveyor.address
+  }
+
+  /** With a list, only listed replicas may vote. Undefined while it is unknown whether this one is listed. */
+  mayVote(): boolean | undefined {
+    return this.options.dns !== undefined || this.context.surveyor.isDiscoverable
+  }
+
+  /** Joins or founds a cluster. `seed` is the digest of the backup in the data directory, or empty. */
+  enter(seed: string): Promise<GroupParts> {
+    const { own } = this.replica
+    this.seed = seed
+    this.waitingFor = `looking for replicas at ${this.options.dns?.host ?? this.options.list.join(', ')}`
+    return new Entry(this.context, async (leader) => {
+      const { name, incarnation, address, keys } = this.greeting()
+      const request = { name, incarnation, address, keys, machine: own.machine, offer: own.bytes }
+      return decodeAdmission(await this.calls.call(leader, 'join', request), name)
+    }).run()
+  }
+
+  /** Call when the replica runs as a member. */
+  follow(group: Group, addressBook: AddressBook): void {
+    this.waitingFor = ''
+    this.search = new PeerSearch(this.context, group, addressBook)
+    this.search.run().catch(this.fatal)
+  }
+
+  /** Takes the address from the validated hello of a member that has dialed this one. */
+  dialedBy(hello: Hello): void {
+    this.search?.located(hello)
+  }
+
+  /** Returns the hello for a caller that claims to have the join secret, or the reason to refuse it. */
+  answer(other: OtherEnd, remote: string): Hello | NitroError {
+    const { clock, logger } = this.replica.ports
+    const answer = this.calls.answer(other)
+    if (answer instanceof NitroError && clock.monotonicMs() - this.refusalLoggedAtMs >= warnEveryMs) {
+      this.refusalLoggedAtMs = clock.monotonicMs()
+      logger.warn({ remote, reason: answer.message }, 'refused a replica')
+    }
+    return answer
+  }
+
+  /** Takes over a session that {@link answer} has accepted. */
+  serve(session: Session, remote: string): void {
+    this.calls.serve(session, (call) => this.handle(call, remote))
+  }
+
+  private async handle({ method, params }: Call, remote: string): Promise<CallValue> {
+    const { group, handshakes, startId } = this.replica
+    this.mustRun()
+    if (method === 'greet') {
+      const theirs = decodeGreeting(params)
+      if (!equalBytes(theirs.startId, startId)) {
+        this.context.surveyor.greetedBy(theirs)
+        this.heard(theirs)
+      }
+      return { ...encodeGreeting(this.greeting()), caller: remote }
+    }
+    if (method !== 'join') throw new NitroError('UnknownMethod', `there is no call ${method}`)
+    if (group === undefined) throw new NitroError('NotLeader', 'it is no member')
+    return admit(group, handshakes, params)
+  }
+
+  private greeting(): Greeting {
+    this.mustRun()
+    const { dataDirectory, group, handshakes, own, startId } = this.replica
+    const { name, incarnation, clusterId = emptyBytes, bootstrap = [] } = dataDirectory.identity
+    return {
+      name,
+      incarnation,
+      address: this.address(),
+      keys: dataDirectory.keys.pair.publicKeys,
+      startId,
+      clusterId: hex(clusterId),
+      isLeader: group?.isLeader === true,
+      table: handshakes.directory?.encode() ?? emptyBytes,
+      // A cluster that was founded with `peers` may have a list without keys.
+      founders: bootstrap.filter(({ keys }) => keys !== undefined),
+      hasOldFiles: dataDirectory.oldFiles.exist,
+      seed: this.seed,
+      settings: [own.machine, ...this.options.list.toSorted()].join(' '),
+      referrals: this.search?.leaderAddresses ?? this.context.surveyor.discovered,
+    }
+  }
+
+  private heard(greeting: Greeting): void {
+    this.mustRun()
+    try {
+      this.search?.heard(greeting)
+    } catch (error) {
+      if (error instanceof NitroError && error.code === 'Removed') this.fatal(error)
+      throw error
+    }
+  }
+
+  private waitsFor(waiting: string): void {
+    this.mustRun()
+    const { clock, logger } = this.replica.ports
+    const isNew = waiting !== this.waitingFor
+    this.waitingFor = waiting
+    if (waiting === '' || (!isNew && clock.monotonicMs() - this.loggedAtMs < warnEveryMs)) return
+    this.loggedAtMs = clock.monotonicMs()
+    logger[isNew ? 'info' : 'warn']({ waiting }, 'waiting for other replicas')
+  }
+
+  private mustRun(): void {
+    if (this.stopping.signal.aborted) throw new NitroError('Closed', 'the replica is stopping')
+  }
+
+  /** Ends discovery's work on the data directory, and marks it if a start as a new member cures `reason`. */
+  async stop(reason: NitroError | undefined): Promise<void> {
+    this.stopping.abort()
+    await this.diskWork.catch(() => undefined)
+    const { dataDirectory, ports } = this.replica
+    await dataDirectory.oldFiles.markAfter(reason).catch((error: unknown) => {
+      ports.logger.error({ reason: messageOf(error) }, 'could not mark the data directory for a new start')
+    })
+  }
+}

@@ -1,0 +1,91 @@
+/** Makes an empty replica a member: it surveys the others until it can join their cluster, or found one with them. */
+import { hex, isNitroError, messageOf } from '../../../base/index.ts'
+import type { GroupParts } from '../data/group-parts.ts'
+import { membersIn } from '../members/configuration.ts'
+import type { Founder } from '../members/configuration.ts'
+import type { Admission } from '../members/formation.ts'
+import { resetAfterMs } from './context.ts'
+import type { DiscoveryContext } from './context.ts'
+import { entryStep, isComplete, settleMs } from './decisions.ts'
+import { Streak } from './streak.ts'
+import { replicasOf } from './survey.ts'
+import type { Survey } from './survey.ts'
+
+const pauseMsMin = 125
+const pauseMsMax = 1_000
+/** The refusals of a leader that asking again cannot change. */
+const finalRefusals: ReadonlySet<string> = new Set(['Removed', 'IdentityLost', 'UnsupportedVersion'])
+
+export class Entry {
+  private readonly context: DiscoveryContext
+  private readonly askToJoin: (address: string) => Promise<Admission>
+  private readonly sameReplicas: Streak
+  private readonly leaderless: Streak
+
+  constructor(context: DiscoveryContext, askToJoin: (address: string) => Promise<Admission>) {
+    this.context = context
+    this.askToJoin = askToJoin
+    this.sameReplicas = new Streak(context.ports.clock)
+    this.leaderless = new Streak(context.ports.clock)
+  }
+
+  async run(): Promise<GroupParts> {
+    let pauseMs = pauseMsMin
+    let lastReason = ''
+    for (;;) {
+      const outcome = await this.attempt()
+      if (typeof outcome !== 'string') return outcome
+      this.context.waitsFor(outcome)
+      pauseMs = outcome === lastReason ? Math.min(2 * pauseMs, pauseMsMax) : pauseMsMin
+      lastReason = outcome
+      await this.context.pause(pauseMs)
+    }
+  }
+
+  /** Returns the parts of the new member, or what it still waits for. */
+  private async attempt(): Promise<GroupParts | string> {
+    const { dataDirectory, onDisk, options, ports, surveyor } = this.context
+    const survey = await surveyor.survey()
+    await this.reviewOldFiles(survey)
+    const seen = replicasOf(survey).map(({ incarnation }) => hex(incarnation))
+    const isSettled = this.sameReplicas.observe(survey.failures.length === 0 && seen.join()) >= settleMs
+    const step = entryStep(survey, options, isSettled, ports.clock.wallMs())
+    if (step.kind === 'wait') return step.why
+    if (step.kind === 'join') return this.join(step.address)
+    await onDisk(() => dataDirectory.saveIntent(step.founders))
+    return step.kind === 'form' ? this.form(step.founders) : 'agreeing on the founding list'
+  }
+
+  private async form(founders: readonly Founder[]): Promise<GroupParts> {
+    const { dataDirectory, onDisk, ports } = this.context
+    const parts = await onDisk(() => dataDirectory.form(founders))
+    ports.logger.info({ members: membersIn(founders).map(({ name }) => name) }, 'cluster formed')
+    return parts
+  }
+
+  private async join(address: string): Promise<GroupParts | string> {
+    const { dataDirectory, onDisk, ports } = this.context
+    let admission: Admission
+    try {
+      admission = await this.askToJoin(address)
+    } catch (error) {
+      if (isNitroError(error) && finalRefusals.has(error.code)) throw error
+      return `waiting to be admitted by the leader at ${address} (${messageOf(error)})`
+    }
+    await onDisk(() => dataDirectory.saveJoining())
+    const parts = await onDisk(() => dataDirectory.admit(admission.configuration, admission.id))
+    ports.logger.info({ id: admission.id }, 'admitted to the cluster')
+    return parts
+  }
+
+  /** Old files prevent founding until an operator deletes them, or `reset` does. */
+  private async reviewOldFiles(survey: Survey): Promise<void> {
+    const { dataDirectory, onDisk, options } = this.context
+    const { oldFiles } = dataDirectory
+    if (!oldFiles.exist) return
+    const replicas = replicasOf(survey)
+    const goneMs = this.leaderless.observe(isComplete(survey, options) && !replicas.some(({ isLeader }) => isLeader))
+    const isGone = goneMs >= resetAfterMs && replicas.every(({ clusterId }) => clusterId === '')
+    await onDisk(() => (isGone && options.onQuorumLoss === 'reset' ? oldFiles.discard() : oldFiles.refresh()))
+  }
+}

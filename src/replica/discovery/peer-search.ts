@@ -1,0 +1,160 @@
+/**
+ * Keeps a member in touch with its cluster. It looks for unlinked peers at new addresses, and notices that it was removed
+ * while it was away, that the quorum is gone, or that a second cluster is behind the same name.
+ */
+import { NitroError, equalBytes, hex } from '../../../base/index.ts'
+import { isWildcard, parseAddress } from '../../../net/index.ts'
+import type { Group } from '../group/group.ts'
+import { decodeTable } from '../members/address-book.ts'
+import type { AddressBook } from '../members/address-book.ts'
+import { memberById, memberByName } from '../members/configuration.ts'
+import type { Founder, Member } from '../members/configuration.ts'
+import { resetAfterMs } from './context.ts'
+import type { DiscoveryContext } from './context.ts'
+import { clusterConflict, isComplete, missingQuorum, namesOf } from './decisions.ts'
+import type { Greeting } from './greeting.ts'
+import { Streak } from './streak.ts'
+import type { Survey } from './survey.ts'
+
+const searchEveryMs = 2_000
+/** While all is well, a survey only looks for a second cluster. */
+const routineEveryMs = 30_000
+/** A learner that has been away for this long is only greeted, and no longer dialed several times a second. */
+const stopDialingMs = 10_000
+/** A founder that has stored nothing starts over when the quorum has been gone for this long. */
+const startOverMs = 30_000
+
+export class PeerSearch {
+  private readonly context: DiscoveryContext
+  private readonly group: Group
+  private readonly addressBook: AddressBook
+  private readonly quorumGone: Streak
+  /** Since when nothing has been heard of each unlinked member, by raft id. */
+  private awaySinceMs = new Map<number, number>()
+  private conflict: string | undefined
+
+  constructor(context: DiscoveryContext, group: Group, addressBook: AddressBook) {
+    this.context = context
+    this.group = group
+    this.addressBook = addressBook
+    this.quorumGone = new Streak(context.ports.clock)
+  }
+
+  /** Runs until the replica stops. Throws `QuorumLost`. */
+  async run(): Promise<never> {
+    const { pause, ports, surveyor } = this.context
+    let routineAtMs = 0
+    for (;;) {
+      const unlinked = this.peers().filter(({ id }) => !this.group.peers.linked(id))
+      this.stopDialing(unlinked)
+      const isWell = unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true
+      if (!isWell || ports.clock.monotonicMs() >= routineAtMs) {
+        await this.search(unlinked)
+        routineAtMs = isWell ? ports.clock.monotonicMs() + routineEveryMs : 0
+      }
+      await this.deleteOldFiles()
+      await pause(searchEveryMs)
+    }
+  }
+
+  /** The addresses at which this member's leader may be; undefined without a leader. */
+  get leaderAddresses(): readonly string[] | undefined {
+    if (this.group.isLeader) return []
+    const leader = this.hasLeader ? memberById(this.addressBook.configuration, this.group.leaderId) : undefined
+    return leader && [leader.address, this.addressBook.addressOf(leader) || leader.address]
+  }
+
+  private get hasLeader(): boolean {
+    return this.group.ordering.reachesLeader
+  }
+
+  private peers(): readonly Member[] {
+    return this.addressBook.configuration.members.filter(({ id }) => id !== this.group.selfId)
+  }
+
+  /**
+   * Takes the member table and the address from a greeting. The join secret vouches for them, so this also works for a
+   * member that knows none of the current keys. Throws `Removed`.
+   */
+  heard(greeting: Greeting): void {
+    const { group } = this
+    const table = decodeTable(greeting.table)
+    if (table === undefined || greeting.clusterId !== hex(this.addressBook.configuration.clusterId)) return
+    if (table.configuration.nextId > group.selfId && memberById(table.configuration, group.selfId) === undefined) {
+      throw new NitroError('Removed', `${group.selfName} was removed from the cluster while it was away`)
+    }
+    group.peers.adoptTable(table)
+    this.located(greeting)
+  }
+
+  /** Dials a member, which has proved who it is, at the address that it gave. */
+  located({ name, incarnation, address }: Founder): void {
+    const member = memberByName(this.addressBook.configuration, name)
+    if (member === undefined || !equalBytes(member.incarnation, incarnation)) return
+    this.awaySinceMs.delete(member.id)
+    const isKnown = address !== '' && !isWildcard(parseAddress(address).host)
+    this.dialAt(member, isKnown ? address : this.addressBook.addressOf(member) || member.address)
+  }
+
+  private dialAt(member: Member, address: string): void {
+    if (this.addressBook.addressOf(member) === address) return
+    this.addressBook.setHint(member, address)
+    this.group.peers.relink()
+  }
+
+  private stopDialing(unlinked: readonly Member[]): void {
+    const nowMs = this.context.ports.clock.monotonicMs()
+    const { learners } = this.addressBook.configuration.confState
+    this.awaySinceMs = new Map(unlinked.map(({ id }) => [id, this.awaySinceMs.get(id) ?? nowMs]))
+    for (const member of unlinked) {
+      const awayMs = nowMs - (this.awaySinceMs.get(member.id) ?? nowMs)
+      if (awayMs >= stopDialingMs && learners.includes(member.id)) this.dialAt(member, '')
+    }
+  }
+
+  private async search(unlinked: readonly Member[]): Promise<void> {
+    const { ports, surveyor, waitsFor } = this.context
+    const hadLeader = this.hasLeader
+    const linked = this.peers().flatMap(({ id }) => this.group.peers.helloOf(id)?.address ?? [])
+    const lastKnown = new Set((hadLeader ? unlinked : this.peers()).map(({ address }) => address))
+    const survey = await surveyor.survey(hadLeader ? linked : [], [...lastKnown])
+    const conflict = clusterConflict(survey)
+    if (conflict !== undefined && conflict !== this.conflict)
+      ports.logger.error({ reason: conflict }, 'found another cluster')
+    this.conflict = conflict
+    const missing = hadLeader || this.hasLeader ? undefined : missingQuorum(survey, this.addressBook.configuration)
+    waitsFor(missing === undefined ? '' : (conflict ?? describeLoss(survey, missing)))
+    this.checkQuorum(missing !== undefined && isComplete(survey, this.context.options))
+  }
+
+  private checkQuorum(isGone: boolean): void {
+    const goneMs = this.quorumGone.observe(isGone)
+    const isUnused = this.group.parts.log.lastIndex() === 1
+    if (isUnused && goneMs >= startOverMs) {
+      throw new NitroError(
+        'QuorumLost',
+        'most founders were replaced before the first election; this replica begins anew at its next start',
+      )
+    }
+    if (this.context.options.onQuorumLoss === 'reset' && goneMs >= resetAfterMs) {
+      throw new NitroError(
+        'QuorumLost',
+        'most voters have been gone for a minute; as onQuorumLoss is reset, this replica discards its data at its next start',
+      )
+    }
+  }
+
+  /** Deletes the files that were set aside, once this member holds all that they may contain. */
+  private async deleteOldFiles(): Promise<void> {
+    const { dataDirectory, onDisk } = this.context
+    const { catchUp, configuration } = this.group
+    if (!dataDirectory.oldFiles.exist || !catchUp.isDone) return
+    await onDisk(() => dataDirectory.oldFiles.deleteThoseOf(configuration.clusterId))
+  }
+}
+
+function describeLoss({ failures }: Survey, missing: readonly Founder[]): string {
+  const voters = missing.length === 0 ? 'waiting for a leader' : `waiting for the voters ${namesOf(missing)}`
+  if (failures.length > 0) return `${voters}; no greeting came from ${failures.join(', ')}`
+  return `${voters}; if their data is lost for good, recover the cluster from a snapshot of this replica`
+}

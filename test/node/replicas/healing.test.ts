@@ -1,0 +1,113 @@
+import { describe, expect, it } from 'vitest'
+import { restoreSnapshot } from '../../../src/node/index.ts'
+import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { Replicas } from './world.ts'
+
+async function withData(options = {}) {
+  const world = new Replicas(options)
+  await world.run('a', 'b', 'c')
+  await world.at('a').store.put('key', 'value')
+  return world
+}
+
+const hasData = async (world: Replicas, host: string) => (await world.at(host).store.get('key')) !== undefined
+
+describe('discovered members', () => {
+  it('keep their data when all of them change or exchange their addresses', async () => {
+    const world = await withData()
+    await world.kill('a', 'b', 'c')
+    await Promise.all([world.start('x', {}, 'a'), world.start('c', {}, 'b'), world.start('b', {}, 'c')])
+    await world.ready('x', 'b', 'c')
+    expect(await hasData(world, 'x')).toBe(true)
+  })
+
+  it('keep their links to a replica that has the address of a dead one', async () => {
+    const world = await withData()
+    await world.wipe('c')
+    await world.run('c')
+    await world.pass(2_000)
+    for (let round = 0; round < 300; round++) {
+      await world.pass(7)
+      expect((await world.at('c').admin.members()).filter(({ connected }) => connected)).toHaveLength(3)
+    }
+  })
+
+  it.each(['log', 'identity', 'keys'])('rejoin without their %s, and delete the old files only then', async (lost) => {
+    const world = await withData()
+    const disk = world.disk('c')
+    await world.kill('a', 'b', 'c')
+    await disk.remove(`data/${lost}`)
+    await disk.makeDirectory('data/uploads')
+    await world.start('c')
+    await world.pass(10_000)
+    expect(await disk.list('data/set-aside/1')).toContain('state')
+    await world.run('a', 'b')
+    await world.ready('c')
+    await world.pass(5_000)
+    expect(await hasData(world, 'c')).toBe(true)
+    expect(await disk.list('data')).not.toContain('set-aside')
+    expect(await disk.list('data')).toContain('uploads')
+  })
+
+  it('leave a folder called log alone that no member has made', async () => {
+    const world = new Replicas()
+    await world.disk('a').makeDirectory('data/log')
+    await expect(world.start('a')).rejects.toMatchObject({ code: 'IdentityLost' })
+    expect(await world.disk('a').list('data')).toContain('log')
+  })
+
+  it('found nothing while one keeps old files, until they are deleted', async () => {
+    const world = await withData()
+    await world.wipe('a', 'b')
+    await world.kill('c')
+    await world.disk('c').remove('data/log')
+    await expect(world.run('a', 'b', 'c')).rejects.toThrow('delete the folder set-aside')
+    await world.disk('c').remove('data/set-aside')
+    await world.ready('a', 'b', 'c')
+  })
+
+  it('learn of their removal from replicas that they have never met, and join again', async () => {
+    const world = await withData()
+    const [sleeper] = await world.run('d')
+    await world.kill('d')
+    await world.at('a').admin.removeMember(sleeper.status().name)
+    await world.run('e')
+    for (const host of ['a', 'b', 'c']) world.network.partition('d', host)
+    expect(await (await world.start('d')).stopped).toMatchObject({ code: 'Removed' })
+    world.network.healAll()
+    await world.run('d')
+    expect(await hasData(world, 'd')).toBe(true)
+  })
+
+  it('wait after losing two of three disks, and recover from a snapshot of the survivor', async () => {
+    const world = await withData()
+    await world.wipe('b', 'c')
+    for (const host of ['b', 'c']) await world.start(host)
+    await world.pass(70_000)
+    expect(world.at('a').status().waiting).toContain('recover the cluster from a snapshot')
+    const files = world.disk('restored')
+    await files.makeDirectory('backups')
+    await saveSnapshotFile(files, 'backups/one', world.at('a').admin.snapshot(), nodeCrypto)
+    await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name: 'r', listen: 'r:1', files })
+    const restored = await world.start('r', {}, 'restored')
+    await expect(restored.ready({ timeoutMs: 10_000 })).rejects.toThrow('was restored from a backup')
+    await world.wipe('a')
+    await world.ready('r', 'b', 'c')
+    expect(await hasData(world, 'b')).toBe(true)
+  })
+
+  it('begin anew with higher revisions under reset, but not while a voter is only silent', async () => {
+    const world = await withData({ onQuorumLoss: 'reset' })
+    const { revision } = world.at('a').status()
+    world.dns = () => ['a', 'b', 'c', 'd']
+    await world.wipe('b', 'c')
+    for (const host of ['b', 'd']) await world.start(host)
+    await world.pass(70_000)
+    expect(world.at('a').status().waiting).toContain('no greeting came from c:1')
+    await world.start('c')
+    expect(await world.at('a').stopped).toMatchObject({ code: 'QuorumLost' })
+    await world.run('a')
+    expect(await hasData(world, 'a')).toBe(false)
+    expect(world.at('a').status().revision).toBeGreaterThan(revision)
+  })
+})
