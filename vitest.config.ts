@@ -17,6 +17,7 @@ const long = [
   'test/node/draws/*.test.ts',
   'test/examples/recipes.test.ts',
   'test/node/loaded.test.ts',
+  'test/node/thread/{lifetime,process}.test.ts',
   'test/cli/dev.test.ts',
   'test/reports/steps.test.ts',
   'test/compat/stored.test.ts',

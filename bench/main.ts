@@ -32,6 +32,7 @@ const benchmarks = new Map<string, readonly string[]>([
   ['gateway', []],
   ['yjs', []],
   ['embedded', []],
+  ['thread', []],
   ['start', []],
   ['sizes', []],
   ['budgets', []],

@@ -123,23 +123,21 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
 
 /** Sizes for a node in memory, where zeroing large segments in advance gains nothing. */
 const memorySizes: Partial<ReplicaSizes> = { logSegmentBytes: 256 << 10 }
-const closeRules = new OptionRules<{ transfer: boolean }>({ transfer: 'boolean' })
+export const closeRules: OptionRules<{ transfer: boolean }> = new OptionRules<{ transfer: boolean }>({
+  transfer: 'boolean',
+})
 const defaultTickMs = 50
 /** The time that the last reply of a removed node gets to leave, because its process may exit as soon as it has ended. */
 const lastReplyMs = 20
 /** How long `ready` waits for a node that can serve to catch up as well. */
 const catchUpMs = 1_000
-const defaultTimeoutMs = 10_000
+export const defaultTimeoutMs = 10_000
 const defaultTokenTtlMs = 3_600_000
 
-/**
- * Opens a node: in memory without options, durable with `dataDir`, a cluster member with `discover`, `peers` or `join`. Resolves when
- * its port is open and its data is read; `ready()` resolves when the node can serve requests. Throws `InvalidArgument`, `AddressInUse`,
- * `InsecureAddress`, `IdentityLost`, `LogDamaged`, `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`.
- */
-export async function openNode<const List extends readonly Program[] = readonly []>(
+/** Opens a node that runs on the calling thread. */
+export async function openLocalNode<const List extends readonly Program[] = readonly []>(
   options: NodeOptions<List> = {},
-): Promise<Node<List>> {
+): Promise<RunningNode<List>> {
   checkOptions(options)
   // Checked before anything is opened: a later error would leave a running replica that nobody can close.
   const timeoutMs = checkTimeout(options.timeoutMs ?? defaultTimeoutMs)
@@ -201,7 +199,7 @@ export async function openNode<const List extends readonly Program[] = readonly 
   }
 }
 
-class RunningNode<List extends readonly Program[]> implements Node<List> {
+export class RunningNode<List extends readonly Program[]> implements Node<List> {
   readonly store: Store
   readonly leases: Leases
   readonly streams: EventStreams
@@ -215,12 +213,12 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   readonly engine: Engine
   readonly address: string
   readonly stopped: Promise<NitroError | undefined>
-  private readonly replica: Replica
+  readonly replica: Replica
   private readonly ports: ReplicaPorts
   private readonly nodeListener: NodeListener
   private readonly service: AdminService
   private readonly clients: Clients
-  private readonly rooms: NodeRooms
+  readonly rooms: NodeRooms
   private readonly commands: CommandSession
   private readonly sessions: Sessions
   private readonly reader: QueryRetrier
@@ -494,7 +492,11 @@ class RunningNode<List extends readonly Program[]> implements Node<List> {
   }
 }
 
-function syncOver(engine: Engine, session: OpenSession, { clock, scheduler, random }: ReplicaPorts): EngineSync {
+export function syncOver(
+  engine: Engine,
+  session: OpenSession,
+  { clock, scheduler, random }: Pick<ReplicaPorts, 'clock' | 'scheduler' | 'random'>,
+): EngineSync {
   const context = systemAsyncContext
   return createSync({ engine, session, clock, scheduler, random, holderMs, cronOf, context })
 }

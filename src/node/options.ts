@@ -133,8 +133,20 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    * the state is large enough to be a cause. `dedicated` leaves more room, as a server does. `off`: never. Default `shared`.
    */
   readonly watchMemory?: MemoryMode | undefined
+  /**
+   * Run the node in a worker thread, so that an application that blocks its event loop causes no election. `programs` is
+   * then the URL of a module, and `http`, `http2`, `webSocket` and `ports` are refused. Default false.
+   */
+  readonly thread?: boolean | undefined
   /** Replacements for clock, disk, network and the like. The simulator and tests provide their own. */
   readonly ports?: Partial<ReplicaPorts & CodeLoaders> | undefined
+}
+
+/** Options of `openNode` for a node in a worker thread. */
+export interface ThreadNodeOptions extends Omit<NodeOptions, 'programs' | 'http' | 'http2' | 'webSocket' | 'ports'> {
+  readonly thread: true
+  /** The file URL or path of a module whose default export is an array of programs. */
+  readonly programs?: URL | string | undefined
 }
 
 const nodeRules = new OptionRules<NodeOptions>(
@@ -181,6 +193,7 @@ const nodeRules = new OptionRules<NodeOptions>(
     minFreeDiskBytes: 'number',
     sizes: 'any',
     watchMemory: 'string',
+    thread: 'boolean',
     ports: 'any',
     limits: 'any',
     initialSettings: 'object',
@@ -189,6 +202,8 @@ const nodeRules = new OptionRules<NodeOptions>(
   },
   { strict: true },
 )
+
+export const optionNames: readonly string[] = Object.keys(nodeRules.types)
 
 /** Throws `InvalidArgument`. A misspelt `dataDir` would open a node in memory, and nobody would notice before the first restart. */
 export function checkOptions(options: NodeOptions): void {

@@ -64,6 +64,11 @@ export class NodeRooms {
     return this.relay.localConnection('member', ownRights(this.gate, caller, false))
   }
 
+  /** Adds the documents that another thread of this process opens. */
+  addThread(caller: () => Caller, hasRoom: () => boolean, send: (frame: Uint8Array) => void): RelayHandle {
+    return this.relay.addClient({ ...ownRights(this.gate, caller, false), hasRoom, send, close: () => undefined })
+  }
+
   /** Adds a client session to the relay. */
   addClient(session: Session, who: SharedLogins | (() => Caller), isReadOnly: boolean): RelayHandle {
     return this.relay.addClient({

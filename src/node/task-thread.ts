@@ -53,7 +53,8 @@ interface QueuedTask {
 
 const isSource = import.meta.url.endsWith('.ts')
 
-function fileOf({ path, mayUseTsx }: ThreadSpec): URL {
+/** The URL of a thread's script, in the sources or in the built package. */
+export function fileOf({ path, mayUseTsx }: Pick<ThreadSpec, 'path' | 'mayUseTsx'>): URL {
   const file = new URL(`../${path}.${isSource ? 'ts' : 'js'}`, import.meta.url)
   if (!isSource || mayUseTsx !== true || Reflect.get(process.features, 'typescript')) return file
   // In Node 20 the loader of a process does not reach its threads.

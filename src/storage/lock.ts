@@ -5,7 +5,8 @@
 import type { Files, Kv, KvFactory } from '../../base/index.ts'
 import { NitroError, isNitroError } from '../../base/index.ts'
 
-const lockName = 'lock'
+/** The name of the lock's database within the locked directory. */
+export const lockName = 'lock'
 
 /**
  * Locks a directory until the result is closed or the process ends. `lock/` holds no data, so a damaged lock database is

@@ -91,7 +91,7 @@ export class Rights {
 
 const opposite = { read: 'write', write: 'read' } as const
 
-function certificateOf(shown: Exclude<Shown, string>): Uint8Array {
+export function certificateOf(shown: Exclude<Shown, string>): Uint8Array {
   const certificate = shown instanceof Uint8Array ? shown : shown.getPeerX509Certificate()?.raw
   if (certificate !== undefined) return certificate
   throw new NitroError('UserEmpty', 'the other end of this connection shows no certificate')

@@ -1,25 +1,24 @@
-/** Loads users' programs for the standalone server. */
-import { resolve } from 'node:path'
+/** Loads users' programs from modules, for the standalone server and for a node in a worker thread. */
 import { pathToFileURL } from 'node:url'
 import { NitroError, messageOf } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
-import { guardModuleExports } from '../node/index.ts'
+import { guardModuleExports } from './guards/module-exports.ts'
 
 /**
- * Imports each module and collects its default export, an array of programs.
+ * Imports each module, given by its path or file URL, and collects its default export, an array of programs.
  * Throws `InvalidArgument` naming the file when it can't be imported or exports something else.
  */
-export async function loadPrograms(files: readonly string[]): Promise<readonly Program[]> {
+export async function loadPrograms(files: readonly string[], option = '--programs'): Promise<readonly Program[]> {
   // A CommonJS module copies the functions that it requires, so they must be guarded before it loads.
   if (files.length > 0) guardModuleExports(false)
   const programs: Program[] = []
   const origins = new Map<string, string>()
   for (const file of files) {
-    for (const program of programsOf(file, await importDefault(file))) {
+    for (const program of programsOf(file, await importDefault(file, option), option)) {
       const id = `${program.name} ${program.version}`
       const other = origins.get(id)
       if (other !== undefined) {
-        throw new NitroError('InvalidArgument', `--programs: "${id}" is defined in both ${other} and ${file}`)
+        throw new NitroError('InvalidArgument', `${option}: "${id}" is defined in both ${other} and ${file}`)
       }
       origins.set(id, file)
       programs.push(program)
@@ -28,25 +27,27 @@ export async function loadPrograms(files: readonly string[]): Promise<readonly P
   return programs
 }
 
-async function importDefault(file: string): Promise<unknown> {
+async function importDefault(file: string, option: string): Promise<unknown> {
   let module: { readonly default?: unknown }
   try {
-    module = (await import(pathToFileURL(resolve(file)).href)) as { readonly default?: unknown }
+    module = (await import(file.startsWith('file://') ? file : pathToFileURL(file).href)) as {
+      readonly default?: unknown
+    }
   } catch (error) {
-    throw new NitroError('InvalidArgument', `--programs: cannot load ${file}: ${messageOf(error)}`, { cause: error })
+    throw new NitroError('InvalidArgument', `${option}: cannot load ${file}: ${messageOf(error)}`, { cause: error })
   }
   return module.default
 }
 
-function programsOf(file: string, exported: unknown): readonly Program[] {
+function programsOf(file: string, exported: unknown, option: string): readonly Program[] {
   if (!Array.isArray(exported)) {
-    throw new NitroError('InvalidArgument', `--programs: the default export of ${file} must be an array of programs`)
+    throw new NitroError('InvalidArgument', `${option}: the default export of ${file} must be an array of programs`)
   }
   for (const [at, item] of (exported as readonly unknown[]).entries()) {
     if (!isProgram(item)) {
       throw new NitroError(
         'InvalidArgument',
-        `--programs: item ${at} of the default export of ${file} is no program: ` +
+        `${option}: item ${at} of the default export of ${file} is no program: ` +
           'it needs name (text), version (whole number from 1) and methods (an object of functions)',
       )
     }

@@ -1,0 +1,25 @@
+/** The public `openNode`, which chooses the thread that a node runs on. */
+import type { Program } from '../../execution/index.ts'
+import { openLocalNode } from './node.ts'
+import type { Node } from './node.ts'
+import type { NodeOptions, ThreadNodeOptions } from './options.ts'
+
+/**
+ * Opens a node in a worker thread, with the programs of a module. For typed calls, give the type of the module's default
+ * export as `List`. Throws as any other node does, and `Unavailable` if the thread cannot be started.
+ */
+export function openNode<const List extends readonly Program[] = readonly []>(
+  options: ThreadNodeOptions,
+): Promise<Node<List>>
+/**
+ * Opens a node: in memory without options, durable with `dataDir`, a cluster member with `discover`, `peers` or `join`. Resolves when
+ * its port is open and its data is read; `ready()` resolves when the node can serve requests. Throws `InvalidArgument`, `AddressInUse`,
+ * `InsecureAddress`, `IdentityLost`, `LogDamaged`, `DirectoryUnusable`, `DirectoryLocked`, `DiskFull`.
+ */
+export function openNode<const List extends readonly Program[] = readonly []>(
+  options?: NodeOptions<List>,
+): Promise<Node<List>>
+export function openNode(options?: NodeOptions | ThreadNodeOptions): Promise<Node> {
+  if (options?.thread !== true) return openLocalNode(options)
+  return import('./thread/thread-node.ts').then(({ openThreadNode }) => openThreadNode(options))
+}

@@ -1,0 +1,52 @@
+/** The `auth` interfaces of a node in a worker thread. */
+import { NitroError } from '../../../base/index.ts'
+import { anonymous } from '../../../execution/index.ts'
+import type { Auth, Devices, NodeAuth, Principal } from '../../api/index.ts'
+import { certificateOf } from '../auth/rights.ts'
+import type { MethodClient } from './method-client.ts'
+
+const plainMethods = [
+  ...(['enable', 'disable', 'status', 'allows', 'namespaceKey'] as const),
+  ...(['userAdd', 'userDelete', 'userChangePassword', 'userGrantRole', 'userRevokeRole'] as const),
+  ...(['userGet', 'userList', 'roleGet', 'roleList'] as const),
+  ...(['roleAdd', 'roleDelete', 'roleGrantPermission', 'roleRevokePermission'] as const),
+]
+const principalsMax = 10_000
+
+export function authOver(client: MethodClient): Auth {
+  return {
+    ...client.methods<Pick<Auth, (typeof plainMethods)[number]>>(['auth'], plainMethods),
+    async who(shown, options) {
+      const isSocket = typeof shown === 'object' && shown !== null && 'getPeerX509Certificate' in shown
+      return client.call(['auth', 'who'], [isSocket ? certificateOf(shown) : shown, options])
+    },
+  }
+}
+
+export function nodeAuthOver(client: MethodClient): NodeAuth {
+  const principals = new Map<string, Principal>()
+  // Callers rely on getting the same object until the principal changes.
+  const interned = (copy: Principal): Principal => {
+    const known = copy.user === '' ? anonymous : principals.get(copy.user)
+    if (known?.authRevision === copy.authRevision) return known
+    if (principals.size >= principalsMax) principals.clear()
+    principals.set(copy.user, copy)
+    return copy
+  }
+  return {
+    ...authOver(client),
+    authenticate: (...args) => client.call(['auth', 'authenticate'], args),
+    principalOf: async (token) => interned(await client.call(['auth', 'principalOf'], [token])),
+    keeperOf: async (token) => interned(await client.call(['auth', 'keeperOf'], [token])),
+    loginKeys: () => client.callBlocking(['auth', 'loginKeys'], []),
+    requireRoot: (principal) => client.callBlocking(['auth', 'requireRoot'], [principal]),
+    devices: {
+      ...client.methods<Pick<Devices, 'add' | 'login'>>(['auth', 'devices'], ['add', 'login']),
+      challenge: (device) => client.callBlocking(['auth', 'devices', 'challenge'], [device]),
+    },
+    callerOf() {
+      const message = "callerOf: with thread, the node's sockets are on another thread; use auth.who for your own"
+      throw new NitroError('InvalidArgument', message)
+    },
+  }
+}

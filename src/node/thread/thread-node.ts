@@ -1,0 +1,168 @@
+/**
+ * The `Node` that an application gets with `thread: true`. Store, sessions, locks and the like are built on this thread,
+ * as a client builds them, so an application that hangs loses its locks.
+ */
+import { isNitroError, systemClock, systemRandom, systemScheduler } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
+import type { Program } from '../../../execution/index.ts'
+import type { Actor, Admin, Deed, Engine, Principal, Trust } from '../../api/index.ts'
+import {
+  Sessions,
+  createDraws,
+  createLeases,
+  createPrograms,
+  createStore,
+  createStreams,
+  holderMs,
+} from '../../store/index.ts'
+import type { EngineSync } from '../../sync/index.ts'
+import { CommandSession, QueryRetrier, WatchSession } from '../../wire/index.ts'
+import type { RequestsOptions } from '../../wire/index.ts'
+import type { NodeFor } from '../auth/node-for.ts'
+import { closeRules, syncOver } from '../node.ts'
+import type { Node } from '../node.ts'
+import type { NodeOptions, ThreadNodeOptions } from '../options.ts'
+import { authOver, nodeAuthOver } from './auth.ts'
+import { copyOf } from './copies.ts'
+import { EngineClient } from './engine-client.ts'
+import { MethodClient } from './method-client.ts'
+import { NodeThread } from './node-thread.ts'
+import type { Opened } from './protocol.ts'
+
+export async function openThreadNode(options: NodeOptions | ThreadNodeOptions): Promise<Node> {
+  const thread = new NodeThread(options)
+  return new Interfaces(thread, await thread.open()).node()
+}
+
+/** Builds the interfaces of the owner and of principals, and closes what they share when the node stops. */
+class Interfaces {
+  private readonly thread: NodeThread
+  private readonly opened: Opened
+  private readonly timing: RequestsOptions
+  private readonly channels: EngineClient
+  private readonly owner: MethodClient
+  private readonly watches: WatchSession
+  private readonly engine: Engine
+  private readonly sessions: Sessions
+  private readonly syncs = new Set<EngineSync>()
+  private readonly acting = new WeakMap<Principal, NodeFor>()
+  private readonly stopped: Promise<NitroError | undefined>
+
+  constructor(thread: NodeThread, opened: Opened) {
+    this.thread = thread
+    this.opened = opened
+    this.timing = {
+      clock: systemClock,
+      scheduler: systemScheduler,
+      random: systemRandom,
+      defaultTimeoutMs: thread.timeoutMs,
+    }
+    this.channels = new EngineClient(thread.channel, thread.shared)
+    this.owner = new MethodClient(thread)
+    const ports = { ...this.timing, channel: this.channels }
+    const commands = new CommandSession({
+      ...ports,
+      caller: (needed) => (needed || thread.isAuthEnabled ? 'owner' : undefined),
+    })
+    const queries = new QueryRetrier(ports)
+    this.watches = new WatchSession(ports)
+    this.engine = {
+      command: (program, method, args, options) => commands.command(program, method, args, options),
+      query: (program, method, args, options) => queries.query(program, method, args, options),
+      watch: (request, listener) => this.watches.watch(request, listener),
+    }
+    this.sessions = new Sessions({ ...this.timing, leases: createLeases(this.engine, systemScheduler), holderMs })
+    this.stopped = thread.ended.then((reason) => {
+      for (const sync of this.syncs) sync.close()
+      this.sessions.close()
+      for (const part of [commands, queries, this.watches]) part.close(reason)
+      return reason
+    })
+  }
+
+  node(): Node {
+    const { thread, opened, owner, stopped } = this
+    return {
+      ...this.over(this.engine, owner, undefined),
+      auth: nodeAuthOver(owner),
+      trust: owner.methods<Trust>(['trust'], opened.trustMethods),
+      address: opened.address,
+      stopped,
+      as: (principal) => this.as(principal),
+      act: (actor, deed, work) => this.act(actor, deed, work),
+      status: () => ({ ...thread.status }),
+      position: () => thread.position,
+      ready: (options) =>
+        owner.call<void>(['ready'], [options]).catch(async (error: unknown) => {
+          throw isNitroError(error, 'Closed') ? (error.cause ?? error) : error
+        }),
+      close: (options) => this.close(options),
+      [Symbol.asyncDispose]: () => this.close(),
+    }
+  }
+
+  private over(engine: Engine, client: MethodClient, principal: Principal | undefined): NodeFor {
+    const { timing, opened, syncs } = this
+    const session = this.sessions.open
+    let sync: EngineSync | undefined
+    return {
+      engine,
+      session,
+      store: createStore(engine, { ...timing, lines: [this.channels.relayConnection(principal)] }),
+      leases: createLeases(engine, timing.scheduler),
+      streams: createStreams(engine),
+      draws: createDraws(engine, timing),
+      programs: createPrograms(engine, opened.programs as readonly Program[]),
+      auth: authOver(client),
+      admin: {
+        ...client.methods<Admin>(['admin'], opened.adminMethods),
+        snapshot: (options) => client.chunks(['admin', 'snapshot'], options),
+      },
+      // It is kept until the node stops, so it is made only for principals that use it.
+      get sync() {
+        sync ??= syncOver(engine, session, timing)
+        syncs.add(sync)
+        return sync
+      },
+    }
+  }
+
+  /** A principal's requests go through the node's own `as`, which has the state to check them. */
+  private as(principal: Principal): NodeFor {
+    const known = this.acting.get(principal)
+    if (known !== undefined) return known
+    const caller = copyOf({ user: principal.user, authRevision: principal.authRevision }) as Principal
+    const client = new MethodClient(this.thread, caller)
+    const engine: Engine = {
+      ...client.methods<Omit<Engine, 'watch'>>(['engine'], ['command', 'query']),
+      watch: (request, listener) => this.watches.watch({ ...request, caller }, listener),
+    }
+    const acting = this.over(engine, client, caller)
+    this.acting.set(principal, acting)
+    return acting
+  }
+
+  private async act<T>(actor: Actor, deed: Deed, work: () => Promise<T>): Promise<T> {
+    let failure: { readonly code: unknown } | undefined
+    try {
+      return await work()
+    } catch (error) {
+      failure = { code: copyOf(Reflect.get(Object(error) as object, 'code')) }
+      throw error
+    } finally {
+      await this.thread.channel.call('acted', copyOf(actor), copyOf(deed), failure).catch(() => undefined)
+    }
+  }
+
+  private async close(options: Parameters<Node['close']>[0] = {}): Promise<void> {
+    // As a listener for a signal or an event, close gets an argument that is not meant as options.
+    if (typeof options === 'object') closeRules.check(options, 'close')
+    await Promise.all([...this.syncs].map((sync) => sync.withdraw()))
+    // The requests that were made before this call reach the node first.
+    this.thread.channel.flush()
+    await this.owner.call(['close'], [options]).catch((error: unknown) => {
+      if (!isNitroError(error, 'Closed')) throw error
+    })
+    await this.stopped
+  }
+}
