@@ -17,7 +17,7 @@ describe('empty replicas', () => {
     const world = new Replicas()
     const hosts = ['a', 'b', 'c', 'd', 'e', 'f']
     world.dns = (asker) => hosts.slice(hosts.indexOf(asker), hosts.indexOf(asker) + 2)
-    const startMs = world.time.wallMs()
+    const startMs = world.clock.wallMs()
     await world.run(...hosts)
     expect(clustersOf(world).size).toBe(1)
     expect(world.at('a').status().name).toBe(`a-${world.at('a').status().incarnation.slice(0, 8)}`)

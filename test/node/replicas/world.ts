@@ -20,6 +20,7 @@ export class Replicas extends World {
   readonly lines: string[] = []
   /** The answer of DNS to the replica on a host. */
   dns = (_asker: string): readonly string[] => [...this.nodes.keys()]
+  readonly clock = { monotonicMs: () => this.time.monotonicMs(), wallMs: () => 1.8e12 + this.time.wallMs() }
   private readonly entropy = new SeededRandom(1)
 
   constructor(options: NodeOptions = {}) {
@@ -47,7 +48,7 @@ export class Replicas extends World {
       ...options,
       ports: {
         ...this.code,
-        clock: this.time,
+        clock: this.clock,
         scheduler: this.time,
         random: this.entropy,
         files,
