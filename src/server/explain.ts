@@ -73,6 +73,24 @@ const advice: Partial<Record<ErrorCode, Advice>> = {
     `A new cluster forms once every node of --peers is running with the same list: ${peerList(options)}.`,
 }
 
+/** The errors after which a replica with `--discover` heals at its next start. */
+const healedByRestart: ReadonlySet<ErrorCode> = new Set(['IdentityLost', 'LogDamaged', 'Removed'])
+
+/** Takes precedence with `--discover`, where no member is added or replaced by hand. */
+const replicaAdvice: Partial<Record<ErrorCode, Advice>> = {
+  IdentityLost: restartAdvice,
+  LogDamaged: restartAdvice,
+  Removed: restartAdvice,
+  QuorumLost: () =>
+    'Start this replica again with the same settings. It starts empty, and founds or joins a new cluster with the others.',
+  WrongCluster: (options) =>
+    `The directory ${options.dataDir} belongs to another cluster than the replicas at ${options.discover}. ` +
+    'Check --discover, or give another --data-dir.',
+  DuplicateName: (options) =>
+    `Another process runs with a copy of ${options.dataDir}. Start each new replica with an empty directory.`,
+  MemberUnknown: replaceAdvice,
+}
+
 /** The paragraph for standard error, including the last newline. */
 export function explainFatal(error: unknown, options: ServerOptions): string {
   if (!isNitroError(error) || error.code === 'Internal') {
@@ -81,13 +99,16 @@ export function explainFatal(error: unknown, options: ServerOptions): string {
       'hint: This is a defect in NitroState; the node stopped rather than go on. Its data directory is good: start it again.\n'
     )
   }
-  const next = advice[error.code]?.(options, error) ?? 'see "nitrostate server --help"'
+  const forReplica = options.discover === undefined ? undefined : replicaAdvice[error.code]
+  const next = (forReplica ?? advice[error.code])?.(options, error) ?? 'see "nitrostate server --help"'
   return asTyped(`error: ${error.code}: ${error.message}\nhint: ${next}\n`, options.invocation)
 }
 
 /** The exit code for an error that ended the server. */
-export function exitCodeOf(error: unknown): number {
+export function exitCodeOf(error: unknown, { discover }: Pick<ServerOptions, 'discover'> = {}): number {
   if (!isNitroError(error)) return serverExit.error
+  // Supervisors do not restart a server that exits with `final`.
+  if (discover !== undefined && healedByRestart.has(error.code)) return serverExit.error
   switch (error.code) {
     case 'InvalidArgument':
     case 'InsecureAddress':
@@ -107,6 +128,10 @@ export function exitCodeOf(error: unknown): number {
     default:
       return serverExit.error
   }
+}
+
+function restartAdvice({ dataDir }: ServerOptions): string {
+  return `Start this replica again with the same settings. It sets the files in ${dataDir} aside, and joins as a new member.`
 }
 
 /** Never suggests `member replace` for an old data directory, because that would remove its healthy successor. */
@@ -145,6 +170,12 @@ function silentAdvice(options: ServerOptions): string {
 
 function replaceAdvice(options: ServerOptions): string {
   const { name, listen, peers, join } = options
+  if (options.discover !== undefined) {
+    return (
+      'While the other replicas have a quorum, keep the old directory aside, and start this replica again with the same ' +
+      `settings:\n${moveAside(options, 'lost').trimEnd()}`
+    )
+  }
   if (peers !== undefined && Object.keys(peers).length < 2 && join === undefined) {
     return (
       'There is no other member to rebuild from. Restore the last snapshot into an empty directory:\n' +
@@ -194,6 +225,7 @@ function otherNames({ name, listen, peers }: ServerOptions): string {
 
 /** Addresses of the other members, as far as the options name them. */
 function others(options: ServerOptions): string {
+  if (options.discover !== undefined) return options.discover.replace(/^dns:/, '')
   const fromPeers = Object.entries(options.peers ?? {}).filter(([name]) => name !== options.name)
   const list = options.join ?? fromPeers.map(([, at]) => at)
   return list.length === 0 ? 'HOST:PORT' : list.join(',')

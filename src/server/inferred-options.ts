@@ -12,6 +12,7 @@ import { decodeInvite } from '../identity/index.ts'
 import { readMembership } from '../replica/index.ts'
 import { nodeFiles, readIdentity } from '../storage/index.ts'
 import { homePath } from './config-file.ts'
+import { readJoinSecrets } from './join-secret.ts'
 import type { ServerOptions } from './options.ts'
 
 const defaultPort = 7401
@@ -20,6 +21,11 @@ const dialMs = 3_000
 /** Reads the files that settings name, and fills in what was not chosen. Throws `InvalidArgument`, `InviteInvalid`, `Unavailable`. */
 export async function inferOptions(options: ServerOptions): Promise<ServerOptions> {
   const { dataDir, unchosen } = options
+  if (options.discover !== undefined) {
+    // A replica keeps its name and its address up to date by itself.
+    const { joinSecret } = options
+    return joinSecret === undefined ? options : { ...options, joinSecrets: await readJoinSecrets(joinSecret) }
+  }
   const invite = await textOf(options.invite, 'the invite')
   const secretFile = options.foundingSecret
   const foundingSecret = secretFile === undefined ? undefined : await textOf(`@${secretFile}`, 'the founding secret')

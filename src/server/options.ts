@@ -3,18 +3,20 @@ import { NitroError, readOrigin } from '../../base/index.ts'
 import { isLoopback, parseAddress as splitAddress } from '../../net/index.ts'
 import { memoryModes, protocols, type Consensus, type MemoryMode } from '../replica/index.ts'
 import { homePath } from './config-file.ts'
+import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'
+import { joinSecretVariable } from './join-secret.ts'
 import {
-  parseAddress,
-  readBoolean,
+ invalid, parseAddress,
+  readBoolean, readChoice,
   readCount,
   readList,
   readMilliseconds,
   readPeers,
   readSize,
   readText,
-  type SettingValue,
+type GivenSettings,  type SettingValue,
 } from './setting-values.ts'
-import { flagName, settingNames, settings, type SettingName } from './settings.ts'
+import { flagName, settingNames, settings } from './settings.ts'
 
 /** The levels that a log line can have, and `silent` for no log. */
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const
@@ -22,7 +24,7 @@ export const tlsModes = ['on', 'both', 'off'] as const
 export const logFormats = ['auto', 'json', 'pretty'] as const
 
 /** Validated options of {@link runServer}. */
-export interface ServerOptions {
+export interface ServerOptions extends ServerDiscoveryOptions {
   readonly name: string
   readonly dataDir: string
   readonly listen: string
@@ -110,6 +112,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
       '--data-dir is required: the directory this node keeps its log and state in',
     )
   }
+  const discovery = readDiscovery(given, sources.environment?.[joinSecretVariable])
   const peers = readPeers(given.peers)
   for (const peer of Object.keys(peers ?? {})) checkName(peer, given.peers?.origin ?? '--peers')
   const join = readAddresses(given.join)
@@ -129,6 +132,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     invite: readText(given.invite),
     tls: readChoice(given.tls, tlsModes),
     foundingSecret: homePathOf(readText(given.foundingSecret)),
+    ...discovery,
     certificateTtlMs: readMilliseconds(given.certificateTtlMs, 1_000, Number.MAX_SAFE_INTEGER),
     certFile: homePathOf(readText(given.certFile)),
     keyFile: homePathOf(readText(given.keyFile)),
@@ -212,8 +216,6 @@ function isSamePort(one: string, other: string): boolean {
 function homePathOf(path: string | undefined): string | undefined {
   return path === undefined ? undefined : homePath(path)
 }
-
-type GivenSettings = Partial<Record<SettingName, SettingValue>>
 
 function gather(sources: ServerOptionSources): GivenSettings {
   const file = fileContent(sources.file)
@@ -307,14 +309,3 @@ function readAddresses(given: SettingValue | undefined): readonly string[] | und
   return values
 }
 
-function readChoice<T extends string>(given: SettingValue | undefined, choices: readonly T[]): T | undefined {
-  const value = readText(given)
-  if (value === undefined) return undefined
-  const choice = choices.find((one) => one === value.toLowerCase())
-  if (choice === undefined) throw invalid(given, `must be one of ${choices.join(', ')}, not "${value}"`)
-  return choice
-}
-
-function invalid(given: SettingValue | undefined, why: string): NitroError {
-  return new NitroError('InvalidArgument', `${given?.origin ?? 'options'}: ${why}`)
-}

@@ -22,10 +22,13 @@ import { version } from './version.ts'
 /** A write that has run this long when a stop is given up is taken to hang. */
 const hungWriteMs = 1_000
 
+/** The name of the server's node, and an address at which it answers. */
+export type LocalMember = Pick<NodeStatus, 'name' | 'address'>
+
 /** Parts that {@link runServer} uses. Tests replace them. */
 export interface ServerParts {
   /** Starts the sidecars (runner and gateway) once the node is ready. Returns a function that stops them. */
-  readonly sidecars?: ((address: string, logger: Logger) => () => Promise<void>) | undefined
+  readonly sidecars?: ((member: LocalMember, logger: Logger) => () => Promise<void>) | undefined
   /** Sends readiness and stop notifications to a service manager such as systemd. */
   readonly notify?: Notify | undefined
   readonly open?: (options: NodeOptions) => Promise<ServedNode>
@@ -84,17 +87,18 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
       return serverExit.ok
     }
     node = opened
-    logger.info({ name: options.name, address: node.address, dataDir: options.dataDir, version }, 'listening')
+    const { name } = memberOf(node, options)
+    logger.info({ name, address: node.address, dataDir: options.dataDir, version }, 'listening')
     warnOnAddressMismatch(options, node.address ?? options.listen, logger)
     announceReady(node, logger, supervisor)
-    const stopSidecars = startSidecars(node, parts, logger)
+    const stopSidecars = startSidecars(node, options, parts, logger)
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])
     stop.cancel()
     supervisor.reportStopping()
     if (typeof end === 'string')
       return await shutDown(node, end, { host, options, scheduler, source, logger, stopSidecars })
     void stopSidecars()
-    return ended(end.error, options, host)
+    return ended(end.error, { ...options, name }, host)
   } catch (error) {
     return ended(error, options, host)
   } finally {
@@ -120,7 +124,7 @@ function nodeOptionsOf(
   const { quotaBytes, quotaKeys, historyRevisions, historyBytes } = options
   const initialSettings = { quotaBytes, quotaKeys, historyRevisions, historyBytes }
   return {
-    name,
+    ...(options.discover !== undefined && options.unchosen.name ? {} : { name }),
     dataDir,
     listen,
     learner,
@@ -132,6 +136,7 @@ function nodeOptionsOf(
     certFile,
     keyFile,
     trustedCaFile,
+    ...discoveryOf(options),
     watchMemory: options.watchMemory ?? 'dedicated',
     ...(allowOrigin.length === 0 ? {} : { allowOrigin }),
     ...(issuer === undefined || audience === undefined
@@ -154,6 +159,16 @@ function nodeOptionsOf(
   }
 }
 
+function discoveryOf(options: ServerOptions): NodeOptions {
+  const { discover, joinSecrets: joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs } = options
+  return discover === undefined ? {} : { discover, joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs }
+}
+
+/** With `discover`, the node chooses its name and learns its address. */
+function memberOf(node: ServedNode, { discover, name }: ServerOptions): LocalMember {
+  return discover === undefined ? { name, address: node.address } : node.status()
+}
+
 function announceReady(node: ServedNode, logger: Logger, supervisor: ReadinessNotifier): void {
   supervisor.reportWaiting(() => `not ready: ${firstProblem(node.status()) ?? 'starting'}`)
   node.ready().then(
@@ -167,12 +182,12 @@ function announceReady(node: ServedNode, logger: Logger, supervisor: ReadinessNo
 }
 
 /** Starts the sidecars when the node is ready. Returns a function that stops them. */
-function startSidecars(node: ServedNode, { sidecars }: ServerParts, logger: Logger): () => Promise<void> {
+function startSidecars(node: ServedNode, options: ServerOptions, { sidecars }: ServerParts, logger: Logger): () => Promise<void> {
   let end: (() => Promise<void>) | undefined
   let isOver = false
   if (sidecars !== undefined) {
     node.ready().then(
-      () => (end = isOver ? undefined : sidecars(node.address ?? '', logger)),
+      () => (end = isOver ? undefined : sidecars(memberOf(node, options), logger)),
       () => undefined,
     )
   }
@@ -222,7 +237,7 @@ async function shutDown(
 function ended(error: unknown, options: ServerOptions, host: ServerHost): number {
   if (error === undefined) return serverExit.ok
   host.writeError(explainFatal(error, options))
-  return exitCodeOf(error)
+  return exitCodeOf(error, options)
 }
 
 /** Throws `Unavailable` while there is no node. */

@@ -3,6 +3,7 @@
  * typed (from the configuration file).
  */
 import { NitroError } from '../../base/index.ts'
+import type { SettingName } from './settings.ts'
 import { bareSizeMin, bytesOf } from './sizes.ts'
 
 /** A value, and its origin for error messages. */
@@ -10,6 +11,8 @@ export interface SettingValue {
   readonly value: unknown
   readonly origin: string
 }
+
+export type GivenSettings = Partial<Record<SettingName, SettingValue>>
 
 function refuse(given: SettingValue, wanted: string): NitroError {
   return new NitroError('InvalidArgument', `${given.origin}: expected ${wanted}, not ${JSON.stringify(given.value)}`)
@@ -20,6 +23,20 @@ export function readText(given: SettingValue | undefined): string | undefined {
   if (given === undefined) return undefined
   if (typeof given.value !== 'string' || given.value.trim() === '') throw refuse(given, 'a text')
   return given.value.trim()
+}
+
+/** One of `choices`, in any case. Throws `InvalidArgument`. */
+export function readChoice<T extends string>(given: SettingValue | undefined, choices: readonly T[]): T | undefined {
+  const value = readText(given)
+  if (value === undefined) return undefined
+  const choice = choices.find((one) => one === value.toLowerCase())
+  if (choice === undefined) throw invalid(given, `must be one of ${choices.join(', ')}, not "${value}"`)
+  return choice
+}
+
+/** An error that names where the setting came from. */
+export function invalid(given: Pick<SettingValue, 'origin'> | undefined, why: string): NitroError {
+  return new NitroError('InvalidArgument', `${given?.origin ?? 'options'}: ${why}`)
 }
 
 /** A boolean: true, false, 1, 0, yes, no. Throws `InvalidArgument`. */
@@ -37,9 +54,9 @@ export function readMilliseconds(given: SettingValue | undefined, min: number, m
   return readWhole(given, { min, max, what: 'a whole number of milliseconds' })
 }
 
-/** A whole number in [0, max]. Throws `InvalidArgument`. */
-export function readCount(given: SettingValue | undefined, max: number): number | undefined {
-  return readWhole(given, { min: 0, max, what: 'a whole number' })
+/** A whole number in [min, max]. Throws `InvalidArgument`. */
+export function readCount(given: SettingValue | undefined, max: number, min = 0): number | undefined {
+  return readWhole(given, { min, max, what: 'a whole number' })
 }
 
 /** A whole number of bytes, or a size with its unit. Throws `InvalidArgument`. */

@@ -27,7 +27,7 @@ export const settings = {
     'text',
     '--name <name>',
     'NITROSTATE_NAME',
-    'name of this node, unique in the cluster (default: n1; with --invite, the name of its host)',
+    'name of this node, unique in the cluster (default: n1; with --invite, the name of its host); --discover adds eight digits to it, or to the name of the host',
   ),
   dataDir: setting(
     'text',
@@ -78,6 +78,13 @@ export const settings = {
     'NITROSTATE_FOUNDING_SECRET',
     'file with the same 32 or more random characters on all of --peers, until the cluster has formed',
   ),
+  discover: setting('list', '--discover <where>', 'NITROSTATE_DISCOVER', 'where identical replicas find each other: dns:NAME:PORT, or host:port,... with one replica each; needs --listen and a join secret'),
+  joinSecret: setting('text', '--join-secret <file>', 'NITROSTATE_JOIN_SECRET', 'file with the same 32 or more random characters on all replicas, one secret on each line; or put the secret itself into NITROSTATE_JOIN_SECRET_VALUE'),
+  voters: setting('count', '--voters <n>', 'NITROSTATE_VOTERS', 'with --discover: how many replicas vote (default: 3)'),
+  bootstrapExpect: setting('count', '--bootstrap-expect <n>', 'NITROSTATE_BOOTSTRAP_EXPECT', 'with --discover by DNS: this many empty replicas may found a cluster (default: they only join)'),
+  onQuorumLoss: setting('text', '--on-quorum-loss <mode>', 'NITROSTATE_ON_QUORUM_LOSS', 'with --discover: when most voters have lost their disks, wait for a recovery, or reset and lose all data (default: wait)'),
+  zone: setting('text', '--zone <label>', 'NITROSTATE_ZONE', 'with --discover: the zone of this replica; votes are spread over zones'),
+  removeAfterMs: setting('milliseconds', '--remove-after-ms <ms>', 'NITROSTATE_REMOVE_AFTER_MS', 'with --discover: remove a replica without a vote that has been away for this long (default: 300000)'),
   certificateTtlMs: setting(
     'milliseconds',
     '--certificate-ttl-ms <ms>',

@@ -79,6 +79,7 @@ test('every setting can be given in each of its three ways', () => {
     invite: 'nsi1.a',
     tls: 'both',
     foundingSecret: 'secret.txt',
+discover: 'h:1,h:2,h:3', joinSecret: 'join.txt', voters: '5', bootstrapExpect: '5', onQuorumLoss: 'reset', zone: 'a', removeAfterMs: '60000',
     certificateTtlMs: '5000',
     certFile: 'tls.crt',
     keyFile: 'tls.key',
@@ -122,7 +123,9 @@ test('every setting can be given in each of its three ways', () => {
     const oidc = { oidcIssuer: 'https://a.example', oidcAudience: 'a' }
     const isCompany = key.startsWith('oidc')
     const needed = key === 'learner' ? { join: 'h:1' } : /^(?:servicesL|dashboard)/.test(key) ? { services: true } : {}
-    const all = { dataDir, ...needed, ...(isCompany ? oidc : {}) }
+    const replica = { discover: 'dns:h:1', joinSecret: 's', listen: 'h:1' }
+    const isReplica = /^(?:discover|joinSecret|voters|bootstrapExpect|onQuorumLoss|zone|removeAfterMs)$/.test(key)
+    const all = { dataDir, ...needed, ...(isReplica ? replica : {}), ...(isCompany ? oidc : {}) }
     const base = Object.fromEntries(Object.entries(all).filter(([name]) => name !== key))
     const byFlag = resolveServerOptions({ flags: { ...base, [key]: value } })
     const byEnvironment = resolveServerOptions({ flags: base, environment: { [settings[key].environment]: value } })

@@ -32,6 +32,10 @@ Examples:
   PEERS=n1=127.0.0.1:7401,n2=127.0.0.1:7402,n3=127.0.0.1:7403
   nitrostate server --name n1 --data-dir data/n1 --peers $PEERS
 
+  # one of three or more identical replicas behind the DNS name "state"
+  nitrostate server --data-dir data --listen 0.0.0.0:7401 --discover dns:state:7401 \\
+    --join-secret secret.txt --bootstrap-expect 3
+
   # one more machine, with an invite that "nitrostate invite" has made
   nitrostate server --data-dir data --invite nsi1.AbC...
 
@@ -54,7 +58,7 @@ export function serverCommand(context: CliContext): Command {
     const code = await runServer(settled, processHost(context.colors), {
       notify,
       sidecars: settled.services
-        ? (address, logger) => startServerSidecars(context, settled, address, logger)
+        ? ({ name, address }, logger) => startServerSidecars(context, { ...settled, name }, address, logger)
         : undefined,
     })
     throw new ExitWith(code)
