@@ -1,9 +1,8 @@
-/** Reads the settings with which identical replicas find each other, and refuses the settings that they exclude. */
-import { membersMax } from '../replica/index.ts'
+/** Reads the settings with which identical replicas find each other. `openNode` checks their ranges and combinations. */
 import { homePath } from './config-file.ts'
 import { joinSecretVariable, parseJoinSecrets } from './join-secret.ts'
-import { invalid, parseAddress, readBoolean, readChoice, readCount, readList, readMilliseconds, readText } from './setting-values.ts'
-import type { GivenSettings, SettingValue } from './setting-values.ts'
+import { invalid, readChoice, readCount, readList, readMilliseconds, readText } from './setting-values.ts'
+import type { GivenSettings } from './setting-values.ts'
 
 const quorumLossModes = ['wait', 'reset'] as const
 
@@ -28,48 +27,27 @@ export function readDiscovery(given: GivenSettings, secretText = ''): ServerDisc
     const { joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs } = given
     const secret = secretText === '' ? joinSecret : { origin: joinSecretVariable }
     const stray = secret ?? voters ?? bootstrapExpect ?? onQuorumLoss ?? zone ?? removeAfterMs
-    if (stray !== undefined) throw invalid(stray, 'this setting needs --discover, which says where the other replicas are')
+    if (stray !== undefined)
+      throw invalid(stray, 'this setting needs --discover, which says where the other replicas are')
     return {}
   }
-  const discover = readTarget(given.discover)
-  refuseExcluded(given)
-  if (given.listen === undefined) {
-    const port = discover.slice(discover.lastIndexOf(':') + 1)
-    throw invalid(given.discover, `a replica needs --listen, such as --listen 0.0.0.0:${port}`)
+  const manual = given.peers ?? given.join ?? given.invite ?? given.foundingSecret
+  if (manual !== undefined) {
+    throw invalid(
+      manual,
+      'with --discover, replicas found and join their cluster by themselves: give only one of the two',
+    )
   }
+  if (given.listen === undefined)
+    throw invalid(given.discover, 'a replica needs --listen, such as --listen 0.0.0.0:7401')
   return {
-    discover,
+    discover: readList(given.discover)?.join(','),
     ...readSecretSource(given, secretText),
-    voters: readCount(given.voters, membersMax, 1),
-    bootstrapExpect: readCount(given.bootstrapExpect, membersMax, 1),
+    voters: readCount(given.voters, Number.MAX_SAFE_INTEGER),
+    bootstrapExpect: readCount(given.bootstrapExpect, Number.MAX_SAFE_INTEGER),
     onQuorumLoss: readChoice(given.onQuorumLoss, quorumLossModes),
     zone: readText(given.zone),
     removeAfterMs: readMilliseconds(given.removeAfterMs, 1, Number.MAX_SAFE_INTEGER),
-  }
-}
-
-function readTarget(given: SettingValue): string {
-  const items = readList(given) ?? []
-  const target = items.join(',')
-  if (items.some((item) => item.startsWith('dns:'))) {
-    if (/^dns:[^\s:/,]+:\d+$/.test(target)) return target
-    throw invalid(given, `expected one dns:NAME:PORT or a list of host:port, not "${target}"`)
-  }
-  for (const item of items) parseAddress(item, given.origin)
-  return target
-}
-
-function refuseExcluded(given: GivenSettings): void {
-  const learner = readBoolean(given.learner) === true ? given.learner : undefined
-  const manual = given.peers ?? given.join ?? given.invite ?? given.foundingSecret ?? learner
-  if (manual !== undefined) {
-    throw invalid(manual, 'with --discover, replicas found and join their cluster by themselves: give only one of the two')
-  }
-  if (readText(given.consensus)?.toLowerCase() === 'bft') {
-    throw invalid(given.consensus, '--discover works only with raft: name the members of a BFT cluster with --peers')
-  }
-  if (readText(given.tls)?.toLowerCase() === 'off') {
-    throw invalid(given.tls, '--discover needs encrypted connections: leave --tls out')
   }
 }
 

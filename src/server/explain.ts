@@ -225,7 +225,7 @@ function otherNames({ name, listen, peers }: ServerOptions): string {
 
 /** Addresses of the other members, as far as the options name them. */
 function others(options: ServerOptions): string {
-  if (options.discover !== undefined) return options.discover.replace(/^dns:/, '')
+  if (options.discover !== undefined) return options.discover.replace(/^dns:(?=[^,]*:)/, '')
   const fromPeers = Object.entries(options.peers ?? {}).filter(([name]) => name !== options.name)
   const list = options.join ?? fromPeers.map(([, at]) => at)
   return list.length === 0 ? 'HOST:PORT' : list.join(',')

@@ -12,7 +12,7 @@ import { decodeInvite } from '../identity/index.ts'
 import { readMembership } from '../replica/index.ts'
 import { nodeFiles, readIdentity } from '../storage/index.ts'
 import { homePath } from './config-file.ts'
-import { readJoinSecrets } from './join-secret.ts'
+import { joinSecretVariable, parseJoinSecrets } from './join-secret.ts'
 import type { ServerOptions } from './options.ts'
 
 const defaultPort = 7401
@@ -72,6 +72,18 @@ async function textOf(given: string | undefined, what: string): Promise<string |
     throw new NitroError('InvalidArgument', `cannot read ${what} from ${path}: ${messageOf(error)}`, { cause: error })
   }
   return decodeInput(bytes, path).trim()
+}
+
+async function readJoinSecrets(path: string): Promise<readonly string[]> {
+  const bytes = await readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
+    // Neither the path nor the system's message is passed on, because a secret may have been given in place of the path.
+    throw new NitroError(
+      'InvalidArgument',
+      `cannot read the file that --join-secret (NITROSTATE_JOIN_SECRET) names: ${code}. ` +
+        `That setting takes a path; the secret itself goes into ${joinSecretVariable}`,
+    )
+  })
+  return parseJoinSecrets(decodeInput(bytes, path), path)
 }
 
 /** The first part of the host's name, with the characters that a member's name may have. */

@@ -1,6 +1,5 @@
-/** Reads join secrets from a file or from the environment. No error quotes a secret. */
-import { readFile } from 'node:fs/promises'
-import { NitroError, decodeInput } from '../../base/index.ts'
+/** Parses the join secrets of a file or of the environment. No error quotes a secret. */
+import { NitroError } from '../../base/index.ts'
 
 /** Holds the secrets themselves. It has no flag, because other users of a machine can read command lines. */
 export const joinSecretVariable = 'NITROSTATE_JOIN_SECRET_VALUE'
@@ -19,22 +18,12 @@ export function parseJoinSecrets(text: string, origin: string): readonly string[
   // A comment would be a secret that anybody can guess.
   const comment = lines.findIndex((line) => /^(?:#+|\/\/)\s/.test(line))
   if (comment >= 0) {
-    throw new NitroError('InvalidArgument', `${origin}, line ${comment + 1}: each line is a secret; remove this comment`)
+    throw new NitroError(
+      'InvalidArgument',
+      `${origin}, line ${comment + 1}: each line is a secret; remove this comment`,
+    )
   }
   const secrets = lines.filter((line) => line !== '')
   if (secrets.length === 0) throw new NitroError('InvalidArgument', `${origin} holds no join secret; ${howToMake}`)
   return secrets
-}
-
-/** Throws `InvalidArgument`. */
-export async function readJoinSecrets(path: string): Promise<readonly string[]> {
-  const bytes = await readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
-    // Neither the path nor the system's message is passed on, because a secret may have been given in place of the path.
-    throw new NitroError(
-      'InvalidArgument',
-      `cannot read the file that --join-secret (NITROSTATE_JOIN_SECRET) names: ${code}. ` +
-        `That setting takes a path; the secret itself goes into ${joinSecretVariable}`,
-    )
-  })
-  return parseJoinSecrets(decodeInput(bytes, path), path)
 }

@@ -6,15 +6,18 @@ import { homePath } from './config-file.ts'
 import { readDiscovery, type ServerDiscoveryOptions } from './discovery-options.ts'
 import { joinSecretVariable } from './join-secret.ts'
 import {
- invalid, parseAddress,
-  readBoolean, readChoice,
+  invalid,
+  parseAddress,
+  readBoolean,
+  readChoice,
   readCount,
   readList,
   readMilliseconds,
   readPeers,
   readSize,
   readText,
-type GivenSettings,  type SettingValue,
+  type GivenSettings,
+  type SettingValue,
 } from './setting-values.ts'
 import { flagName, settingNames, settings } from './settings.ts'
 
@@ -308,4 +311,3 @@ function readAddresses(given: SettingValue | undefined): readonly string[] | und
   if (given !== undefined) for (const value of values ?? []) parseAddress(value, given.origin)
   return values
 }
-

@@ -161,7 +161,9 @@ function nodeOptionsOf(
 
 function discoveryOf(options: ServerOptions): NodeOptions {
   const { discover, joinSecrets: joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs } = options
-  return discover === undefined ? {} : { discover, joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs }
+  return discover === undefined
+    ? {}
+    : { discover, joinSecret, voters, bootstrapExpect, onQuorumLoss, zone, removeAfterMs }
 }
 
 /** With `discover`, the node chooses its name and learns its address. */
@@ -182,7 +184,12 @@ function announceReady(node: ServedNode, logger: Logger, supervisor: ReadinessNo
 }
 
 /** Starts the sidecars when the node is ready. Returns a function that stops them. */
-function startSidecars(node: ServedNode, options: ServerOptions, { sidecars }: ServerParts, logger: Logger): () => Promise<void> {
+function startSidecars(
+  node: ServedNode,
+  options: ServerOptions,
+  { sidecars }: ServerParts,
+  logger: Logger,
+): () => Promise<void> {
   let end: (() => Promise<void>) | undefined
   let isOver = false
   if (sidecars !== undefined) {

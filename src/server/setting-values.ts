@@ -54,9 +54,9 @@ export function readMilliseconds(given: SettingValue | undefined, min: number, m
   return readWhole(given, { min, max, what: 'a whole number of milliseconds' })
 }
 
-/** A whole number in [min, max]. Throws `InvalidArgument`. */
-export function readCount(given: SettingValue | undefined, max: number, min = 0): number | undefined {
-  return readWhole(given, { min, max, what: 'a whole number' })
+/** A whole number in [0, max]. Throws `InvalidArgument`. */
+export function readCount(given: SettingValue | undefined, max: number): number | undefined {
+  return readWhole(given, { min: 0, max, what: 'a whole number' })
 }
 
 /** A whole number of bytes, or a size with its unit. Throws `InvalidArgument`. */

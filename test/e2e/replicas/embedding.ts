@@ -24,7 +24,9 @@ export const workers: Case = async (report, { directory, secret }) => {
     const look = (): LedgerLine[] | false => {
       const lines = readLedger(ledger)
       const pids = [...new Set(lines.map(({ pid }) => pid))]
-      return pids.length === count && pids.every((pid) => lines.filter((line) => line.pid === pid).length >= 60) && lines
+      return (
+        pids.length === count && pids.every((pid) => lines.filter((line) => line.pid === pid).length >= 60) && lines
+      )
     }
     return until(`${count} workers have had 30 turns each`, look, { why: () => primary.tail() })
   }
@@ -50,10 +52,13 @@ function readLedger(path: string): LedgerLine[] {
 }
 
 export const thread: Case = async (report, fleet) => {
-  await report.check("with thread: true, blocking the leader's application for five seconds changes no term", async () => {
-    const terms = await termsWhileBlocked(fleet, true)
-    expect(terms === 0, `the term rose by ${terms}`)
-  })
+  await report.check(
+    "with thread: true, blocking the leader's application for five seconds changes no term",
+    async () => {
+      const terms = await termsWhileBlocked(fleet, true)
+      expect(terms === 0, `the term rose by ${terms}`)
+    },
+  )
   await fleet.clear()
   await report.check('without it, the same block causes an election', async () => {
     expect((await termsWhileBlocked(fleet, false)) > 0, 'the term is the same')

@@ -111,7 +111,7 @@ export class Fleet {
 }
 
 async function expectSettled(replicas: readonly Replica[]): Promise<Settled> {
-  const members = await replicas[0].use((client) => client.admin.members())
+  const members = await replicas[0].asOwner((client) => client.admin.members())
   const table = members.map(({ name, address, role }) => `${name} ${address} ${role}`).join(', ')
   const voters = members.filter(({ role }) => role !== 'learner')
   expect(voters.length === 3 && voters.every(({ connected }) => connected), table)

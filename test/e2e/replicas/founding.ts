@@ -22,19 +22,22 @@ export async function expectNoCluster(replicas: readonly Replica[], ms = foundin
 
 export const founding: Case = async (report, fleet, isShort) => {
   const rounds = isShort ? 2 : 20
-  await report.check(`seven replicas with differing DNS answers form one cluster with three voters, ${rounds} times`, async () => {
-    for (let round = 0; round < rounds; round++) {
-      const replicas = fleet.add(7)
-      // Each sees three to five replicas of a ring. Three may found, so without pooled answers there could be two clusters.
-      for (const [at, replica] of replicas.entries()) {
-        fleet.publish([...replicas, ...replicas].slice(at, at + 3 + ((at * round) % 3)), replica)
-        replica.start()
+  await report.check(
+    `seven replicas with differing DNS answers form one cluster with three voters, ${rounds} times`,
+    async () => {
+      for (let round = 0; round < rounds; round++) {
+        const replicas = fleet.add(7)
+        // Each sees three to five replicas of a ring. Three may found, so without pooled answers there could be two clusters.
+        for (const [at, replica] of replicas.entries()) {
+          fleet.publish([...replicas, ...replicas].slice(at, at + 3 + ((at * round) % 3)), replica)
+          replica.start()
+        }
+        const { members } = await fleet.settled()
+        expect(members.length === 7, `round ${round + 1} has ${members.length} members`)
+        await fleet.destroy(replicas)
       }
-      const { members } = await fleet.settled()
-      expect(members.length === 7, `round ${round + 1} has ${members.length} members`)
-      await fleet.destroy(replicas)
-    }
-  })
+    },
+  )
 }
 
 export const frozen: Case = async (report, fleet) => {

@@ -11,7 +11,7 @@ export const healing: Case = async (report, fleet) => {
   const { leader: killed, followers } = await fleet.settled()
   await writeMarker(killed)
   const { name } = await killed.status()
-  const members = () => followers[0].use(({ admin }) => admin.members())
+  const members = () => followers[0].asOwner(({ admin }) => admin.members())
 
   await report.check('a killed voter is swapped within 15 seconds', async () => {
     await killed.process.kill()
@@ -39,7 +39,10 @@ export const healing: Case = async (report, fleet) => {
     },
   }
   for (const [title, inject] of Object.entries(faults)) {
-    const { leader, followers: [voter] } = await fleet.settled()
+    const {
+      leader,
+      followers: [voter],
+    } = await fleet.settled()
     await report.check(`a voter ${title} rejoins after a restart`, async () => {
       const before = await voter.status()
       await inject(voter, before.name, leader)
@@ -88,6 +91,9 @@ export const addresses: Case = async (report, fleet) => {
   })
   await report.check('the command line finds a moved replica through its data directory', async () => {
     const list = await replicas[0].command('member', 'list')
-    expect(replicas.every(({ address }) => list.includes(address)), list)
+    expect(
+      replicas.every(({ address }) => list.includes(address)),
+      list,
+    )
   })
 }

@@ -14,14 +14,14 @@ async function loseTwoDisks(fleet: Fleet, options: Options) {
   await fleet.grow(3, options)
   const { clusterId, leader: survivor, followers: wiped } = await fleet.settled()
   await writeMarker(survivor)
-  const token = await survivor.use(nextToken)
+  const token = await survivor.asOwner(nextToken)
   await Promise.all(wiped.map((replica) => replica.wipe()))
   for (const replica of wiped) replica.start()
   return { clusterId, survivor, wiped, token }
 }
 
 async function expectHigherToken({ replicas }: Fleet, before: number): Promise<string> {
-  const token = await replicas[0].use(nextToken)
+  const token = await replicas[0].asOwner(nextToken)
   expect(token > before, `the token ${token} follows ${before}`)
   return `token ${token} after ${before}`
 }
@@ -32,7 +32,7 @@ export const wait: Case = async (report, fleet) => {
     await expectNoCluster(wiped, beyondResetMs)
     for (const replica of wiped) expect((await replica.waiting()) !== '', `${replica.host} is ready`)
     expect(!(await survivor.status()).ready, 'the survivor is ready')
-    const outcome = await survivor.use((client) => nextToken(client, 2_000).catch((error: unknown) => error))
+    const outcome = await survivor.asOwner((client) => nextToken(client, 2_000).catch((error: unknown) => error))
     expect(isNitroError(outcome), `the request for a lock gave ${String(outcome)}`)
     return wiped[0].waiting()
   })
@@ -54,7 +54,7 @@ export const reset: Case = async (report, fleet) => {
     await survivor.endsWith('QuorumLost', 2 * beyondResetMs)
     survivor.start()
     expect((await fleet.settled()).clusterId !== clusterId, 'the cluster has its old id')
-    expect(!(await survivor.use(hasMarker)), 'the new cluster has old data')
+    expect(!(await survivor.asOwner(hasMarker)), 'the new cluster has old data')
     return expectHigherToken(fleet, token)
   })
 }

@@ -61,7 +61,13 @@ export class Replica {
     return Object.entries(options).flatMap(([name, value]) => {
       if (value === undefined) return []
       const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
-      if (typeof value === 'object') return [flag, Object.entries(value).map((pair) => pair.join('=')).join(',')]
+      if (typeof value === 'object')
+        return [
+          flag,
+          Object.entries(value)
+            .map((pair) => pair.join('='))
+            .join(','),
+        ]
       if (!name.endsWith('Secret')) return [flag, String(value)]
       writeFileSync(`${this.dataDir}.${name}`, `${value}\n`)
       return [flag, `${this.dataDir}.${name}`]
@@ -126,7 +132,7 @@ export class Replica {
   }
 
   /** Uses this replica with the rights of the cluster's owner. */
-  async use<T>(run: (client: Client) => Promise<T>): Promise<T> {
+  async asOwner<T>(run: (client: Client) => Promise<T>): Promise<T> {
     const client = await connect({ endpoints: [this.address], owner: await ownerOf(this.dataDir) })
     try {
       return await run(client)
@@ -136,7 +142,7 @@ export class Replica {
   }
 
   status(): Promise<NodeStatus> {
-    return this.use((client) => client.admin.status())
+    return this.asOwner((client) => client.admin.status())
   }
 
   /** Runs a command with this replica's `--data-dir`. It must succeed. */

@@ -9,7 +9,7 @@ import type { Fleet } from './fleet.ts'
 import type { Replica } from './replica.ts'
 
 export async function writeMarker(replica: Replica): Promise<void> {
-  await replica.use((client) => client.store.put('marker', 'kept'))
+  await replica.asOwner((client) => client.store.put('marker', 'kept'))
 }
 
 export async function hasMarker(client: Client): Promise<boolean> {
@@ -17,7 +17,7 @@ export async function hasMarker(client: Client): Promise<boolean> {
 }
 
 export async function expectMarker({ replicas }: Fleet): Promise<void> {
-  for (const replica of replicas) expect(await replica.use(hasMarker), `${replica.host} lacks the data`)
+  for (const replica of replicas) expect(await replica.asOwner(hasMarker), `${replica.host} lacks the data`)
 }
 
 /** Takes and releases a lock, and returns its fencing token. */
@@ -29,7 +29,7 @@ export async function nextToken(client: Client, timeoutMs = 10_000): Promise<num
 
 /** Invites a user, and returns the path of the identity file. */
 export async function identityFor(fleet: Fleet, user: string): Promise<string> {
-  const { invite } = await fleet.replicas[0].use((client) => client.trust.invite({ user, role: 'root' }))
+  const { invite } = await fleet.replicas[0].asOwner((client) => client.trust.invite({ user, role: 'root' }))
   const path = join(fleet.directory, `${user}.json`)
   await writeIdentityFile(path, await enter(decodeInvite(invite), nodeCertificates))
   return path
@@ -61,7 +61,7 @@ export async function underLoad(fleet: Fleet, change: () => Promise<void>): Prom
   expect(failures.length === 0, `${failures.length} requests failed:\n${failures.slice(0, 5).join('\n')}`)
   for (const replica of fleet.replicas) {
     const found = new Map<string, string>()
-    await replica.use(async ({ store }) => {
+    await replica.asOwner(async ({ store }) => {
       for await (const entry of store.entries({ prefix: 'load/' })) found.set(entry.keyText(), entry.text())
     })
     expected.verify(replica.host, found)

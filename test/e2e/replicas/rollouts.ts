@@ -9,7 +9,7 @@ export const rollouts: Case = async (report, fleet, isShort) => {
   const rounds = isShort ? 2 : 10
   await fleet.grow(3)
   await writeMarker(fleet.replicas[0])
-  const key = await fleet.replicas[0].use(({ draws }) => draws.key({ timeoutMs: 60_000 }))
+  const key = await fleet.replicas[0].asOwner(({ draws }) => draws.key({ timeoutMs: 60_000 }))
   const identity = await identityFor(fleet, 'absent')
 
   await report.check(`scaling from three to seven and back, and ${rounds} rollouts, fail no request`, () =>
@@ -28,11 +28,15 @@ export const rollouts: Case = async (report, fleet, isShort) => {
     }),
   )
   await report.check('the first key of draws signs a new draw', async () => {
-    const draw = await fleet.replicas[0].use(({ draws }) => draws.draw('last', { timeoutMs: 30_000 }))
+    const draw = await fleet.replicas[0].asOwner(({ draws }) => draws.draw('last', { timeoutMs: 30_000 }))
     expect(verifyDraw(key, 'last', draw), 'the draw has another key')
   })
   await report.check('an identity that was not used meanwhile still finds the cluster', async () => {
     const client = await connect({ identity })
-    expect(await hasMarker(client).finally(() => client.close()), 'the data is missing')
+    try {
+      expect(await hasMarker(client), 'the data is missing')
+    } finally {
+      await client.close()
+    }
   })
 }
