@@ -54,7 +54,7 @@ test.each([
 
   const reason = await node.stopped
   expect(reason).toMatchObject({ code: 'Internal', message: expect.stringContaining(text) })
-  expect(await waiting).toMatchObject([{ reason: { code: 'Closed' } }, { reason: { code: 'Closed' } }])
+  expect(await waiting).toMatchObject([{ reason: { code: 'Closed' } }, { reason: { code: 'LockLost' } }])
   expect(lock.signal.aborted).toBe(true)
   expect(node.status()).toMatchObject({ role: 'stopped', ready: false })
   await expect(node.ready()).rejects.toBe(reason)
