@@ -15,6 +15,7 @@ const long = [
   'test/storage/{damage,separated,window}.test.ts',
   'test/node/bft*.test.ts',
   'test/node/draws/*.test.ts',
+  'test/node/replicas/healing.test.ts',
   'test/examples/recipes.test.ts',
   'test/node/loaded.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',

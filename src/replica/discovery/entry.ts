@@ -60,7 +60,8 @@ export class Entry {
     const { dataDirectory, onDisk, ports } = this.context
     const parts = await onDisk(() => dataDirectory.form(founders))
     ports.logger.info({ members: membersIn(founders).map(({ name }) => name) }, 'cluster formed')
-    return parts
+    // The other founders may have formed long ago, so this one has to catch up like any member.
+    return { ...parts, isFounded: false }
   }
 
   private async join(address: string): Promise<GroupParts | string> {
