@@ -11,6 +11,14 @@ export const metricTable = {
   nitrostate_server_has_leader: ['gauge', '1 if this node knows a leader.'],
   nitrostate_server_is_leader: ['gauge', '1 if this node leads.'],
   nitrostate_server_leader_changes_total: ['counter', 'Leader changes seen.'],
+  nitrostate_replicas_voter_changes_total: [
+    'counter',
+    'Changes of the voters that this member made as the leader of discovered replicas.',
+  ],
+  nitrostate_replicas_removals_total: [
+    'counter',
+    'Absent learners that this member removed as the leader of discovered replicas.',
+  ],
   nitrostate_server_proposals_committed_index: ['gauge', 'Highest log index known committed.'],
   nitrostate_server_proposals_applied_index: ['gauge', 'Highest log index applied.'],
   nitrostate_server_lag_entries: ['gauge', 'Committed entries that this member is known not to have applied yet.'],

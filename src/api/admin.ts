@@ -23,6 +23,8 @@ export interface MemberInfo {
   readonly leader: boolean
   /** The highest log index known to be replicated on this member. Undefined unless the answering node is the leader. */
   readonly match: number | undefined
+  /** The option `zone` of a replica, while the answering node is connected to it. */
+  readonly zone?: string
 }
 
 /** Evidence of equivocation: a Byzantine member has signed two conflicting votes in the same view. */

@@ -112,12 +112,15 @@ export interface Node<List extends readonly Program[] = readonly []> extends Asy
   /**
    * Resolves when the node has state, knows a leader, and has what it needs for encrypted connections and logins. If the node stops
    * instead, rejects with the reason. It then waits up to a second more for `status().ready`, which also needs the node to be healthy and
-   * caught up.
+   * caught up. With `discover`, the first readiness has no such limit, and also waits until missing voters are replaced where possible.
    */
   ready(options?: RequestOptions): Promise<void>
   /** Settles when the node has ended: undefined after `close`, otherwise the reason. */
   readonly stopped: Promise<NitroError | undefined>
-  /** Leaves the queues of locks and elections, hands leadership over (unless `transfer` is false), flushes and stops. */
+  /**
+   * Leaves the queues of locks and elections, hands leadership over (unless `transfer` is false), flushes and stops. With `discover`, the
+   * handover includes the vote, and may take up to seven seconds.
+   */
   close(options?: { readonly transfer?: boolean }): Promise<void>
 }
 
@@ -445,8 +448,9 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       }
       const nowMs = clock.monotonicMs()
       const { canServe } = this.service
-      if (canServe) patienceEndsMs = Math.min(patienceEndsMs, nowMs + catchUpMs)
-      if (canServe && nowMs >= patienceEndsMs) return
+      const mayGiveUp = canServe && !this.replica.group?.autopilot?.waitingFor
+      if (mayGiveUp) patienceEndsMs = Math.min(patienceEndsMs, nowMs + catchUpMs)
+      if (mayGiveUp && nowMs >= patienceEndsMs) return
       const leftMs = untilMs - nowMs
       if (leftMs <= 0)
         throw new NitroError('Timeout', `the node is not ready: ${this.service.waitingFor}`, { executed: 'no' })

@@ -369,6 +369,7 @@ export class Replica {
   get lacking(): string {
     const { group } = this
     if (group === undefined) return ''
+    if (group.autopilot?.waitingFor) return group.autopilot.waitingFor
     if (!group.catchUp.isDone) return 'not caught up yet'
     return group.draws.awaitsShare ? 'waiting for a share of the key of draws' : ''
   }
@@ -382,6 +383,7 @@ export class Replica {
     if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
     if (!group.modules.areReady) return 'preparing the deployed programs'
+    if (group.autopilot?.waitingFor) return group.autopilot.waitingFor
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
   }
 
@@ -460,8 +462,10 @@ export class Replica {
     this.changed()
   }
 
-  /** Hands leadership over if this node leads, flushes, and stops. */
+  /** Hands leadership over if this node leads, and the vote of a discovered replica. Then flushes and stops. */
   async close(options: { readonly transfer?: boolean } = {}): Promise<void> {
+    const autopilot = options.transfer === false ? undefined : this.group?.autopilot
+    if (autopilot !== undefined && (await autopilot.leave())) return this.end(undefined)
     if (this.ending === undefined && options.transfer !== false && this.group?.isLeader === true) {
       await this.group.ordering.transfer(undefined).catch((error: unknown) => {
         this.ports.logger.debug({ reason: messageOf(error) }, 'stopping without a handover')

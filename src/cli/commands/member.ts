@@ -47,8 +47,9 @@ function listCommand(context: CliContext): Command {
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
         const members = await membersOf(context, command, await admin.members({ timeoutMs }))
-        const rows = members.map(({ name, id, address, role, leader, connected, match, incarnation }) => {
-          const facts = { name, id, address, role, leader, connected, match }
+        const hasZones = members.some(({ zone }) => zone !== undefined)
+        const rows = members.map(({ name, id, address, role, leader, connected, match, incarnation, zone }) => {
+          const facts = { name, id, address, role, leader, connected, match, ...(hasZones ? { zone } : {}) }
           return output === 'table' ? facts : { ...facts, incarnation }
         })
         await printRows(context, output, rows, 'name')

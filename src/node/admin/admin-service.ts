@@ -48,6 +48,8 @@ const answersWithinMs = 2_000
 const answersPauseMs = 10
 /** Errors after which a change is tried again: nothing was executed, and the cause may go away soon. */
 const changeRetries: ReadonlySet<string> = new Set(['NotLeader', 'MembershipChangePending'])
+const votesAreAssigned =
+  'the leader assigns the votes while all members have the option discover: raise the option voters to get more voters'
 
 export class AdminService {
   private readonly replica: Replica
@@ -213,6 +215,7 @@ export class AdminService {
         await ordering.change((view) => planUpdate(view, text(params, 'name'), newAddress(params)))
         return null
       case 'promoteMember':
+        if (group.autopilot?.isActive === true) throw new NitroError('InvalidArgument', votesAreAssigned)
         await ordering.change((view) => planPromote(view, text(params, 'name')))
         return null
       case 'removeMember':
@@ -352,6 +355,7 @@ export class AdminService {
       connected: view.connected(member.id),
       leader: member.id === group.leaderId,
       match: member.id === group.parts.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
+      ...(group.autopilot?.zoneOf(member.id) ? { zone: group.autopilot.zoneOf(member.id) } : {}),
     }))
   }
 

@@ -81,9 +81,10 @@ export class DrawsContext {
     return [0, ...this.voters].some((without) => this.intendedHolders(without).join() === members.join())
   }
 
-  /** The holders that are still members. */
+  /** The holders that are still members. A demoted voter keeps its share until the key is dealt again. */
   holdersOf({ holders }: Shared): readonly number[] {
-    return holders.filter((id) => this.voters.includes(id))
+    const { learners, learnersNext } = this.options.memberStatus.configuration.confState
+    return holders.filter((id) => this.voters.includes(id) || learners.includes(id) || learnersNext.includes(id))
   }
 
   /** Whether enough holders can be reached to sign, or to deal the key again. */

@@ -55,8 +55,11 @@ export function whyNoDraw(context: DrawsContext, waiting: number): string {
     return `${needs}, and ${left} left: "nitrostate draw --new-key" makes another key`
   }
   const away = holders.filter((id) => !context.isReachable(id))
-  if (!context.reachesThreshold(shared))
-    return `${needs} (${namesOf(context, holders)}), and ${namesOf(context, away)} can't be reached`
+  if (!context.reachesThreshold(shared)) {
+    const isReplaced = away.some((id) => !context.voters.includes(id))
+    const advice = isReplaced ? '; if they are gone for good, "nitrostate draw --new-key" makes another key' : ''
+    return `${needs} (${namesOf(context, holders)}), and ${namesOf(context, away)} can't be reached${advice}`
+  }
   const self = context.nameOf(context.self)
   const unable = context.unable || context.diskFailure
   if (unable !== '' && holders.includes(context.self)) return `${needs}, and ${unable} on ${self}`

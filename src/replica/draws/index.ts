@@ -141,6 +141,23 @@ export class DrawsRuntime {
     return context.shouldHoldShare && holders.length >= thresholdOf(shared)
   }
 
+  get isDealing(): boolean {
+    const { context } = this
+    const { ceremony } = context
+    if (ceremony === undefined) return false
+    const { round, shared, unable } = ceremony
+    if (round !== null) return true
+    if (shared === null || !context.reachesThreshold(shared)) return false
+    const members = context.intendedHolders()
+    const able = members.filter((id) => context.isReachable(id) && !unable.some(({ by }) => by === id))
+    if (able.length < thresholdOf({ members })) return false
+    return shared.members.join() !== members.join() || able.some((id) => !shared.holders.includes(id))
+  }
+
+  holdsShare(member: number): boolean {
+    return this.context.ceremony?.shared?.holders.includes(member) === true
+  }
+
   status(): DrawsStatus | undefined {
     const { own, context } = this
     const { ceremony } = context

@@ -62,6 +62,16 @@ export class MemberDraws implements BuiltinHooks {
     return this.runtime?.lacksShare ?? (this.isBegun && !this.hasLoadFailed && !this.hasSeenNoDraws)
   }
 
+  /** Whether the key is being dealt, or is about to be dealt because the voters have changed. */
+  get isDealing(): boolean {
+    return this.runtime?.isDealing ?? (this.isBegun && !this.hasLoadFailed)
+  }
+
+  /** Whether a member holds a share of the key. While this member cannot tell, every member may. */
+  mayHoldShare(member: number): boolean {
+    return this.runtime?.holdsShare(member) ?? this.isBegun
+  }
+
   /** To be called once a tick. */
   tick(isCaughtUp: boolean): void {
     if (isCaughtUp && !this.isBegun) this.hasSeenNoDraws = true

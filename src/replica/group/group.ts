@@ -48,6 +48,7 @@ import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import { StoredState } from '../snapshots/stored-state.ts'
 import { MemberSpace } from '../space/member-space.ts'
+import { Autopilot } from '../voters/autopilot.ts'
 import { Watches } from '../watch/watches.ts'
 
 export class Group implements MemberStatus {
@@ -70,6 +71,7 @@ export class Group implements MemberStatus {
   readonly space: MemberSpace
   /** Undefined if this member keeps no call journal. */
   readonly replay: ReplayCheck | undefined
+  readonly autopilot: Autopilot | undefined
   readonly peers: Peers
   readonly parts: GroupParts
   private readonly options: GroupOptions
@@ -91,6 +93,7 @@ export class Group implements MemberStatus {
     const { machine } = parts
     const { clock, scheduler } = ports
     this.peers = new Peers(options.links, options.directory)
+    this.autopilot = options.discovery && new Autopilot({ member: this, ports, discovery: options.discovery })
     const monitor = new MethodMonitor(ports, this.methodCounts)
     this.callObservers.push(monitor)
     this.lateness = new EventLoopLag(clock)
@@ -474,6 +477,7 @@ export class Group implements MemberStatus {
     this.replay?.tick()
     this.folds?.tick()
     this.draws.tick(this.catchUp.isDone)
+    this.autopilot?.tick()
     this.modules.tick()
     this.methodCounts.report(ports.metrics)
     const isQuiet = this.applier.tick()
@@ -505,6 +509,7 @@ export class Group implements MemberStatus {
     const id = this.peers.idOf(name)
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
+    if (!up) this.autopilot?.linkLost(id)
     this.divergence.linkChanged(id)
     if (up) this.interruptions.tick()
     else this.interruptions.linkLost(id)

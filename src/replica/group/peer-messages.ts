@@ -1,5 +1,5 @@
 /** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds, draws, health and space. */
-import { NitroError } from '../../../base/index.ts'
+import { NitroError, memberFrames } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { Divergence } from '../divergence/divergence.ts'
 import type { Folds } from '../documents/folds.ts'
@@ -8,6 +8,7 @@ import type { Health } from '../health/health.ts'
 import type { InterruptedCalls } from '../interruptions/interrupted-calls.ts'
 import type { Snapshots } from '../snapshots/snapshots.ts'
 import type { MemberSpace } from '../space/member-space.ts'
+import type { Autopilot } from '../voters/autopilot.ts'
 
 export interface PeerMessageHandlers {
   readonly divergence: Divergence
@@ -17,6 +18,7 @@ export interface PeerMessageHandlers {
   readonly space: MemberSpace
   readonly health: Health
   readonly interruptions: InterruptedCalls
+  readonly autopilot: Autopilot | undefined
 }
 
 /** Handles one message of member `from`. Throws `MalformedFrame`. */
@@ -48,6 +50,9 @@ export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, ki
       return
     case frameKinds.space:
       parts.space.message(from, payload)
+      return
+    case memberFrames.replicaStatus:
+      parts.autopilot?.message(from, payload)
       return
     default:
       throw new NitroError('MalformedFrame', `message of kind ${kind} from member ${from}`)

@@ -160,7 +160,11 @@ export class InterruptedCalls implements CallControl, CallObserver {
 
   private get others(): number[] {
     const { configuration, memberStatus } = this.options
-    return configuration().members.flatMap((one) => (one.id !== memberStatus.selfId && isClaimed(one) ? one.id : []))
+    const ids = configuration().members.flatMap((one) =>
+      one.id !== memberStatus.selfId && isClaimed(one) ? one.id : [],
+    )
+    // A replica that never got the call's entry cannot have completed the call.
+    return ids.filter((id) => memberStatus.autopilot?.hasMissed(id, this.pending?.call.index ?? 0) !== true)
   }
 
   private get reports(): Report[] {

@@ -334,6 +334,11 @@ export class Links {
     return this.peers.get(name)?.up ?? false
   }
 
+  /** Whether at least one link of a peer is up. */
+  hasSession(name: string): boolean {
+    return channels.some((channel) => this.peers.get(name)?.sessions[channel] !== undefined)
+  }
+
   /** Whether a peer is linked in plain text. */
   isPlain(name: string): boolean {
     const peer = this.peers.get(name)

@@ -15,4 +15,16 @@ export interface MemberStatus {
   readonly halted: boolean
   /** This member's state; undefined while it is repaired from a peer. */
   readonly machine: Machine | undefined
+  /** Undefined without the option `discover`. */
+  readonly autopilot?: AutopilotStatus | undefined
+}
+
+/** What other components must know about a cluster whose leader assigns the votes by itself. */
+export interface AutopilotStatus {
+  /** Whether every connected member has `discover`. Otherwise membership is left to the operator. */
+  readonly isActive: boolean
+  /** On the leader: whether programs and flags need not wait for this absent member. */
+  mayActivateWithout(id: number): boolean
+  /** Whether this is a learner that no connected member has had a link with since the entry at `index` was written. */
+  hasMissed(id: number, index: number): boolean
 }

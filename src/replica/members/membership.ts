@@ -126,12 +126,29 @@ export function planPromote(view: MembershipView, name: string): ConfChangeV2 {
   return change([{ type: 'addNode', nodeId: member.id }], [{ ...member, target: 'voter' }])
 }
 
+/** Promotes and demotes members in one change. Their targets follow, so that {@link nextPromotion} never undoes it. */
+export function planVotes(view: MembershipView, promote: readonly number[], demote: readonly number[]): ConfChangeV2 {
+  const rows = view.configuration.members
+    .filter(({ id }) => promote.includes(id) || demote.includes(id))
+    .map((member): Member => ({ ...member, target: promote.includes(member.id) ? 'voter' : 'learner' }))
+  return change(
+    rows.map(({ id, target }) => ({ type: target === 'voter' ? 'addNode' : 'addLearner', nodeId: id })),
+    rows,
+  )
+}
+
 /** Gives a member another address. Undefined when the member has that address already. Throws `MemberUnknown`, `InvalidArgument`. */
 export function planUpdate(view: MembershipView, name: string, address: string): ConfChangeV2 | undefined {
   const member = known(view, name)
   if (member.address === address) return undefined
   const other = view.configuration.members.find((one) => one.address === address)
   if (other !== undefined) throw new NitroError('InvalidArgument', `${other.name} has the address ${address}`)
+  return planAddress(view, name, address)
+}
+
+/** Records a member's address, which another member may have, too. Throws `MemberUnknown`. */
+export function planAddress(view: MembershipView, name: string, address: string): ConfChangeV2 {
+  const member = known(view, name)
   return change([{ type: 'updateNode', nodeId: member.id }], [{ ...member, address }])
 }
 

@@ -39,16 +39,17 @@ function readOffer(hello: Hello): ProgramSet {
 
 /**
  * Returns every member's offer, this node's first; undefined while a member is disconnected. Unclaimed slots are
- * skipped: a process that claims one later must support everything that is active by then.
+ * skipped: a process that claims one later must support everything that is active by then. So must a discovered
+ * replica that was given up and returns.
  */
 export function offersOf(
   { members }: Configuration,
-  { selfId, machine }: Pick<MemberStatus, 'selfId' | 'machine'>,
+  { selfId, machine, autopilot }: Pick<MemberStatus, 'selfId' | 'machine' | 'autopilot'>,
   peers: Peers,
 ): readonly ProgramSet[] | undefined {
   const offers = [machine?.activation.offer]
   for (const member of members) {
-    if (member.id === selfId || !isClaimed(member)) continue
+    if (member.id === selfId || !isClaimed(member) || autopilot?.mayActivateWithout(member.id) === true) continue
     const hello = peers.helloOf(member.id)
     offers.push(hello === undefined ? undefined : offerOf(hello))
   }

@@ -52,6 +52,11 @@ export class Peers {
     return this.links.connected(this.nameOf(id))
   }
 
+  /** Whether at least one link of a peer is up. */
+  hasSession(id: number): boolean {
+    return this.links.hasSession(this.nameOf(id))
+  }
+
   /** The hello of a peer, while both links to the peer are up. */
   helloOf(id: number): Hello | undefined {
     return this.links.helloOf(this.nameOf(id))

@@ -235,14 +235,21 @@ export class MemberChanges {
    * keys.
    */
   tick(): void {
+    const { autopilot, machine } = this.options.memberStatus
+    if (autopilot !== undefined) this.dropOverwritten(machine?.appliedTerm ?? 0)
     this.ticks++
     if (this.ticks % promotionTicks !== 0 || this.pending) return
     const view = this.view()
-    const cc = nextPromotion(view) ?? nextKeys(view)
+    const cc = (autopilot?.isActive === true ? undefined : nextPromotion(view)) ?? nextKeys(view)
     if (cc === undefined) return
     this.propose(cc).catch((error: unknown) => {
       this.options.ports.logger.info({ reason: messageOf(error) }, 'membership change postponed')
     })
+  }
+
+  /** A change of an earlier term would count as pending until the log reaches its index, which an idle log never does. */
+  private dropOverwritten(appliedTerm: number): void {
+    for (const [index, { term }] of this.waiters) if (term < appliedTerm) this.applied(index, appliedTerm)
   }
 
   /** Hands leadership to another member, because this one has no state or is unhealthy. */

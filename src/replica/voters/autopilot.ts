@@ -1,0 +1,176 @@
+/**
+ * A discovered replica's part in keeping the voters: it reports its status, runs the leader's steps while it leads, and
+ * follows the leader's word on when it is first ready and when it may stop. See `docs/internals/voters.md`.
+ */
+import { pause } from '../../waiting/index.ts'
+import { memberRole } from '../members/configuration.ts'
+import type { AutopilotStatus } from '../members/member-status.ts'
+import { LeaderSteps } from './leader-steps.ts'
+import type { AutopilotOptions, RunningMember } from './options.ts'
+import { StatusExchange } from './status-exchange.ts'
+import type { LeaderStatus, ReplicaStatus } from './status-frame.ts'
+
+/** Leaves time to flush within the ten seconds that Docker and the server's `--shutdown-grace-ms` allow by default. */
+const leaveMsMax = 7_000
+const leavePollMs = 10
+const logWaitingEveryMs = 5_000
+/** The status of a leader that leaves membership to the operator. */
+const manualOperation: LeaderStatus = { configuredIndex: 0, waitingFor: '', released: [] }
+
+export class Autopilot implements AutopilotStatus {
+  /** What this replica's first readiness waits for. Once empty, it stays empty. */
+  waitingFor = 'not caught up yet'
+  private readonly options: AutopilotOptions
+  private readonly member: RunningMember
+  private readonly exchange: StatusExchange
+  private steps: LeaderSteps | undefined
+  /** Undefined unless this member leads. */
+  private leading: LeaderStatus | undefined
+  private isLeaving = false
+  private logWaitingAtMs: number
+
+  constructor(options: AutopilotOptions) {
+    this.options = options
+    this.member = options.member
+    this.exchange = new StatusExchange(options.member, options.ports.clock)
+    this.logWaitingAtMs = options.ports.clock.monotonicMs() + logWaitingEveryMs
+  }
+
+  get isActive(): boolean {
+    return this.exchange.linked.every((id) => this.exchange.hasDiscovery(id))
+  }
+
+  /** A member's zone; empty if it has none or is not connected. */
+  zoneOf(id: number): string {
+    return (id === this.member.selfId ? this.options.discovery.options : this.exchange.statusOf(id))?.zone ?? ''
+  }
+
+  tick(): void {
+    if (this.member.halted) return
+    this.lead()
+    this.exchange.send(this.ownStatus())
+    if (this.waitingFor !== '') this.reviewReadiness()
+  }
+
+  /** Throws `MalformedFrame`. */
+  message(from: number, payload: Uint8Array): void {
+    this.exchange.receive(from, payload)
+  }
+
+  linkLost(id: number): void {
+    this.exchange.linkLost(id)
+    this.steps?.linkLost(id)
+  }
+
+  private lead(): void {
+    const { isLeader, machine, ordering } = this.member
+    // A leader knows the configuration only when it has applied an entry of its own term.
+    const isInformed = isLeader && machine?.appliedTerm === ordering.term
+    if (!isInformed || !this.isActive) this.steps = undefined
+    else if (this.steps?.term !== ordering.term)
+      this.steps = new LeaderSteps(this.options, this.exchange, () => this.ownStatus())
+    this.leading = isInformed ? (this.steps?.advance() ?? manualOperation) : undefined
+  }
+
+  private get leaderStatus(): LeaderStatus | undefined {
+    const { isLeader, leaderId, peers } = this.member
+    if (isLeader) return this.leading
+    if (peers.linked(leaderId) && !this.exchange.hasDiscovery(leaderId)) return manualOperation
+    return this.exchange.statusOf(leaderId)?.leader
+  }
+
+  private ownStatus(): ReplicaStatus {
+    const { discovery } = this.options
+    const { catchUp, flusher, health, machine, selfId } = this.member
+    return {
+      zone: this.zoneOf(selfId),
+      voters: discovery.options.voters,
+      mayVote: discovery.mayVote(),
+      address: discovery.address(),
+      isHealthy: health.reason === undefined,
+      isCaughtUp: catchUp.isDone && machine !== undefined,
+      isLeaving: this.isLeaving,
+      flushedIndex: Math.min(flusher.durable.index, this.leaderStatus?.configuredIndex ?? 0),
+      absences: this.exchange.absences(),
+      leader: this.leading,
+    }
+  }
+
+  // ---- absent members
+
+  mayActivateWithout(id: number): boolean {
+    const { configuration, machine, peers } = this.member
+    if (this.steps?.isGone(id) !== true || peers.linked(id)) return false
+    // No successor can join before the first flags are active.
+    return memberRole(configuration, id) === 'learner' || machine?.activation.active.flags.length === 0
+  }
+
+  hasMissed(id: number, index: number): boolean {
+    const { exchange, member } = this
+    if (memberRole(member.configuration, id) !== 'learner') return false
+    const reports = [exchange.absences(), ...exchange.linked.map((peer) => exchange.statusOf(peer)?.absences ?? [])]
+    return reports.every((absences) => absences.some((one) => one.id === id && one.lastIndex < index))
+  }
+
+  // ---- starting
+
+  private reviewReadiness(): void {
+    const { clock, logger } = this.options.ports
+    this.waitingFor = this.obstacle()
+    if (this.waitingFor === '' || clock.monotonicMs() < this.logWaitingAtMs) return
+    this.logWaitingAtMs = clock.monotonicMs() + logWaitingEveryMs
+    logger.info({ reason: this.waitingFor }, 'this replica is not ready yet')
+  }
+
+  private obstacle(): string {
+    const { catchUp, configuration, draws, leaderId, machine, peers } = this.member
+    const { leaderStatus } = this
+    if (leaderId === 0) {
+      const away = configuration.confState.voters.filter((id) => !this.reaches(id)).map((id) => peers.nameOf(id))
+      return `no leader is known${away.length === 0 ? '' : `: waiting for the voters ${away.join(', ')}`}`
+    }
+    if (leaderStatus === undefined || !catchUp.isDone || (machine?.appliedIndex ?? 0) < leaderStatus.configuredIndex)
+      return `not caught up with the leader ${peers.nameOf(leaderId)} yet`
+    return leaderStatus.waitingFor || (draws.awaitsShare ? 'waiting for a share of the key of draws' : '')
+  }
+
+  private reaches(id: number): boolean {
+    return id === this.member.selfId || this.member.peers.connected(id)
+  }
+
+  // ---- stopping
+
+  /**
+   * Announces that this replica stops, and waits until the cluster can do without it, or nothing more can be done.
+   * Returns false if membership is left to the operator or the deadline has passed, so that it may still lead.
+   */
+  async leave(): Promise<boolean> {
+    const { clock, logger, scheduler } = this.options.ports
+    const deadlineMs = clock.monotonicMs() + leaveMsMax
+    this.isLeaving = true
+    this.tick()
+    while (!this.member.halted && this.canHandOver) {
+      if (this.leaderStatus?.released.includes(this.member.selfId) === true) return true
+      if (!this.isActive || this.leaderStatus?.configuredIndex === manualOperation.configuredIndex) return false
+      if (clock.monotonicMs() >= deadlineMs) {
+        logger.warn(
+          { reason: this.obstacle() || 'the leader has not confirmed it' },
+          'stopping before the handover is complete',
+        )
+        return false
+      }
+      await pause(scheduler, leavePollMs)
+    }
+    return true
+  }
+
+  /** Whether some member stays, and enough voters are connected to change anything. */
+  private get canHandOver(): boolean {
+    const { exchange, member } = this
+    const { voters, votersOutgoing } = member.configuration.confState
+    const hasMajority = (ids: readonly number[]): boolean =>
+      2 * ids.filter((id) => this.reaches(id)).length > ids.length
+    const hasQuorum = hasMajority(voters) && (votersOutgoing.length === 0 || hasMajority(votersOutgoing))
+    return hasQuorum && exchange.linked.some((id) => exchange.statusOf(id)?.isLeaving !== true)
+  }
+}

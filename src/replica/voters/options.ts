@@ -1,0 +1,29 @@
+/** The dependencies of the code that assigns votes among discovered replicas. */
+import type { Ordering } from '../commands/ordering.ts'
+import type { Flusher } from '../data/flusher.ts'
+import type { GroupParts } from '../data/group-parts.ts'
+import type { MemberDraws } from '../draws/member-draws.ts'
+import type { CatchUp } from '../health/catch-up.ts'
+import type { Health } from '../health/health.ts'
+import type { Configuration } from '../members/configuration.ts'
+import type { MemberStatus } from '../members/member-status.ts'
+import type { Peers } from '../members/peers.ts'
+import type { DiscoveryOptions } from '../ports/discovery-options.ts'
+import type { ReplicaPorts } from '../ports/ports.ts'
+
+export interface RunningMember extends MemberStatus {
+  readonly configuration: Configuration
+  readonly ordering: Ordering
+  readonly peers: Peers
+  readonly health: Health
+  readonly catchUp: CatchUp
+  readonly flusher: Flusher
+  readonly draws: MemberDraws
+  readonly parts: GroupParts
+}
+
+export interface AutopilotOptions {
+  readonly member: RunningMember
+  readonly ports: ReplicaPorts
+  readonly discovery: { readonly options: DiscoveryOptions; mayVote(): boolean | undefined; address(): string }
+}

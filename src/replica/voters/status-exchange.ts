@@ -1,0 +1,99 @@
+/** Exchanges statuses with the peers that have `discover`, and remembers which members are absent. */
+import { capabilities, equalBytes, memberFrames } from '../../../base/index.ts'
+import type { Clock } from '../../../base/index.ts'
+import type { RunningMember } from './options.ts'
+import { decodeReplicaStatus, encodeReplicaStatus } from './status-frame.ts'
+import type { Absence, ReplicaStatus } from './status-frame.ts'
+
+/** An unchanged status is repeated, because a peer drops it while it is still founding or does not know the sender. */
+const repeatMs = 1_000
+
+interface Peer {
+  /** The latest status on the present link. */
+  status?: ReplicaStatus | undefined
+  sent?: Uint8Array | undefined
+  /** Whether its latest status, on any link, said that it is leaving. */
+  wasLeaving?: boolean
+  /** The end of this member's log when the last session with the peer had ended. */
+  absentAfterIndex?: number | undefined
+}
+
+export class StatusExchange {
+  private readonly member: RunningMember
+  private readonly clock: Clock
+  private readonly known = new Map<number, Peer>()
+  private repeatAtMs = 0
+
+  constructor(member: RunningMember, clock: Clock) {
+    this.member = member
+    this.clock = clock
+  }
+
+  get others(): readonly number[] {
+    const { configuration, selfId } = this.member
+    return configuration.members.map(({ id }) => id).filter((id) => id !== selfId)
+  }
+
+  get linked(): readonly number[] {
+    return this.others.filter((id) => this.member.peers.linked(id))
+  }
+
+  hasDiscovery(id: number): boolean {
+    return this.member.peers.helloOf(id)?.capabilities?.includes(capabilities.discovery) === true
+  }
+
+  statusOf(id: number): ReplicaStatus | undefined {
+    return this.known.get(id)?.status
+  }
+
+  /** Whether a peer has announced that it stops, and has not come back. */
+  hasLeft(id: number): boolean {
+    return this.known.get(id)?.wasLeaving === true && !this.member.peers.linked(id)
+  }
+
+  absences(): readonly Absence[] {
+    const { ordering, parts, peers } = this.member
+    return this.others
+      .filter((id) => !peers.hasSession(id))
+      .map((id) => {
+        const peer = this.peer(id)
+        peer.absentAfterIndex ??= Math.max(parts.log.lastIndex(), ordering.commitIndex)
+        return { id, lastIndex: peer.absentAfterIndex }
+      })
+  }
+
+  /** Throws `MalformedFrame`. */
+  receive(from: number, payload: Uint8Array): void {
+    const peer = this.peer(from)
+    if (peer.status === undefined) peer.sent = undefined
+    peer.status = decodeReplicaStatus(payload)
+    peer.wasLeaving = peer.status.isLeaving
+  }
+
+  linkLost(id: number): void {
+    this.known.set(id, { wasLeaving: this.peer(id).wasLeaving === true })
+  }
+
+  /** Sends this member's status to the peers that do not have it. */
+  send(status: ReplicaStatus): void {
+    const { peers } = this.member
+    const payload = encodeReplicaStatus(status)
+    const nowMs = this.clock.monotonicMs()
+    const isDue = nowMs >= this.repeatAtMs
+    if (isDue) {
+      this.repeatAtMs = nowMs + repeatMs
+      for (const id of this.known.keys()) if (peers.nameOf(id) === '') this.known.delete(id)
+    }
+    for (const id of this.others.filter((one) => this.hasDiscovery(one))) {
+      const peer = this.peer(id)
+      if (!isDue && peer.sent !== undefined && equalBytes(peer.sent, payload)) continue
+      if (peers.send(id, 'control', memberFrames.replicaStatus, payload)) peer.sent = payload
+    }
+  }
+
+  private peer(id: number): Peer {
+    const peer = this.known.get(id) ?? {}
+    this.known.set(id, peer)
+    return peer
+  }
+}
