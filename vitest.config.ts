@@ -16,6 +16,7 @@ const long = [
   'test/node/bft*.test.ts',
   'test/node/draws/*.test.ts',
   'test/node/replicas/healing.test.ts',
+  'test/node/replicas/voters.test.ts',
   'test/examples/recipes.test.ts',
   'test/node/loaded.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',

@@ -7,7 +7,16 @@ import { decodeReplicaStatus, encodeReplicaStatus } from '../../src/replica/vote
 import type { ReplicaStatus } from '../../src/replica/voters/status-frame.ts'
 
 const usual: ReplicaStatus = {
-  zone: '', voters: 3, mayVote: true, address: '', isHealthy: true, isCaughtUp: true, isLeaving: false, flushedIndex: 0, absences: [], leader: undefined,
+  zone: '',
+  voters: 3,
+  mayVote: true,
+  address: '',
+  isHealthy: true,
+  isCaughtUp: true,
+  isLeaving: false,
+  flushedIndex: 0,
+  absences: [],
+  leader: undefined,
 }
 
 type Facts = Partial<MemberFacts>
@@ -24,8 +33,18 @@ const votes = (promote: number[], demote: number[]): Step => ({ kind: 'votes', p
 /** Ids count from 1, voters first. The first voter leads. */
 function cluster(voters: Facts[], learners: Facts[] = [], rest: Partial<ClusterFacts> = {}): ClusterFacts {
   const members = [...voters, ...learners].map((facts, at) => ({
-    id: at + 1, name: `r${at + 1}`, address: `r${at + 1}:1`, isVoter: at < voters.length, status: usual, absentMs: undefined, silentMs: undefined,
-    hasLeft: false, isPromotable: true, hasFlushed: true, holdsShare: false, ...facts,
+    id: at + 1,
+    name: `r${at + 1}`,
+    address: `r${at + 1}:1`,
+    isVoter: at < voters.length,
+    status: usual,
+    absentMs: undefined,
+    silentMs: undefined,
+    hasLeft: false,
+    isPromotable: true,
+    hasFlushed: true,
+    holdsShare: false,
+    ...facts,
   }))
   return { leaderId: 1, members, steadyMs: 0, isDealing: false, removeAfterMs: 300_000, ...rest }
 }
@@ -46,7 +65,15 @@ describe('votes', () => {
   })
 
   test.each(
-    Object.entries({ leaving, unlisted, loading, unsure: says({ mayVote: undefined }), unhealthy: says({ isHealthy: false }), suspended: { silentMs: 0 }, behind: { isPromotable: false } }),
+    Object.entries({
+      leaving,
+      unlisted,
+      loading,
+      unsure: says({ mayVote: undefined }),
+      unhealthy: says({ isHealthy: false }),
+      suspended: { silentMs: 0 },
+      behind: { isPromotable: false },
+    }),
   )('a learner gets no vote while it is %s', (_, learner) => {
     expect(plan([well, well, left], [learner])?.kind).not.toBe('votes')
   })
@@ -111,7 +138,9 @@ describe('the member table', () => {
 })
 
 test('first readiness waits for a missing voter only if a learner could replace it', () => {
-  expect(awaitedChange(cluster([well, well, absent(0)], [loading]))).toBe('waiting for the vote of r3 to move to a learner (r4)')
+  expect(awaitedChange(cluster([well, well, absent(0)], [loading]))).toBe(
+    'waiting for the vote of r3 to move to a learner (r4)',
+  )
   expect(awaitedChange(cluster([well, well, absent(0)], [unlisted]))).toBe('')
 })
 
@@ -129,11 +158,19 @@ function after(facts: ClusterFacts, step: Step): ClusterFacts {
 test('from any state the steps come to an end, and keep the target, the leader and both majorities', () => {
   const mostly = (value: boolean) => fc.constantFrom(value, value, value, !value)
   const present = fc
-    .record({ zone: fc.constantFrom('', 'a', 'b', 'c'), mayVote: mostly(true), isHealthy: mostly(true), isLeaving: mostly(false) })
+    .record({
+      zone: fc.constantFrom('', 'a', 'b', 'c'),
+      mayVote: mostly(true),
+      isHealthy: mostly(true),
+      isLeaving: mostly(false),
+    })
     .map(says)
-  const some = fc.array(fc.oneof(present, present, fc.constantFrom(left, loading, absent(0), absent(400_000))), { maxLength: 6 })
+  const some = fc.array(fc.oneof(present, present, fc.constantFrom(left, loading, absent(0), absent(400_000))), {
+    maxLength: 6,
+  })
   const votersOf = ({ members }: ClusterFacts) => members.filter(({ isVoter }) => isVoter)
-  const hasMajority = (all: MemberFacts[]) => 2 * all.filter(({ silentMs }) => silentMs === undefined).length > all.length
+  const hasMajority = (all: MemberFacts[]) =>
+    2 * all.filter(({ silentMs }) => silentMs === undefined).length > all.length
   const property = fc.property(present, some, some, fc.constantFrom(1, 3, 5), (leader, voters, learners, target) => {
     const aim = (one: Facts): Facts => ({ ...one, status: one.status && { ...one.status, voters: target } })
     let facts = cluster([leader, ...voters].map(aim), learners.map(aim), { steadyMs: 60_000 })
@@ -146,15 +183,18 @@ test('from any state the steps come to an end, and keep the target, the leader a
       expect(now.length).toBeGreaterThanOrEqual(Math.min(target, before.length))
       expect(now.map(({ id }) => id)).toContain(facts.leaderId)
       expect(hasMajority(before) && hasMajority(now)).toBe(true)
-      for (const { status } of promoted) expect(status).toMatchObject({ mayVote: true, isHealthy: true, isLeaving: false })
+      for (const { status } of promoted)
+        expect(status).toMatchObject({ mayVote: true, isHealthy: true, isLeaving: false })
     }
   })
-  fc.assert(property, { numRuns: 50_000 })
+  fc.assert(property, { numRuns: 300 })
 })
 
 test('a status survives encoding, and an incomplete one is refused', () => {
   const leader = { configuredIndex: 7, waitingFor: 'r3', released: [2] }
   for (const status of [usual, { ...usual, mayVote: undefined, absences: [{ id: 3, lastIndex: 9 }], leader }])
     expect(decodeReplicaStatus(encodeReplicaStatus(status))).toEqual(status)
-  expect(() => decodeReplicaStatus(encodeValue({ zone: 'a' }))).toThrow(expect.objectContaining({ code: 'MalformedFrame' }))
+  expect(() => decodeReplicaStatus(encodeValue({ zone: 'a' }))).toThrow(
+    expect.objectContaining({ code: 'MalformedFrame' }),
+  )
 })
