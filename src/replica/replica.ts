@@ -383,7 +383,6 @@ export class Replica {
     if (missing !== '') return `no leader is known: ${missing}`
     if (group.machine === undefined) return 'waiting for a peer to send its state'
     if (!group.modules.areReady) return 'preparing the deployed programs'
-    if (group.autopilot?.waitingFor) return group.autopilot.waitingFor
     return group.leaderId === 0 ? 'no leader is known: is a majority of members up?' : 'waiting for the first entries'
   }
 

@@ -123,19 +123,12 @@ export class Autopilot implements AutopilotStatus {
   }
 
   private obstacle(): string {
-    const { catchUp, configuration, draws, leaderId, machine, peers } = this.member
+    const { catchUp, draws, leaderId, machine, peers } = this.member
     const { leaderStatus } = this
-    if (leaderId === 0) {
-      const away = configuration.confState.voters.filter((id) => !this.reaches(id)).map((id) => peers.nameOf(id))
-      return `no leader is known${away.length === 0 ? '' : `: waiting for the voters ${away.join(', ')}`}`
-    }
+    if (leaderId === 0) return 'no leader is known'
     if (leaderStatus === undefined || !catchUp.isDone || (machine?.appliedIndex ?? 0) < leaderStatus.configuredIndex)
       return `not caught up with the leader ${peers.nameOf(leaderId)} yet`
     return leaderStatus.waitingFor || (draws.awaitsShare ? 'waiting for a share of the key of draws' : '')
-  }
-
-  private reaches(id: number): boolean {
-    return id === this.member.selfId || this.member.peers.connected(id)
   }
 
   // ---- stopping
@@ -169,7 +162,7 @@ export class Autopilot implements AutopilotStatus {
     const { exchange, member } = this
     const { voters, votersOutgoing } = member.configuration.confState
     const hasMajority = (ids: readonly number[]): boolean =>
-      2 * ids.filter((id) => this.reaches(id)).length > ids.length
+      2 * ids.filter((id) => id === member.selfId || member.peers.connected(id)).length > ids.length
     const hasQuorum = hasMajority(voters) && (votersOutgoing.length === 0 || hasMajority(votersOutgoing))
     return hasQuorum && exchange.linked.some((id) => exchange.statusOf(id)?.isLeaving !== true)
   }

@@ -121,7 +121,7 @@ describe('stopping in order', () => {
     await world.kill('a', 'b')
     expect(await world.close('c')).toBeLessThan(200)
     const node = await world.start('c')
-    await expect(node.ready({ timeoutMs: 3_000 })).rejects.toThrow(/waiting for the voters a-\w+, b-/)
+    await expect(node.ready({ timeoutMs: 3_000 })).rejects.toThrow(/waiting for the voters a-\w+ at a:1, b-/)
   })
 
   test('a replica that the leader does not hear stops at its deadline', async () => {
