@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { equalBytes, isNitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../api/index.ts'
+import { isAbsentLearner } from '../client/members.ts'
 import type { Client, Identity } from '../client/index.ts'
 import { nodeCertificates, readIdentityFile, writeIdentityFile } from '../identity/index.ts'
 import { note, type CliContext } from './context.ts'
@@ -40,11 +41,17 @@ export async function followMembers(
   client: Client,
   { identity, silent }: { readonly identity: Identity; readonly silent: readonly string[] },
 ): Promise<readonly string[] | undefined> {
-  const members = (await verifiedMembers(client, identity)).map(({ address }) => address)
+  const table = await verifiedMembers(client, identity)
+  // An endpoint that answers but is no member's address is a name of the whole cluster, which outlives its members.
+  const names = identity.content.endpoints.filter(
+    (one) => !silent.includes(one) && !table.some(({ address }) => address === one),
+  )
+  const members = table.filter((one) => names.length === 0 || !isAbsentLearner(one)).map(({ address }) => address)
   const former = silent.filter((one) => !members.includes(one))
   if (members.length === 0 || former.length === 0) return undefined
-  const isKept = await saveEndpoints(context, command, identity, members).catch(() => false)
-  const kept = isKept ? `, so your identity has new addresses: ${members.join(',')}` : '.'
+  const endpoints = [...names, ...members]
+  const isKept = await saveEndpoints(context, command, identity, endpoints).catch(() => false)
+  const kept = isKept ? `, so your identity has new addresses: ${endpoints.join(',')}` : '.'
   await note(context, `No member is at ${former.join(', ')} any more${kept}`)
   return members
 }

@@ -56,6 +56,8 @@ export class Connector {
   private unavailableNow: NitroError | undefined
   private readonly fruitlessHints = new Map<string, number>()
   private readonly connections = new Set<Connection>()
+  /** The names through which connections were found, if these stand for several machines. */
+  private readonly names = new WeakMap<Connection, string>()
   private clusterId: Uint8Array = emptyBytes
   private hinted = ''
   private readonly hintsBefore = new WeakMap<Connection, LeaderHint>()
@@ -99,10 +101,8 @@ export class Connector {
     // No member will accept this certificate or device again, so requests and watches fail instead of waiting.
     const revoked = [...this.reasons.values()].find((one) => one.code === 'CertificateRevoked' || isUnknownDevice(one))
     if (revoked !== undefined) return revoked
-    // As long as some endpoint is merely down, the client's own cluster may come back there.
-    const refusal = this.permanentRefusal()
-    const isReplaced = endpoints.every((address) => this.reasons.get(address)?.code === 'WrongCluster')
-    if (refusal !== undefined && isReplaced) return refusal
+    const replaced = this.replacedError()
+    if (replaced !== undefined) return replaced
     const lines = endpoints.map((address) => {
       const reason = this.reasons.get(address)
       return `${address}: ${reason === undefined ? 'no answer yet' : `${reason.code}, ${reason.message}`}`
@@ -112,6 +112,23 @@ export class Connector {
       retryable: endpoints.length > 0,
       details: { endpoints: lines },
     })
+  }
+
+  /** Returns `WrongCluster` if another cluster has taken the place of this client's cluster. */
+  private replacedError(): NitroError | undefined {
+    const reasons = this.settings.endpoints.map((address) => this.reasons.get(address))
+    if (this.clusterId.length === 0 || reasons.includes(undefined)) return undefined
+    const foreign = reasons.filter(
+      (one) => one?.code === 'WrongCluster' || one?.details['reason'] === 'another authority',
+    )
+    // As long as some endpoint is merely down, the client's own cluster may come back there. But a name of several
+    // machines is more current than the addresses of former members.
+    const refusal =
+      foreign.length === reasons.length ? foreign[0] : foreign.find((one) => one?.details['machines'] !== undefined)
+    if (refusal === undefined || refusal.code === 'WrongCluster') return refusal
+    const message =
+      'the cluster was founded anew or has replaced its authority: connect a new client, with a new invite'
+    return new NitroError('WrongCluster', message, { executed: 'no', cause: refusal })
   }
 
   /** The refusal to report when every endpoint has refused for good, so that dialing again would not help. */
@@ -125,7 +142,9 @@ export class Connector {
 
   /** Whether the last attempt at some endpoint failed because of an invalid certificate. */
   get isCertificateRefused(): boolean {
-    return [...this.reasons.values()].some(({ code }) => code === 'CertificateInvalid')
+    return [...this.reasons.values()].some(
+      ({ code, details }) => code === 'CertificateInvalid' || details['isCertificateRefused'] === true,
+    )
   }
 
   /** Dials until a connection is up. Never rejects. */
@@ -170,6 +189,7 @@ export class Connector {
       clock: ports.clock,
       scheduler: ports.scheduler,
       addresses,
+      dialName: this.settings.dialName,
       timeoutMs: dialTimeoutMs,
       hello: {
         ...clientHello(name, this.startId),
@@ -202,18 +222,23 @@ export class Connector {
     return dialOne(this.plan([address]), address, signal)
   }
 
-  private connectionOf({ address, session, tookMs }: DialResult): Connection {
+  private connectionOf({ address, name, session, tookMs }: DialResult): Connection {
     const { ports } = this.settings
     const connection = new Connection(address, session, ports.scheduler, {
       leaderHint: (from, hint) => this.followHint(from, hint),
       closed: (from, error) => this.lost(from, error),
     })
     if (session.remote.clusterId.length > 0) this.clusterId = session.remote.clusterId
-    this.note(address, undefined)
+    if (name !== undefined) this.names.set(connection, name)
+    this.note(name ?? address, undefined)
     this.backoff.reset()
     this.stallTimeout.allowFor(tookMs)
     this.connections.add(connection)
     return connection
+  }
+
+  private endpointOf(connection: Connection): string {
+    return this.names.get(connection) ?? connection.address
   }
 
   /** Logs the user in, if there is one. Undefined if the login failed. */
@@ -246,7 +271,7 @@ export class Connector {
       if (this.connections.has(connection) && !this.stopping.signal.aborted) return connection
     } catch (thrown) {
       const error = isNitroError(thrown) ? thrown : new NitroError('Unavailable', messageOf(thrown), { cause: thrown })
-      this.note(connection.address, error)
+      this.note(this.endpointOf(connection), error)
       this.settings.logger.warn(
         { address: connection.address, code: error.code, error: error.message },
         'not logged in',
@@ -268,7 +293,10 @@ export class Connector {
     this.current = undefined
     const { address } = connection
     this.lastLost = address
-    this.note(address, error ?? new NitroError('ConnectionClosed', 'the node closed the connection'))
+    this.note(
+      this.endpointOf(connection),
+      error ?? new NitroError('ConnectionClosed', 'the node closed the connection'),
+    )
     this.settings.logger.warn({ address, code: error?.code, error: error?.message }, 'connection lost')
     // A node that hangs up at once must not be dialed in a tight loop.
     if (connection.answered) void this.dial()
@@ -328,7 +356,7 @@ export class Connector {
       stalled: from.address,
       others: this.preferred().filter((address) => address !== from.address),
       graceMs: this.stallTimeout.ms / 2,
-      open: (address: string, ended: AbortSignal) => this.openUnused(address, ended),
+      open: (address: string, ended: AbortSignal) => this.openUnused(address, from.address, ended),
     }
     const found = await findServingMember(search, signal)
     const connection = found && (await this.prepare(found))
@@ -341,8 +369,8 @@ export class Connector {
     from.close()
   }
 
-  private async openUnused(address: string, signal: AbortSignal): Promise<Connection | undefined> {
-    const dialed = await dialAny({ ...this.plan([address]), signal })
+  private async openUnused(address: string, avoided: string, signal: AbortSignal): Promise<Connection | undefined> {
+    const dialed = await dialAny({ ...this.plan([address]), avoided, signal })
     const connection = dialed && this.connectionOf(dialed)
     connection?.start()
     return connection

@@ -22,11 +22,19 @@ export interface DialPlan {
   readonly verify: (theirs: Hello, link: Link) => NitroError | undefined
   readonly signal: AbortSignal
   readonly failed: (address: string, error: NitroError) => void
+  readonly dialName?: DialName | undefined
+  /** An address that is left out if a name resolves to it. */
+  readonly avoided?: string | undefined
 }
+
+/** Dials the machines of a host name, and throws if none answers. Resolves with undefined unless there are several. */
+export type DialName = (plan: DialPlan, endpoint: string) => Promise<DialResult | undefined>
 
 /** The winner of {@link dialAny}. */
 export interface DialResult {
   readonly address: string
+  /** The endpoint that has resolved to `address`, among others. */
+  readonly name?: string
   readonly session: Session
   /** How long the connection and its handshake took. */
   readonly tookMs: number
@@ -56,9 +64,10 @@ export function dialAny(plan: DialPlan): Promise<DialResult | undefined> {
     const attempt = async (address: string): Promise<void> => {
       const startMs = plan.clock.monotonicMs()
       try {
-        const session = await dialOne(plan, address, race.signal)
+        const ofName = plan.dialName && (await plan.dialName({ ...plan, signal: race.signal }, address))
+        const session = ofName?.session ?? (await dialOne(plan, address, race.signal))
         if (race.signal.aborted) session.close()
-        else finish({ address, session, tookMs: plan.clock.monotonicMs() - startMs })
+        else finish(ofName ?? { address, session, tookMs: plan.clock.monotonicMs() - startMs })
       } catch (error) {
         if (race.signal.aborted) return
         plan.failed(address, asNitroError(error))

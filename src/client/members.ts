@@ -14,6 +14,11 @@ import type { Platform } from './platform.ts'
 const pauseMinMs = 500
 const pauseMaxMs = 30_000
 
+/** Every replaced replica stays in the member table as a learner for some minutes. Its address is not worth dialing. */
+export function isAbsentLearner({ role, connected }: MemberInfo): boolean {
+  return role === 'learner' && !connected
+}
+
 /**
  * Returns the `given` addresses plus those of the members. If no member's address is `known` or `inUse`, the client
  * connects through a tunnel or an alias, and the members' addresses may be unreachable from here. In that case it
@@ -25,7 +30,9 @@ export function withMembers(
   members: readonly MemberInfo[],
   inUse: string,
 ): readonly string[] {
-  const addresses = members.filter(({ incarnation }) => incarnation !== '').map(({ address }) => address)
+  const addresses = members
+    .filter((one) => one.incarnation !== '' && !isAbsentLearner(one))
+    .map(({ address }) => address)
   if (!addresses.some((address) => address === inUse || known.includes(address))) return known
   return [...new Set([...given, ...addresses])].slice(0, endpointsMax)
 }

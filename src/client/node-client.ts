@@ -1,18 +1,23 @@
 /** Configures the client for Node: the WebSocket transport, document storage in a folder, and BFT agreement. */
+import { systemRandom } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
-import { wsTransport } from '../../net/node.ts'
+import { resolveHost, wsTransport } from '../../net/node.ts'
 import { loadedDocuments } from '../store/index.ts'
 import { cronOf } from '../sync/cron.ts'
 import { Agreement } from './agree/agree.ts'
 import { connectOn, startClient } from './client.ts'
 import type { Client } from './client.ts'
 import { DiscoveringClient } from './members.ts'
+import { nameDialer } from './name-dialing.ts'
 import { checkOptions } from './options.ts'
 import type { ConnectOptions } from './options.ts'
 import type { Platform } from './platform.ts'
 
 export const nodePlatform: Platform = {
   transport: wsTransport,
+  // The system does not know the names of a custom transport.
+  nameDialer: ({ transport, resolve = transport ? undefined : resolveHost, random = systemRandom }) =>
+    resolve && nameDialer(resolve, random),
   cronOf,
   loadDocuments: loadedDocuments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),

@@ -20,6 +20,7 @@ import type { DocumentStorage } from '../documents/index.ts'
 import { holderMs } from '../store/index.ts'
 import type { HolderMs } from '../store/index.ts'
 import type { OwnerProof } from '../wire/index.ts'
+import type { DialName } from './dialing.ts'
 import type { Identity } from './login/identity.ts'
 import type { Credentials } from './login/login.ts'
 import type { OpenStorage, Platform } from './platform.ts'
@@ -30,6 +31,8 @@ export interface ClientPorts {
   readonly scheduler: Scheduler
   readonly random: Random
   readonly transport: Transport
+  /** Returns the IP addresses of a host name. A client that encrypts tries each of them. Default: the system's look-up. */
+  readonly resolve?: ((host: string) => Promise<readonly string[]>) | undefined
   /**
    * Converts a duration on the cluster's clock to a safe lower bound on the local clock. The default allows for a clock
    * drift of 1%.
@@ -137,6 +140,7 @@ export interface ClientSettings {
   /** Opens the local document storage. */
   readonly storage: (() => Promise<DocumentStorage>) | undefined
   readonly mesh: RelayConnection | undefined
+  readonly dialName?: DialName | undefined
   readonly ports: ClientPorts
 }
 
@@ -203,6 +207,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     identity: options.identity,
     storage: storageOf(options, platform),
     mesh,
+    dialName: (options.identity ?? options.encryption) && platform.nameDialer?.(options.ports ?? {}),
     ports: {
       clock: options.ports?.clock ?? systemClock,
       scheduler,

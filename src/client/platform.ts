@@ -7,7 +7,8 @@ import type { DocumentStorage } from '../documents/index.ts'
 import type { LoadDocuments } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
-import type { ClientSettings } from './options.ts'
+import type { DialName } from './dialing.ts'
+import type { ClientPorts, ClientSettings } from './options.ts'
 
 export type OpenStorage = (name: string) => Promise<DocumentStorage>
 
@@ -18,6 +19,8 @@ export interface Platform {
   readonly openStorage?: OpenStorage | undefined
   /** Returns the device key stored under this name. Undefined if the runtime cannot store keys. */
   readonly deviceKeys?: (name: string) => DeviceKeys
+  /** Returns how a client with these ports dials a name of several machines. Web pages cannot resolve names. */
+  readonly nameDialer?: (ports: Partial<ClientPorts>) => DialName | undefined
   readonly loadDocuments: LoadDocuments
   readonly cronOf: SyncPorts['cronOf']
   /**

@@ -61,6 +61,24 @@ test('health and status drop an address of the identity that is no member any mo
   }
 }, 30_000)
 
+test('an identity keeps the name of its cluster, and a member behind that name is shown once', async () => {
+  const name = old.address.replace('127.0.0.1', 'peers')
+  const former = `127.0.0.1:${(await freePorts(1))[0]}`
+  const content = await readIdentityFile(at('ada.json'))
+  if (content === undefined) throw new Error('no identity')
+  await writeIdentityFile(at('named.json'), { ...content, endpoints: [name, former] })
+  const ports = { resolve: async () => ['127.0.0.1', 'not dialable'] }
+  for (let round = 0; round < 2; round++) {
+    const { context, outcome } = cliHarness({ environment: { NITROSTATE_IDENTITY: at('named.json') } })
+    const code = await runCli(['health', '-o', 'value'], {
+      ...context,
+      connect: (options) => connect({ ...options, ports }),
+    })
+    expect(outcome(code)).toMatchObject({ code: 0, out: 'true\n' })
+    expect((await readIdentityFile(at('named.json')))?.endpoints).toEqual([name, old.address])
+  }
+})
+
 test('an identity learns new addresses from --endpoints, but only of its own cluster, and once the old one is gone', async () => {
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`
   const before = [old.address]

@@ -12,6 +12,8 @@ import { onlyReason } from '../unreachable.ts'
 /** The answer of one node, or the error if there is no answer. */
 export interface Probe<T> {
   readonly endpoint: string
+  /** The address that has answered. It differs from `endpoint` if that is a name of several machines. */
+  readonly reached?: string | undefined
   readonly answer: T | undefined
   /** The reason if the node did not answer; otherwise empty. */
   readonly error: string
@@ -30,8 +32,13 @@ export async function probeNodes<T>(
 ): Promise<readonly Probe<T>[]> {
   const shared = sharedOptions(context, command)
   const endpoints = await probedEndpoints(context, command, cluster)
-  const probes = await probe(context, shared, endpoints, ask)
   const identity = shared.login?.identity
+  const all = await probe(context, shared, endpoints, ask)
+  // A discovery name leads to one of the members, which must not be shown twice.
+  const probes = all.filter(
+    ({ endpoint, reached = endpoint }) =>
+      endpoints !== identity?.content.endpoints || reached === endpoint || !endpoints.includes(reached),
+  )
   const silent = probes.filter(({ error }) => error !== '').map(({ endpoint }) => endpoint)
   const reachable = endpoints.find((one) => !silent.includes(one))
   if (endpoints !== identity?.content.endpoints || silent.length === 0 || reachable === undefined) return probes
@@ -54,8 +61,11 @@ export function probe<T>(
       const started = context.clock.monotonicMs()
       const took = (): number => Math.round((context.clock.monotonicMs() - started) * 10) / 10
       try {
-        const answer = await askOne(context, shared, endpoint, (client) => ask(client, shared.timeoutMs))
-        return { endpoint, answer, error: '', tookMs: took() }
+        const result = await askOne(context, shared, endpoint, async (client) => ({
+          reached: client.endpoint,
+          answer: await ask(client, shared.timeoutMs),
+        }))
+        return { endpoint, ...result, error: '', tookMs: took() }
       } catch (error) {
         return { endpoint, answer: undefined, error: shortError(error), tookMs: took() }
       }

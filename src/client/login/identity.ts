@@ -232,10 +232,17 @@ function verifyMember(
 ): NitroError | undefined {
   const facts = own === undefined ? undefined : certificates.read(own)
   if (own === undefined || facts?.holder?.startsWith('member/') !== true || !certificates.isIssuedBy(own, authority)) {
-    return new NitroError('CertificateInvalid', 'the server is not a member of the cluster of this identity')
+    return new NitroError('CertificateInvalid', 'the server is not a member of the cluster of this identity', {
+      details: detailsOf(facts),
+    })
   }
   if (isValid(facts, wallMs())) return undefined
   return new NitroError('CertificateInvalid', "the member's certificate is not valid at this time; compare the clocks")
+}
+
+/** Distinguishes a member of another cluster from a node that has no member certificate yet. */
+function detailsOf(refused: CertificateInfo | undefined): Readonly<Record<string, string>> {
+  return refused?.holder?.startsWith('member/') === true ? { reason: 'another authority' } : {}
 }
 
 /** Returns the TLS configuration for a client that pins the authority with this id. Throws `InvalidArgument`. */
@@ -249,18 +256,20 @@ export function encryptionByName(trust: string, certificates: Certificates): Enc
 export function encryptionFor(
   trust: string,
   certificates: Certificates,
-  refusal: () => NitroError = notTrusted,
+  refusal: (shown: CertificateInfo | undefined) => NitroError = notTrusted,
 ): Encryption {
   return {
     accepts: () => 'never',
     dials: () => 'never',
-    judge: ({ certificates: shown }) => (isMemberOf(certificates, trust, shown) ? undefined : refusal()),
+    judge: ({ certificates: shown }) =>
+      isMemberOf(certificates, trust, shown) ? undefined : refusal(shown[0] && certificates.read(shown[0])),
   }
 }
 
-function notTrusted(): NitroError {
+function notTrusted(shown: CertificateInfo | undefined): NitroError {
   return new NitroError(
     'CertificateInvalid',
     'the server is not a member of the trusted cluster; compare its id with "nitrostate trust status"',
+    { details: detailsOf(shown) },
   )
 }

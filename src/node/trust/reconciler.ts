@@ -13,6 +13,7 @@ import type { Configuration, Replica } from '../../replica/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
+import { certifiedHosts } from './endpoints.ts'
 import type { ClusterSecret } from './secret.ts'
 
 export interface TrustReconcilerOptions {
@@ -45,6 +46,8 @@ export const restoredSecretName = 'secret'
 /** This member's current certificate. */
 interface MemberCertificate extends Credentials {
   readonly epoch: number
+  /** The address of the member when it was issued. A discovered replica may learn its address later. */
+  readonly address: string
   readonly endMs: number
   /** When it was issued. It is renewed at `renewMs`, halfway through its lifetime. */
   readonly madeMs: number
@@ -111,7 +114,9 @@ export class TrustReconciler {
    */
   private async updateAddress({ members }: Configuration): Promise<void> {
     const { replica, move } = this.options
-    const { address, name } = replica.options
+    const { address, discovery, name } = replica.options
+    // The leader records the addresses of discovered replicas.
+    if (discovery !== undefined) return
     const known = members.find((member) => member.name === name)?.address
     const { host } = parseAddress(address)
     if (known === undefined || known === address || !isLoopback(parseAddress(known).host)) return
@@ -138,15 +143,15 @@ export class TrustReconciler {
   }
 
   private async refreshCredentials(secret: ClusterSecret, machine: Machine): Promise<void> {
-    const { certificates, encryption, wallMs } = this.options
+    const { certificates, encryption, replica, wallMs } = this.options
     const nowMs = wallMs()
     const issuer = machine.trust.authority?.certificate
     if (issuer === undefined) return
     // If the clock was set back, the certificate starts in the future and would be rejected, so renew it.
     const isGood = this.own?.epoch === secret.epoch && nowMs < this.own.renewMs && nowMs > this.own.madeMs - hourMs
-    if (!isGood || this.own === undefined) this.own = await this.renewed(secret.epoch, issuer)
+    if (!isGood || this.own?.address !== replica.address) this.own = await this.renewed(secret.epoch, issuer)
     const day = Math.floor(nowMs / dayMs)
-    const shown = `${secret.epoch} ${day} ${this.own.renewMs}`
+    const shown = `${secret.epoch} ${day} ${this.own.renewMs} ${this.own.address}`
     if (shown === this.shown) return
     this.shown = shown
     const ticketKeys = [0, 1].map((part) => secret.derive(`${trustPurposes.tickets} ${day} ${part}`))
@@ -162,16 +167,23 @@ export class TrustReconciler {
 
   private async renewed(epoch: number, issuer: Uint8Array): Promise<MemberCertificate> {
     const { authority, certificates, replica, wallMs } = this.options
-    const { name, address } = replica.options
-    const hosts = new Set([parseAddress(address).host, 'localhost', '127.0.0.1', '::1'])
+    const { name } = replica.options
+    const { address } = replica
     const { key, publicKey } = certificates.newKey()
     const nowMs = wallMs()
     const endMs = authority.endOf(memberTtlMs)
     // The serial does not come from the log, because a member must get a certificate even without a quorum.
-    const request = { holder: `member/${name}`, publicKey, serial: Math.floor(nowMs), endMs, hosts: [...hosts] }
+    const request = {
+      holder: `member/${name}`,
+      publicKey,
+      serial: Math.floor(nowMs),
+      endMs,
+      hosts: certifiedHosts(replica),
+    }
     const own = await authority.issue(request)
     return {
       epoch,
+      address,
       key: certificates.pem('key', key),
       certificates: certificates.pem('certificate', own) + certificates.pem('certificate', issuer),
       endMs,

@@ -24,6 +24,7 @@ import type { Replica } from '../../replica/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
 import type { Authority, CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
+import { clientEndpoints } from './endpoints.ts'
 
 export interface TrustServiceOptions {
   readonly replica: Replica
@@ -83,6 +84,7 @@ export class TrustService {
     if (utf8(user ?? '').length > authLimits.nameBytes)
       throw invalidInvite(`the name of a user has at most ${authLimits.nameBytes} bytes`)
     const kind = user === undefined ? (service === undefined ? 'member' : 'service') : 'user'
+    if (kind === 'member') this.mustTakeMachines()
     const endless = kind === 'service'
     const { uses = endless ? 0 : 1 } = request
     const lastsMs = durationOf(request, 'ttl') ?? (endless ? 0 : inviteTtlMs)
@@ -96,7 +98,12 @@ export class TrustService {
     await this.settled()
     const certificate = authority.machine().trust.authority?.certificate ?? emptyBytes
     return {
-      invite: encodeInvite({ endpoints: this.endpoints(), trust: certificates.trustOf(certificate), number, secret }),
+      invite: encodeInvite({
+        endpoints: clientEndpoints(this.options.replica),
+        trust: certificates.trustOf(certificate),
+        number,
+        secret,
+      }),
       number,
     }
   }
@@ -133,11 +140,12 @@ export class TrustService {
     return this.options.engine.query('auth', 'status', emptyBytes, options)
   }
 
-  /** Addresses of all members, this one first. */
-  private endpoints(): readonly string[] {
-    const { replica } = this.options
-    const members = replica.group?.configuration.members.filter(isClaimed).map(({ address }) => address) ?? []
-    return [...new Set([replica.options.address, ...members])]
+  /** A member without `discover` would keep the leader from managing the others. */
+  private mustTakeMachines(): void {
+    if (this.options.replica.options.discovery === undefined) return
+    throw invalidInvite(
+      'this cluster takes no machines by invite: start another replica with the same discover and join secret, or invite a user or service',
+    )
   }
 
   /**
@@ -159,6 +167,7 @@ export class TrustService {
       const message = 'the invite is unknown; on a member, "nitrostate invite" makes another'
       throw new NitroError('InviteInvalid', message, { details: { reason: 'unknown' } })
     }
+    if (invite.kind === 'member') this.mustTakeMachines()
     shown.check?.()
     try {
       return decodeAdmitted(await engine.command('nitro trust', 'admit', encodeTrustArgs(args), options))
@@ -226,7 +235,7 @@ export class TrustService {
     const hosts = ['localhost', '127.0.0.1', '::1']
     const certificate = await authority.issue({ holder, publicKey, serial, endMs, hosts })
     const issuer = authority.machine().trust.authority?.certificate ?? emptyBytes
-    return { holder, certificate, authority: issuer, endpoints: this.endpoints() }
+    return { holder, certificate, authority: issuer, endpoints: clientEndpoints(this.options.replica) }
   }
 
   /** Revokes everything issued to a user or service, or one invite by its number. Throws `NotFound`. */

@@ -71,3 +71,12 @@ test('addresses of members are taken only where a known one is among them, and t
   // All known members were removed between two polls, and the client has followed the leader.
   expect(withMembers(['a:1'], ['a:1'], members('b:1', 'c:1'), 'b:1')).toEqual(['a:1', 'b:1', 'c:1'])
 })
+
+test('addresses of absent learners are dropped, and those of absent voters kept', () => {
+  const members = [
+    { address: 'a:1', role: 'voter', connected: false },
+    { address: 'b:1', role: 'learner', connected: true },
+    { address: 'c:1', role: 'learner', connected: false },
+  ] as MemberInfo[]
+  expect(withMembers(['peers:1'], ['peers:1', 'c:1'], members, 'b:1')).toEqual(['peers:1', 'a:1', 'b:1'])
+})
