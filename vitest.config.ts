@@ -17,7 +17,7 @@ const long = [
   'test/node/draws/*.test.ts',
   'test/node/replicas/healing.test.ts',
   'test/node/replicas/voters.test.ts',
-  'test/examples/recipes.test.ts',
+  'test/examples/{recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',
   'test/cli/dev.test.ts',

@@ -64,6 +64,11 @@ test('the rate limiter in the documentation is the example', () => {
   expect(program).toBe(readFileSync(join(root, 'examples/rate-limiter.ts'), 'utf8'))
 })
 
+test('the replicated service in the documentation is the example', () => {
+  const programs = programsOf(readFileSync(join(root, 'docs/coding/replicas.md'), 'utf8'))
+  expect(programs).toContain(readFileSync(join(root, 'examples/replicated-service.ts'), 'utf8'))
+})
+
 function compile(): string {
   try {
     execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', directory], { stdio: 'pipe' })

@@ -12,6 +12,7 @@ import { runExamples } from './install/examples.ts'
 import { brokenLinks, danglingMaps, missingSources, sourcesOf } from './install/content.ts'
 import { checkDraws } from './install/draws.ts'
 import { Project } from './install/project.ts'
+import { runReplicas } from './install/replicas.ts'
 import { checkTypes } from './install/types.ts'
 
 /** All files of an installed package, in order. */
@@ -75,5 +76,7 @@ await main('install', async ({ report, directory }) => {
   await checkDraws(report, packed)
 
   report.section('programs of README.md and the manual, as written')
-  await runExamples(report, packed, (process.env['NODES'] ?? process.execPath).split(':'))
+  const nodes = (process.env['NODES'] ?? process.execPath).split(':')
+  await runExamples(report, packed, nodes)
+  await runReplicas(report, packed, nodes)
 })

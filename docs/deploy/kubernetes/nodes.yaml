@@ -43,7 +43,7 @@ spec:
       automountServiceAccountToken: false
       # Variables that begin with NITROSTATE_ are settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 15
+      terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -64,17 +64,7 @@ spec:
       containers:
         - name: node
           image: nitrostate
-          command:
-            - sh
-            - -c
-            # A pod with an invite of its own joins the running cluster, and founds none.
-            - |
-              invite="/etc/nitrostate/invites/$NITROSTATE_NAME"
-              if [ -s "$invite" ]; then
-                unset NITROSTATE_PEERS NITROSTATE_FOUNDING_SECRET
-                export NITROSTATE_INVITE="@$invite"
-              fi
-              exec nitrostate server
+          args: [server]
           env:
             - name: NITROSTATE_NAME
               valueFrom:
@@ -90,12 +80,11 @@ spec:
               value: 0.0.0.0:7401
             - name: NITROSTATE_ADVERTISE
               value: $(NITROSTATE_NAME).$(DOMAIN):7401
-            - name: NITROSTATE_PEERS
-              value: nitrostate-0=nitrostate-0.$(DOMAIN):7401,nitrostate-1=nitrostate-1.$(DOMAIN):7401,nitrostate-2=nitrostate-2.$(DOMAIN):7401
-            - name: NITROSTATE_FOUNDING_SECRET
-              value: /etc/nitrostate/founding/secret
-            - name: NITROSTATE_TLS
-              value: 'on'
+            # These three pods vote, and further pods join as learners. Do not change the list when you scale.
+            - name: NITROSTATE_DISCOVER
+              value: nitrostate-0.$(DOMAIN):7401,nitrostate-1.$(DOMAIN):7401,nitrostate-2.$(DOMAIN):7401
+            - name: NITROSTATE_JOIN_SECRET
+              value: /etc/nitrostate/join/secret
             # Below the volume's top, which belongs to root and may hold lost+found.
             - name: NITROSTATE_DATA_DIR
               value: /var/lib/nitrostate/data
@@ -128,13 +117,10 @@ spec:
               drop: [ALL]
           volumeMounts:
             - { name: data, mountPath: /var/lib/nitrostate }
-            - { name: founding, mountPath: /etc/nitrostate/founding, readOnly: true }
-            - { name: invites, mountPath: /etc/nitrostate/invites, readOnly: true }
+            - { name: join, mountPath: /etc/nitrostate/join, readOnly: true }
       volumes:
-        - name: founding
-          secret: { secretName: nitrostate-founding }
-        - name: invites
-          secret: { secretName: nitrostate-invites, optional: true }
+        - name: join
+          secret: { secretName: nitrostate-join }
   volumeClaimTemplates:
     - metadata:
         name: data

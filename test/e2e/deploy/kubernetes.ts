@@ -49,37 +49,26 @@ export async function kubernetes(report: Checks, image: Image): Promise<void> {
       await third.ready()
       expect((await third.exec(`nitrostate get meanwhile ${asOwner}`)) === 'yes', 'it reads something else')
     })
-    await report.check('one that has lost its volume stays out, until it is replaced by an invite', async () => {
+    await report.check('one that has lost its volume rejoins by itself, and votes again', async () => {
       expect((await second.delete()) === 0, 'it has not stopped in order')
       second.wipe('data')
-      const lost = second.start()
-      expect((await lost.ended()).code === 6 && lost.log.includes('IdentityLost'), lost.log)
-      const { err } = await first.tried(`nitrostate member replace ${second.name} ${asOwner}`)
-      // Kubernetes would keep restarting the container meanwhile.
-      await second.delete()
-      const early = second.start()
-      await early.until('it is refused', () => /MemberUnknown/.test(early.log))
-      pods.secrets.set('nitrostate-invites', { [second.name]: /nsi1\.\S+/.exec(err)?.[0] ?? '' })
-      await second.delete()
       second.start()
       await second.ready()
       await voters(second, 3)
     })
-    await report.check('all pods come back at once, without that invite', async () => {
-      pods.secrets.delete('nitrostate-invites')
+    await report.check('all pods come back at once', async () => {
       await Promise.all(members.map((pod) => pod.delete('SIGKILL')))
       for (const pod of members) pod.start()
       for (const pod of members) await pod.ready()
       expect((await second.exec(`nitrostate get mode ${asOwner}`)) === 'blue', 'it reads something else')
     })
-    await report.check('a fourth pod joins by an invite, and comes back as a member', async () => {
+    await report.check('a fourth pod joins as a learner, and comes back as a member', async () => {
       const fourth = await pods.add(nodes, members.length)
-      pods.secrets.set('nitrostate-invites', {
-        [fourth.name]: await first.exec(`nitrostate invite -o value ${asOwner}`),
-      })
       fourth.start()
       await fourth.ready()
-      await voters(first, 4)
+      const list = await first.exec(`nitrostate member list ${asOwner}`)
+      expect(/^nitrostate-3-\w{8} .* learner /m.test(list), list)
+      await voters(first, 3)
       await fourth.delete()
       fourth.start()
       await fourth.ready()
@@ -116,15 +105,15 @@ function expectFitting(resources: readonly Resource[], { kind, metadata, spec }:
 }
 
 async function voters(pod: Pod, count: number): Promise<void> {
-  await until(`there are ${count} voters`, async () => {
+  await until(`there are ${count} connected voters`, async () => {
     const list = await pod.exec(`nitrostate member list ${asOwner}`)
-    return list.match(/^nitrostate-\d .*\.svc:\d+ +voter /gm)?.length === count
+    return list.match(/^nitrostate-\d-\w{8} .*\.svc:\d+ +voter +\w+ +yes\b/gm)?.length === count
   })
 }
 
 async function found(report: Checks, pods: Pods, members: readonly Pod[]): Promise<boolean> {
   const [first, ...others] = members as [Pod, ...Pod[]]
-  pods.secrets.set('nitrostate-founding', { secret: `${randomBytes(32).toString('hex')}\n` })
+  pods.secrets.set('nitrostate-join', { secret: `${randomBytes(32).toString('hex')}\n` })
   await report.check('a founder whose peers have no names yet is live, and not ready', async () => {
     first.start()
     await first.until('startupProbe', 'livenessProbe')

@@ -6,11 +6,10 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, freePorts } from '../harness/index.ts'
-import type { CliRun } from '../harness/index.ts'
 import type { Container, Workload } from './manifests.ts'
 import { entrypoint } from './image.ts'
 import type { Image } from './image.ts'
-import { RunningProcess, runToExit, output, overTls } from './processes.ts'
+import { RunningProcess, output, overTls } from './processes.ts'
 import type { Environment } from './processes.ts'
 
 /** Replaces the cluster's DNS in each process: a name resolves to 127.0.0.1 if it has a file in this folder. */
@@ -114,11 +113,6 @@ export class Pod {
   /** As `kubectl exec`. */
   exec(line: string): Promise<string> {
     return output(this.pods.image.launch(this.placed(line).split(' '), this.environment()))
-  }
-
-  /** Like `exec`, for a command that may fail. */
-  tried(line: string): Promise<CliRun> {
-    return runToExit(this.pods.image.launch(this.placed(line).split(' '), this.environment()))
   }
 
   /** Reads a file of the container. */

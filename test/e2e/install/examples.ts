@@ -1,4 +1,4 @@
-/** Pastes the self-contained programs of the installed README and manual into files, and runs them. */
+/** Pastes the self-contained programs of the installed manual into files, and runs them. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Section } from '../day/manual.ts'
@@ -11,7 +11,7 @@ const modernNode = 24
 
 /** The section of each program, a part of its output, and whether it is also plain JavaScript for every Node. */
 const examples = [
-  { section: 'README.md#Three replicas and a lock', prints: '3 3 3', isPlain: true },
+  { section: 'docs/coding/embedding.md#openNode', prints: 'leader', isPlain: true },
   { section: 'docs/coding/embedding.md#A node in your process', prints: 'blue', isPlain: true },
   { section: 'docs/coding/leases.md#Claim a job', prints: 'delete jobs/7', isPlain: true },
   { section: 'docs/coding/sync.md#Try it without a cluster' },

@@ -1,0 +1,78 @@
+/** A Fastify service whose identical replicas share a job, a lock and a cache, without an outside server. */
+import Fastify from 'fastify'
+import { isNitroError, openNode, put } from 'nitrostate'
+
+const { DISCOVER, JOIN_SECRET, BOOTSTRAP_EXPECT, PEER_LISTEN, ZONE } = process.env
+const { DATA_DIR = 'data', HOST = '127.0.0.1', PORT = '3000' } = process.env
+// Without `discover`, each replica would be a cluster of its own.
+if (!DISCOVER) throw new Error('set DISCOVER and JOIN_SECRET')
+
+const app = Fastify({ logger: true })
+const node = await openNode({
+  discover: DISCOVER,
+  joinSecret: JOIN_SECRET?.split(','),
+  bootstrapExpect: BOOTSTRAP_EXPECT ? Number(BOOTSTRAP_EXPECT) : undefined,
+  listen: PEER_LISTEN,
+  zone: ZONE,
+  dataDir: DATA_DIR,
+  logger: app.log,
+})
+const { store, sync } = node
+
+// A node that has failed heals at its next start, so the process ends with it.
+void node.stopped.then((reason) => {
+  if (reason !== undefined) app.log.fatal(reason)
+  process.exit(reason === undefined ? 0 : 1)
+})
+
+// Requests finish first. Then the node hands over its job and its vote.
+for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void app.close().then(() => node.close()))
+
+/** Leaves the exit to the handler above if the node has ended. Other errors crash the process. */
+async function unlessClosed(error: unknown): Promise<void> {
+  if (!isNitroError(error, 'Closed')) throw error
+  await node.stopped
+}
+
+await node.ready().catch(unlessClosed)
+const { name } = node.status()
+
+// The job: the replicas elect one of them to run it.
+const job = sync.once({ name: 'report', everyMs: 1_000, label: name }, async (run) => {
+  await store.txn().if(run.guard()).then(put('report', name)).commit()
+})
+
+// The lock: its guard rejects the write if this replica has lost the lock meanwhile.
+app.post('/tickets', () =>
+  sync.withLock('tickets', async (lock) => {
+    const ticket = Number((await store.get('tickets'))?.text() ?? 0) + 1
+    const write = put('tickets', String(ticket))
+    const { succeeded } = await store.txn().if(lock.guard()).then(write).commit()
+    if (!succeeded) throw new Error('the lock was lost; try again')
+    return { ticket }
+  }),
+)
+
+// The cache: every replica answers from its memory.
+let prices = new Map<string, string>()
+app.get('/prices', () => Object.fromEntries(prices))
+app.put<{ Params: { item: string; price: string } }>('/prices/:item/:price', ({ params }) =>
+  store.put(`prices/${params.item}`, params.price),
+)
+
+app.get('/', async () => ({ name, runsJob: job.isRunner, reportBy: (await store.get('report'))?.text() }))
+app.get('/readyz', (_request, reply) => reply.code(node.status().ready ? 200 : 503).send())
+
+try {
+  for await (const item of store.follow({ prefix: 'prices/' })) {
+    if (item.type === 'state') prices = new Map(item.entries.map((entry) => [entry.keyText(), entry.text()]))
+    for (const event of item.type === 'events' ? item.events : []) {
+      if (event.type === 'put') prices.set(event.keyText(), event.entry?.text() ?? '')
+      if (event.type === 'delete') prices.delete(event.keyText())
+    }
+    // The port opens once the cache is filled.
+    if (item.type === 'state' && !app.server.listening) await app.listen({ host: HOST, port: Number(PORT) })
+  }
+} catch (error) {
+  await unlessClosed(error)
+}
