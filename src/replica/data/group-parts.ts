@@ -16,7 +16,7 @@ export interface GroupParts {
   /** Where applying begins: the machine's position, or, if the state is lost, the last position known of it. */
   readonly position: DurablePosition
   /** Whether this process has just founded the cluster with its peers. */
-  readonly isFounded?: true
+  readonly isFounded?: boolean
   /** Whether the state was lost, and the whole log is replayed. */
   readonly isRebuilding?: true
   /** Absent in memory, and without programs. */
