@@ -1,9 +1,9 @@
 /**
  * Builds the package, or one of the tools for contributors:
  *
- *   npm run build [-- package|bench|sim|model]
+ *   npm run build [-- package|bench|sim|replicas|model]
  *
- * The default is the package, in `dist/`. The npm scripts `bench`, `sim` and `model` build their tool by themselves.
+ * The default is the package, in `dist/`. The npm scripts `bench`, `sim`, `sim:replicas` and `model` build their tool by themselves.
  */
 import { fileURLToPath } from 'node:url'
 import { buildPackage } from './package.ts'
@@ -16,6 +16,7 @@ const targets = new Map<string, () => Promise<void> | void>([
     'sim',
     () => bundleTool('sim', 'test/sim/run/main.ts', { 'nitrostate/mesh': './src/platform/mesh/common-exports.ts' }),
   ],
+  ['replicas', () => bundleTool('replicas', 'test/sim/replicas/main.ts')],
   ['model', () => bundleTool('model', 'test/model/run.ts')],
 ])
 

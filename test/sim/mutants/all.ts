@@ -16,6 +16,7 @@ import type { Mutant } from './mutant.ts'
 import { reads } from './reads.ts'
 import { leases } from './leases.ts'
 import { replay } from './replay.ts'
+import { replicas } from './replicas.ts'
 import { replication } from './replication.ts'
 import { revisions } from './revisions.ts'
 import { runners } from './runners.ts'
@@ -51,4 +52,5 @@ export const mutants: readonly Mutant[] = [
   ...stateTransfer,
   ...divergence,
   ...gray,
+  ...replicas,
 ]

@@ -9,6 +9,7 @@ import type { SimulationOptions } from '../../../src/testing/simulator/simulatio
 import { differingPrograms } from '../divergence/scenario.ts'
 import { simulateMesh } from '../mesh/runs.ts'
 import { replaysWithChangedCode } from '../replay/scenario.ts'
+import { episodeNames, simulateReplicas } from '../replicas/run.ts'
 import { climates } from './climates.ts'
 import type { Climate } from './climates.ts'
 import { usersUnderFaults } from './permissions-scenario.ts'
@@ -26,8 +27,10 @@ async function run(climate: Climate, seed: number): Promise<readonly string[]> {
   if (climate === 'replay') return (await replaysWithChangedCode(seed, 'raft')).violations
   if (climate === 'replay-bft') return (await replaysWithChangedCode(seed, 'bft')).violations
   if (climate === 'users') return usersUnderFaults(seed)
+  const episode = episodeNames.find((name) => climate === `replicas: ${name}`)
+  if (episode !== undefined) return (await simulateReplicas(seed, { episode })).violations
   const options = climate === 'upgrade' ? { older: earlier } : {}
-  return (await simulate(seed, { knobs: climates[climate], ...options })).violations
+  return (await simulate(seed, { knobs: climates[climate as keyof typeof climates], ...options })).violations
 }
 
 const climate = process.argv[2] as Climate

@@ -3,6 +3,7 @@
  * the climate in which its bug does harm, and the unpatched product has to pass the same seeds in the same climate.
  */
 import type { Knobs } from '../../../src/testing/simulator/knobs.ts'
+import type { EpisodeName } from '../replicas/run.ts'
 import { drawClimates } from './draw-climates.ts'
 import { grayClimates } from './gray-climates.ts'
 import { moduleClimates } from './module-climates.ts'
@@ -397,4 +398,12 @@ export const climates = {
 } satisfies Readonly<Record<string, Partial<Knobs>>>
 
 /** The name of a climate. */
-export type Climate = keyof typeof climates | 'mesh' | 'differing programs' | 'differing programs on BFT'
+export type Climate =
+  | keyof typeof climates
+  | 'mesh'
+  | 'differing programs'
+  | 'differing programs on BFT'
+  | ReplicasClimate
+
+/** Replicas that go through one episode. */
+export type ReplicasClimate = `replicas: ${EpisodeName}`

@@ -5,6 +5,7 @@
 import type { Property } from '../../../src/testing/checkers/checker.ts'
 import type { DivergenceProperty } from '../divergence/checker.ts'
 import type { MeshProperty } from '../mesh/checks.ts'
+import type { ReplicaProperty } from '../replicas/checks.ts'
 import type { Climate } from './climates.ts'
 
 /** One replacement in one file. */
@@ -25,7 +26,7 @@ export interface Mutant {
   readonly climate: Climate
   readonly patches: readonly Patch[]
   /** The properties that it violates. The mutant is caught when a checker reports one of them. */
-  readonly breaks: readonly (Property | MeshProperty | DivergenceProperty)[]
+  readonly breaks: readonly (Property | MeshProperty | DivergenceProperty | ReplicaProperty)[]
   /** Properties that must still hold, because another safeguard of the product protects them. */
   readonly keeps?: readonly Property[]
 }

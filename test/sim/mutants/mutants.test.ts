@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { properties } from '../../../src/testing/checkers/checker.ts'
 import { divergenceProperties } from '../divergence/checker.ts'
 import { meshProperties } from '../mesh/checks.ts'
+import { replicaProperties } from '../replicas/checks.ts'
 import { mutants } from './all.ts'
 import { patched } from './mutant.ts'
 import type { Mutant } from './mutant.ts'
@@ -23,7 +24,7 @@ test('mutants have names of their own, a reason, and promises that checkers know
     expect(why.length).toBeGreaterThan(20)
     expect(breaks.length).toBeGreaterThan(0)
     for (const property of breaks)
-      expect([...properties, ...meshProperties, ...divergenceProperties]).toContain(property)
+      expect([...properties, ...meshProperties, ...divergenceProperties, ...replicaProperties]).toContain(property)
   }
 })
 

@@ -1,0 +1,139 @@
+/** Mutants (deliberate bugs) of replicas that form and heal their own cluster. */
+import type { Mutant } from './mutant.ts'
+
+const decisions = 'src/replica/discovery/decisions.ts'
+const entry = 'src/replica/discovery/entry.ts'
+const search = 'src/replica/discovery/peer-search.ts'
+const autopilot = 'src/replica/voters/autopilot.ts'
+const planner = 'src/replica/voters/planner.ts'
+
+export const replicas: readonly Mutant[] = [
+  {
+    name: 'founds-despite-silence',
+    why: 'a silent address may be a member of a cluster that goes on later',
+    climate: 'replicas: frozen members',
+    patches: [
+      { file: decisions, find: 'if (survey.failures.length > 0) return wait(', replace: 'if (false) return wait(' },
+      { file: entry, find: 'survey.failures.length === 0 && seen.join()', replace: 'seen.join()' },
+    ],
+    breaks: ['one cluster grants'],
+  },
+  {
+    name: 'founds-beside-leaderless-members',
+    why: 'members without a leader may elect one again',
+    climate: 'replicas: leaderless members',
+    patches: [
+      {
+        file: entry,
+        find: 'const survey = await surveyor.survey()',
+        replace: `const all = await surveyor.survey()
+          const survey = { ...all, answers: new Map([...all.answers]
+            .filter(([, one]) => one.clusterId === '' || one.isLeader ||
+            one.founders.some(({ name }) => name === all.self.name))) }`,
+      },
+    ],
+    breaks: ['one cluster grants'],
+  },
+  {
+    name: 'unlisted-replica-votes',
+    why: 'the listed replicas can then all be empty, and found again, while the cluster lives',
+    climate: 'replicas: rollout',
+    patches: [
+      {
+        file: 'src/replica/discovery/discovery.ts',
+        find: 'this.options.dns !== undefined || this.context.surveyor.isDiscoverable',
+        replace: 'true',
+      },
+    ],
+    breaks: ['one cluster grants'],
+  },
+  {
+    name: 'dead-voter-dropped',
+    why: 'without a successor the voters become fewer, and one more failure ends the quorum',
+    climate: 'replicas: dead voter',
+    patches: [
+      {
+        file: planner,
+        find: '(one) => one.isVoter || isSuccessor(one)',
+        replace: '(one) => (one.isVoter && !isGone(one)) || isSuccessor(one)',
+      },
+    ],
+    breaks: ['voters stay at the target'],
+  },
+  {
+    name: 'ready-before-the-swap',
+    why: 'a rollout kills the second voter while the first still has its vote',
+    climate: 'replicas: rollout by kills',
+    patches: [{ file: autopilot, find: 'leaderStatus.waitingFor || ', replace: '' }],
+    breaks: ['rollouts keep quorum and key'],
+  },
+  {
+    name: 'learner-leaves-unannounced',
+    why: 'a learner exits while its promotion commits',
+    climate: 'replicas: scaling',
+    patches: [
+      {
+        file: autopilot,
+        find: 'this.isLeaving = true',
+        replace: `if (memberRole(this.member.configuration, this.member.selfId) === 'learner') return true
+          this.isLeaving = true`,
+      },
+    ],
+    breaks: ['rollouts keep quorum and key'],
+  },
+  {
+    name: 'old-voter-exits-early',
+    why: 'a voter that has not stored the end of the swap still needs the old voters',
+    climate: 'replicas: loss after handover',
+    patches: [{ file: planner, find: 'if (unflushedVoters(cluster).length > 0) return undefined', replace: '' }],
+    breaks: ['rollouts keep quorum and key'],
+  },
+  {
+    name: 'close-ignores-the-dealing',
+    why: 'the holders of the key of draws exit before the new voters have their shares',
+    climate: 'replicas: scaling',
+    patches: [{ file: planner, find: 'if (cluster.isDealing) return undefined', replace: '' }],
+    breaks: ['rollouts keep quorum and key'],
+  },
+  {
+    name: 'damaged-replica-founds',
+    why: 'an empty cluster takes the place of data that an operator could still recover',
+    climate: 'replicas: all damaged',
+    patches: [{ file: decisions, find: 'keepers.length > 0', replace: 'false' }],
+    breaks: ['data is not discarded early'],
+  },
+  {
+    name: 'revisions-start-at-zero',
+    why: 'after a total loss, fencing tokens are lower than those that resources have seen',
+    climate: 'replicas: total loss',
+    patches: [{ file: decisions, find: 'Math.floor(wallMs) * 1_000', replace: '0' }],
+    breaks: ['tokens rise across clusters'],
+  },
+  {
+    name: 'sleeper-believes-nobody',
+    why: 'a member that knows none of the present keys never learns of its removal',
+    climate: 'replicas: sleeper',
+    patches: [
+      {
+        file: search,
+        find: 'const table = decodeTable(greeting.table)',
+        replace: `const table = memberByName(this.addressBook.configuration, greeting.name) && decodeTable(greeting.table)`,
+      },
+    ],
+    breaks: ['members converge'],
+  },
+  {
+    name: 'lone-founder-stays',
+    why: 'a founder whose fellows were replaced before the first election prevents every founding',
+    climate: 'replicas: stalled founding',
+    patches: [{ file: search, find: 'isUnused && goneMs >= startOverMs', replace: 'false' }],
+    breaks: ['members converge'],
+  },
+  {
+    name: 'addresses-not-updated',
+    why: 'when all addresses change at once, there is no leader to record the new ones',
+    climate: 'replicas: new addresses',
+    patches: [{ file: search, find: 'this.addressBook.setHint(member, address)', replace: '' }],
+    breaks: ['members converge'],
+  },
+]

@@ -1,0 +1,69 @@
+import { expect, test, vi } from 'vitest'
+import { Grants, KeptData, VoterCount } from './checks.ts'
+
+function twoClusters(hidden: readonly string[]) {
+  const [split, fall] = [vi.fn<(what: string) => void>(), vi.fn<(what: string) => void>()]
+  const grants = new Grants(split, fall)
+  grants.founded('old', [])
+  grants.granted({ cluster: 'old', token: 10, askedMs: 0, atMs: 1 })
+  grants.founded('new', hidden)
+  return { grants, split, fall }
+}
+
+test.each([
+  { hidden: [], askedMs: 4, reports: 1 },
+  { hidden: [], askedMs: 2, reports: 0 },
+  { hidden: ['old'], askedMs: 4, reports: 0 },
+])('an older cluster may grant after a newer one only if it was hidden: %j', ({ hidden, askedMs, reports }) => {
+  const { grants, split, fall } = twoClusters(hidden)
+  grants.granted({ cluster: 'new', token: 100, askedMs: 2, atMs: 3 })
+  grants.granted({ cluster: 'old', token: 11, askedMs, atMs: 5 })
+  expect(split).toHaveBeenCalledTimes(reports)
+  expect(fall).not.toHaveBeenCalled()
+})
+
+test('a new cluster must give higher tokens, even if the old one was hidden', () => {
+  const { grants, fall } = twoClusters(['old'])
+  grants.granted({ cluster: 'new', token: 10, askedMs: 2, atMs: 3 })
+  expect(fall.mock.calls).toEqual([['new gives token 10 after old gave 10']])
+})
+
+test('voters may be fewer than the target only until they have reached it', () => {
+  const reports: string[] = []
+  const count = new VoterCount(3, (what) => reports.push(what))
+  for (const voters of [1, 5, 3, 2]) count.configured(voters)
+  expect(reports).toEqual(['2 of 3 voters are left'])
+})
+
+test.each([
+  { cluster: 'old', index: 9, mayReset: false, count: 0 },
+  { cluster: 'old', index: 8, mayReset: false, count: 1 },
+  { cluster: 'new', index: 9, mayReset: false, count: 1 },
+  { cluster: 'new', index: 2, mayReset: true, count: 0 },
+])('old files may be deleted after catching up, or by a reset: %j', ({ cluster, index, mayReset, count }) => {
+  const reports: string[] = []
+  const data = new KeptData(
+    () => mayReset,
+    (what) => reports.push(what),
+  )
+  data.reached('old', 9)
+  data.renewed(true)
+  data.reached(cluster, index)
+  data.deleted()
+  expect(reports).toHaveLength(count)
+})
+
+test('a replica may found again only if it never had more than the founding list', () => {
+  const reports: string[] = []
+  const data = new KeptData(
+    () => false,
+    (what) => reports.push(what),
+  )
+  data.reached('first', 1)
+  data.renewed(false)
+  data.founds()
+  data.reached('second', 2)
+  data.renewed(true)
+  data.founds()
+  expect(reports).toEqual(['founds although it has data of second'])
+})

@@ -1,0 +1,121 @@
+/** The checkers of clusters that replicas form by themselves. They get plain facts, and know nothing of the simulator. */
+import type { Report } from '../../../src/testing/checkers/checker.ts'
+
+export const replicaProperties = [
+  'one cluster grants',
+  'voters stay at the target',
+  'rollouts keep quorum and key',
+  'data is not discarded early',
+  'tokens rise across clusters',
+  'members converge',
+] as const
+
+export type ReplicaProperty = (typeof replicaProperties)[number]
+
+/** A lock that was asked for at `askedMs`, and granted at `atMs`. */
+export interface Grant {
+  readonly cluster: string
+  readonly token: number
+  readonly askedMs: number
+  readonly atMs: number
+}
+
+/** Once a newer cluster has granted a lock, no older one does, and tokens never fall. */
+export class Grants {
+  private readonly grants: Grant[] = []
+  /** The clusters in the order of their founding, each with the older ones that may go on beside it. */
+  private readonly hiddenFrom = new Map<string, readonly string[]>()
+  private readonly reportSplit: Report
+  private readonly reportToken: Report
+
+  constructor(reportSplit: Report, reportToken: Report) {
+    this.reportSplit = reportSplit
+    this.reportToken = reportToken
+  }
+
+  /** `hidden` are the clusters for which the founders have accepted the risk of `bootstrapExpect`. */
+  founded(cluster: string, hidden: readonly string[]): void {
+    this.hiddenFrom.set(cluster, hidden)
+  }
+
+  granted(grant: Grant): void {
+    const { cluster, token, askedMs } = grant
+    const order = [...this.hiddenFrom.keys()]
+    const earlier = this.grants.filter(
+      (one) => one.atMs < askedMs && this.hiddenFrom.get(one.cluster)?.includes(cluster) !== true,
+    )
+    const rival = earlier.find((one) => order.indexOf(one.cluster) > order.indexOf(cluster))
+    const higher = earlier.find((one) => one.token >= token)
+    if (rival !== undefined) this.reportSplit(`${cluster} grants a lock after the newer ${rival.cluster} has`)
+    else if (higher !== undefined)
+      this.reportToken(`${cluster} gives token ${token} after ${higher.cluster} gave ${higher.token}`)
+    this.grants.push(grant)
+  }
+
+  /** Whether a lock was granted that was asked for after this time. */
+  hasGrantSince(sinceMs: number): boolean {
+    return this.grants.some(({ askedMs }) => askedMs > sinceMs)
+  }
+}
+
+/** The number of one cluster's voters never drops below the target once it has reached it. */
+export class VoterCount {
+  private hasReached = false
+  private readonly target: number
+  private readonly report: Report
+
+  constructor(target: number, report: Report) {
+    this.target = target
+    this.report = report
+  }
+
+  configured(voters: number): void {
+    if (voters >= this.target) this.hasReached = true
+    else if (this.hasReached) this.report(`${voters} of ${this.target} voters are left`)
+  }
+}
+
+/** How far a directory has applied the log of a cluster. */
+interface Progress {
+  readonly cluster: string
+  readonly index: number
+}
+
+/** A replica whose directory has held a cluster's data founds nothing, and deletes that data only after catching up. */
+export class KeptData {
+  private current: Progress | undefined
+  private old: Progress | undefined
+  private readonly mayReset: (cluster: string) => boolean
+  private readonly report: Report
+
+  constructor(mayReset: (cluster: string) => boolean, report: Report) {
+    this.mayReset = mayReset
+    this.report = report
+  }
+
+  /** The replica has the state at this index. Index 1 is the founding list, which is no data yet. */
+  reached(cluster: string, index: number): void {
+    if (index > 1) this.current = { cluster, index }
+  }
+
+  /** The replica has taken a new identity. `hasOldFiles` says whether those of the last one are still on its disk. */
+  renewed(hasOldFiles: boolean): void {
+    this.old = this.current ?? this.old
+    this.current = undefined
+    if (!hasOldFiles) this.deleted()
+  }
+
+  founds(): void {
+    const { old } = this
+    if (old !== undefined && !this.mayReset(old.cluster)) this.report(`founds although it has data of ${old.cluster}`)
+  }
+
+  /** The files of the earlier identity are gone. */
+  deleted(): void {
+    const { old, current } = this
+    this.old = undefined
+    if (old === undefined || this.mayReset(old.cluster)) return
+    if (current?.cluster !== old.cluster || current.index < old.index)
+      this.report(`deletes ${old.index} entries of ${old.cluster} before it has caught up with that cluster`)
+  }
+}

@@ -1,0 +1,237 @@
+/** One replica: a whole node on a simulated process, with a supervisor that restarts it when it stops by itself. */
+import { asNitroError, present, silentMetrics } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
+import type { Machine } from '../../../execution/index.ts'
+import type { Transport } from '../../../net/index.ts'
+import { openNode } from '../../../src/node/index.ts'
+import type { Node, NodeOptions } from '../../../src/node/index.ts'
+import type { ReplicaObserver } from '../../../src/replica/index.ts'
+import { nodeCrypto } from '../../../src/storage/index.ts'
+import type { SeededRandom } from '../../../src/testing/index.ts'
+import { simulatedCertificates } from '../../../src/testing/ports/certificates.ts'
+import { simulatedFolding } from '../../../src/testing/ports/folding.ts'
+import { simulatedKeys } from '../../../src/testing/ports/keys.ts'
+import { preloadedCode } from '../../../src/testing/ports/preloaded-code.ts'
+import { simulatedSharing } from '../../../src/testing/ports/secret-sharing.ts'
+import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
+import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
+import type { Life } from '../../../src/testing/runtime/process.ts'
+import { socketTransport } from '../../../src/testing/runtime/socket.ts'
+import type { ObservedCluster } from './observed-cluster.ts'
+import { port, skew } from './settings.ts'
+import { Volume, dataDir } from './volume.ts'
+import type { World } from './world.ts'
+
+/** The time between SIGTERM and SIGKILL, as in Kubernetes. */
+export const graceMs = 30_000
+
+export class Pod {
+  readonly name: string
+  /** As in a StatefulSet. A pod that replaces another may have the same. */
+  readonly ordinal: number
+  readonly zone: string | undefined
+  readonly process: VirtualProcess
+  readonly volume: Volume
+  /** Changes only while the process is down. */
+  host: string
+  /** Undefined while the process is down. */
+  life: Life | undefined
+  /** Undefined while the node is down, opening or closing. */
+  node: Node | undefined
+  /** Whether `ready()` has resolved in this life. */
+  isReady = false
+  /** The cluster in which this life takes part. */
+  cluster: ObservedCluster | undefined
+  /** The hosts in the last answer of DNS. */
+  resolved: readonly string[] = []
+  private readonly world: World
+  private readonly random: SeededRandom
+  private lives = 0
+
+  constructor(name: string, ordinal: number, host: string, world: World) {
+    const random = world.random.split(name)
+    const { zones } = world.settings
+    this.name = name
+    this.ordinal = ordinal
+    this.host = host
+    this.world = world
+    this.random = random
+    this.zone = zones === 0 ? undefined : `zone-${random.u32() % zones}`
+    const clocks = { rate: random.between(1 - skew, 1 + skew), wallOffsetMs: random.between(-500, 500) }
+    this.process = new VirtualProcess(name, world.time, clocks)
+    this.volume = new Volume(name, world, random.split('volume'))
+  }
+
+  get address(): string {
+    return `${this.host}:${port}`
+  }
+
+  get isListed(): boolean {
+    return this.ordinal < this.world.settings.listed
+  }
+
+  get mayVote(): boolean {
+    return this.isListed || this.world.settings.listed === 0
+  }
+
+  start(): void {
+    if (this.life !== undefined) return
+    const life = this.process.begin()
+    this.life = life
+    this.world.note(`${this.name} starts at ${this.host}`)
+    this.run(life).catch((error: unknown) => {
+      if (this.life === life) this.endedBy(asNitroError(error))
+    })
+  }
+
+  /** Sends SIGTERM, upon which the application closes its node and exits. */
+  stop(): void {
+    const { node, life, world } = this
+    if (node === undefined || this.process.paused) return this.kill()
+    this.node = undefined
+    this.isReady = false
+    world.note(`${this.name} is asked to stop`)
+    void node.close().then(() => {
+      if (this.life === life) this.end('has stopped')
+    })
+    this.process.outside(graceMs, () => {
+      if (this.life !== life) return
+      world.reportOf('nodes stay up')(`${this.name} did not stop within ${graceMs} ms`)
+      this.kill()
+    })
+  }
+
+  kill(): void {
+    this.end('is killed')
+  }
+
+  /** Cuts the power. */
+  crash(): void {
+    if (this.life !== undefined) this.volume.disk.crash()
+    this.end('loses power')
+  }
+
+  private end(how: string): void {
+    // This also cancels a restart that the supervisor has planned.
+    this.process.end()
+    if (this.life === undefined) return
+    this.world.note(`${this.name} ${how}`)
+    this.cluster?.checkers.down(this.volume.identity?.name ?? '')
+    this.life = undefined
+    this.node = undefined
+    this.cluster = undefined
+    this.isReady = false
+    this.volume.disk.release()
+    this.world.network.killHost(this.host)
+  }
+
+  private async run(life: Life): Promise<void> {
+    const { name, zone, world } = this
+    const listen = world.settings.listensOnAll ? `0.0.0.0:${port}` : this.address
+    const ports = this.portsOf(life, this.random.split(`life ${++this.lives}`))
+    const node = await openNode({ ...world.nodeOptions(), name, zone, dataDir, listen, ports })
+    if (this.life !== life) return
+    this.node = node
+    await node.ready().then(
+      () => {
+        if (this.node !== node) return
+        this.isReady = true
+        world.note(`${name} is ready`)
+      },
+      () => undefined,
+    )
+    const reason = await node.stopped
+    if (reason !== undefined && this.node === node) throw reason
+  }
+
+  private endedBy({ code, message }: NitroError): void {
+    const { world, name } = this
+    if (code === 'Removed' || code === 'QuorumLost') world.reached(`healing: a replica stops with ${code}`)
+    if (!this.mayEndWith(code)) world.reportOf('nodes stay up')(`${name} ended: ${code}: ${message}`)
+    this.end(`ends with ${code}`)
+    this.process.begin().enter('restart', this.random.between(100, 2_000), () => this.start())
+  }
+
+  private mayEndWith(code: string): boolean {
+    const { cluster, volume } = this
+    if (code === 'Removed') return cluster?.podsOf(cluster.members).includes(this) !== true
+    // The checker of kept data judges whether the replica was allowed to give up its directory.
+    if (code === 'QuorumLost') return true
+    return volume.isDamaged && (code === 'LogDamaged' || code === 'IdentityLost')
+  }
+
+  private portsOf(life: Life, random: SeededRandom): NodeOptions['ports'] {
+    const { name, world } = this
+    const { time, settings } = world
+    const { clock, scheduler } = life
+    const upTo = (maxMs: number): Promise<void> =>
+      new Promise((resolve) => void scheduler.after(random.between(0, maxMs), resolve))
+    const lookUp = world.dns.resolver(random.split('resolver'))
+    const transport = boundTo(this.address, world.network.transport(this.host))
+    return {
+      ...this.volume.mount(life),
+      ...preloadedCode,
+      clock,
+      scheduler,
+      random: random.split('node'),
+      crypto: nodeCrypto,
+      secrets: simulatedSecrets,
+      keys: simulatedKeys,
+      certificates: simulatedCertificates(random.split('certificates')),
+      sharing: () => Promise.resolve(simulatedSharing(() => upTo(settings.dealingStepMsMax))),
+      folding: simulatedFolding(scheduler, undefined, world.reportOf('folds are right')),
+      transport: socketTransport(transport, life, { name, trace: time.trace, nowMs: () => time.nowMs }),
+      resolve: async (host) => {
+        await upTo(20)
+        this.resolved = lookUp()
+        if (this.resolved.length === 0) throw new Error(`getaddrinfo ENOTFOUND ${host}`)
+        return this.resolved
+      },
+      logger: world.logger(name),
+      metrics: silentMetrics,
+      observer: this.observer(),
+    }
+  }
+
+  /** Passes the events of one life to the checkers of its cluster, which is known only by the first event. */
+  private observer(): ReplicaObserver {
+    const { volume, world } = this
+    let bound: ReplicaObserver | undefined
+    const checkers = (): ReplicaObserver => {
+      if (bound !== undefined) return bound
+      const identity = present(volume.identity, 'the identity of a member')
+      this.cluster = world.clusterOf(identity)
+      if (volume.isDamaged) this.cluster.checkers.damaged(identity.name)
+      return (bound = this.cluster.checkers.observer(identity.name))
+    }
+    const saw = (machine: Machine): void => {
+      this.cluster?.saw(machine)
+      if (this.cluster !== undefined) volume.data.reached(this.cluster.name, machine.appliedIndex)
+    }
+    return {
+      opened: (member) => checkers().opened(member),
+      received: (message) => checkers().received(message),
+      handsOut: (ready) => checkers().handsOut(ready),
+      written: (batch) => checkers().written(batch),
+      sent: (message) => checkers().sent(message),
+      leads: (term) => checkers().leads(term),
+      loaded(machine) {
+        checkers().loaded(machine)
+        saw(machine)
+      },
+      applied(entry, machine) {
+        checkers().applied(entry, machine)
+        saw(machine)
+      },
+    }
+  }
+}
+
+/** Lets a node listen on 0.0.0.0, which the network in memory does not know. */
+function boundTo(own: string, transport: Transport): Transport {
+  return {
+    listen: async (address, accept) => ({ ...(await transport.listen(own, accept)), address }),
+    dial: (address, options) => transport.dial(address, options),
+    encrypted: (by) => boundTo(own, transport.encrypted?.(by) ?? transport),
+  }
+}

@@ -1,0 +1,109 @@
+/** One run: a founding and one or two episodes, after each of which the replicas must be one whole cluster again. */
+import { messageOf, stackOf } from '../../../base/index.ts'
+import { watchRejections } from '../../../src/testing/runtime/event-loop.ts'
+import { SeededRandom } from '../../../src/testing/runtime/random.ts'
+import { unequal, unremoved } from './convergence.ts'
+import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts'
+import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
+import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
+import { Orchestrator, settleMs } from './orchestrator.ts'
+import { evictions, lossAfterHandover, rollout, rolloutByKills, scaling, spreading } from './rollouts.ts'
+import { drawSettings } from './settings.ts'
+import { RunEnded, World } from './world.ts'
+
+interface Episode {
+  readonly play: (platform: Orchestrator) => Promise<void> | void
+  /** How often it is drawn, relative to the others. */
+  readonly weight: number
+  readonly isFounding?: true
+  readonly isOrderly?: true
+  readonly needsDns?: true
+}
+
+const table = {
+  'calm founding': { play: calmFounding, weight: 5, isFounding: true },
+  'disturbed founding': { play: disturbedFounding, weight: 4, isFounding: true },
+  'stalled founding': { play: stalledFounding, weight: 1, isFounding: true },
+  scaling: { play: scaling, weight: 16, isOrderly: true },
+  rollout: { play: rollout, weight: 12, isOrderly: true },
+  'rollout by kills': { play: rolloutByKills, weight: 8, isOrderly: true },
+  evictions: { play: evictions, weight: 10, isOrderly: true },
+  'loss after handover': { play: lossAfterHandover, weight: 10, isOrderly: true, needsDns: true },
+  spreading: { play: spreading, weight: 6, isOrderly: true },
+  'lost disk': { play: lostDisk, weight: 14 },
+  'dead voter': { play: deadVoter, weight: 8 },
+  'new addresses': { play: newAddresses, weight: 12 },
+  chaos: { play: chaos, weight: 30 },
+  sleeper: { play: sleeper, weight: 6 },
+  'long sleeper': { play: (platform) => sleeper(platform, 70), weight: 1, needsDns: true },
+  'frozen members': { play: (platform) => newcomersInOutage(platform, 'frozen'), weight: 5, needsDns: true },
+  'leaderless members': { play: (platform) => newcomersInOutage(platform, 'leaderless'), weight: 5, needsDns: true },
+  'total loss': { play: totalLoss, weight: 4 },
+  'lost quorum': { play: lostQuorum, weight: 10 },
+  'all damaged': { play: allDamaged, weight: 4 },
+  'hidden cluster': { play: hiddenCluster, weight: 5, needsDns: true },
+} satisfies Readonly<Record<string, Episode>>
+
+export type EpisodeName = keyof typeof table
+
+const episodes: Readonly<Record<EpisodeName, Episode>> = table
+
+export const episodeNames = Object.keys(episodes) as readonly EpisodeName[]
+
+export interface RunOptions {
+  /** Plays only this episode, after a calm founding unless it is a founding itself. */
+  readonly episode?: EpisodeName | undefined
+  readonly log?: ((line: string) => void) | undefined
+}
+
+export interface ReplicasRun {
+  readonly violations: readonly string[]
+  readonly situations: readonly string[]
+  /** The hash of all events. */
+  readonly hash: string
+}
+
+export async function simulateReplicas(seed: number, { episode, log }: RunOptions = {}): Promise<ReplicasRun> {
+  const random = new SeededRandom(`replicas ${seed}`)
+  const settings = drawSettings(random.split('settings'), episode !== undefined && episodes[episode].needsDns === true)
+  const world = new World(random, settings, log)
+  const broke = (error: unknown): void => world.reportOf('run')(stackOf(error) ?? messageOf(error))
+  const stopWatching = watchRejections(broke)
+  world.note(JSON.stringify(settings))
+  world.reached(`discovery: ${settings.listed > 0 ? 'list' : 'DNS'}`)
+  try {
+    await play(new Orchestrator(world), planOf(world, episode))
+  } catch (error) {
+    if (!(error instanceof RunEnded)) broke(error)
+  } finally {
+    stopWatching()
+  }
+  return { violations: world.violations.found, situations: [...world.situations], hash: world.time.trace.hash }
+}
+
+function planOf({ random, settings }: World, only: EpisodeName | undefined): readonly EpisodeName[] {
+  if (only !== undefined) return episodes[only].isFounding ? [only] : ['calm founding', only]
+  const weighted = episodeNames
+    .filter((name) => settings.listed === 0 || !episodes[name].needsDns)
+    .flatMap((name) => Array.from({ length: episodes[name].weight }, () => name))
+  const later = weighted.filter((name) => !episodes[name].isFounding)
+  const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
+  return [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
+}
+
+async function play(platform: Orchestrator, plan: readonly EpisodeName[]): Promise<void> {
+  const { world } = platform
+  platform.workload.start()
+  for (const name of plan) {
+    world.note(`episode: ${name}`)
+    world.reached(`episode: ${name}`)
+    world.isOrderly = episodes[name].isOrderly === true
+    await episodes[name].play(platform)
+    await platform.settle()
+    world.isOrderly = false
+    world.hasExpect = world.settings.keepsExpect
+  }
+  // Waiting for removals takes as long as an episode, so only some runs do.
+  if (world.random.chance(0.25)) await world.expect(settleMs, () => unremoved(platform.pods, platform.cluster))
+  await world.expect(settleMs, () => unequal(platform.pods))
+}

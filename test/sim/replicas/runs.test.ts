@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { simulateReplicas } from './run.ts'
+
+const timeout = 120_000
+
+test.each(['scaling', 'lost disk', 'new addresses', 'lost quorum'] as const)(
+  'replicas are one whole cluster after the episode "%s"',
+  { timeout },
+  async (episode) => {
+    const { violations, situations } = await simulateReplicas(1, { episode })
+    expect(violations).toEqual([])
+    expect(situations).toContain(`episode: ${episode}`)
+  },
+)
+
+test('the same seed gives the same run', { timeout }, async () => {
+  const run = await simulateReplicas(2)
+  expect(run.violations).toEqual([])
+  expect(await simulateReplicas(2)).toEqual(run)
+})

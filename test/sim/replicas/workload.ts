@@ -1,0 +1,99 @@
+/** The application in the replicas: it writes keys, takes a lock and draws, through its own node. */
+import { isNitroError, latin1, messageOf } from '../../../base/index.ts'
+import type { Node } from '../../../src/node/index.ts'
+import type { SeededRandom } from '../../../src/testing/index.ts'
+import { VirtualProcess } from '../../../src/testing/runtime/process.ts'
+import { drawError } from '../../../src/testing/simulator/workloads/draws/result-checkers.ts'
+import type { ObservedCluster } from './observed-cluster.ts'
+import type { Pod } from './pod.ts'
+import type { World } from './world.ts'
+
+type Request = (node: Node, cluster: ObservedCluster) => Promise<void>
+
+const pauseMsMax = 4_000
+const answerMs = 30_000
+
+export class Workload {
+  private readonly world: World
+  private readonly random: SeededRandom
+  private keys = 0
+  private names = 0
+
+  constructor(world: World) {
+    this.world = world
+    this.random = world.random.split('workload')
+  }
+
+  /** Sends requests to random ready replicas until the run ends. */
+  start(): void {
+    const { world, random } = this
+    const { scheduler } = new VirtualProcess('users', world.time).begin()
+    const next = (): void => {
+      const ready = world.pods.filter((pod) => pod.isReady && !pod.process.paused)
+      if (ready.length > 0) void this.send(random.pick(ready), random.pick([this.put, this.put, this.lock, this.draw]))
+      scheduler.after(random.between(0, pauseMsMax), next)
+    }
+    next()
+  }
+
+  /** Sends one request, and lets time pass until it ends. Resolves with the reason if it fails. */
+  async ask(pod: Pod, request: Request): Promise<string | undefined> {
+    let isDone = false
+    const outcome = this.send(pod, request).finally(() => (isDone = true))
+    return (await this.world.until(() => isDone, answerMs)) ? outcome : `${pod.name} does not answer`
+  }
+
+  private async send(pod: Pod, request: Request): Promise<string | undefined> {
+    const { world } = this
+    const { node, cluster } = pod
+    if (node === undefined || cluster === undefined) return `${pod.name} is no running member`
+    const wasOrderly = world.isOrderly
+    try {
+      await request(node, cluster)
+      return undefined
+    } catch (error) {
+      const failure = `${request.name} fails at ${pod.name}: ${messageOf(error)}`
+      if (!isNitroError(error)) world.reportOf('run')(failure)
+      else if (wasOrderly && world.isOrderly && pod.node === node)
+        world.reportOf('rollouts keep quorum and key')(failure)
+      return failure
+    }
+  }
+
+  readonly put: Request = async ({ store }, cluster) => {
+    const key = `key/${++this.keys}`
+    await store.put(key, key)
+    cluster.written.push(key)
+  }
+
+  readonly lock: Request = async ({ sync }, cluster) => {
+    const { time, grants } = this.world
+    const askedMs = time.nowMs
+    const lock = await sync.tryLock(`job/${this.random.pick([1, 2, 3])}`)
+    if (lock === undefined) return
+    grants.granted({ cluster: cluster.name, token: lock.token, askedMs, atMs: time.nowMs })
+    await lock.unlock()
+  }
+
+  /** Draws a new name, which needs the key, and an old one. */
+  readonly draw: Request = async ({ draws, address }, { key, values }) => {
+    for (const name of [`lot/${++this.names}`, 'lot/0']) {
+      const draw = await draws.draw(name)
+      const wrong = drawError(name, draw, key.keys)
+      if (wrong !== undefined) this.world.reportOf('draws are true')(`${name} has ${wrong}`)
+      values.got(address, name, draw, 0)
+    }
+  }
+
+  readonly renewKey: Request = ({ admin }, { key }) => {
+    key.renews()
+    return admin.newDrawKey()
+  }
+
+  /** Checks that every write is there that this cluster has acknowledged. */
+  readonly readAll: Request = async ({ store }, { name, written }) => {
+    const missing = new Set(written)
+    for await (const { key } of store.entries({ prefix: 'key/' })) missing.delete(latin1(key))
+    if (missing.size > 0) this.world.reportOf('acknowledged is kept')(`${name} has lost ${[...missing].join(', ')}`)
+  }
+}
