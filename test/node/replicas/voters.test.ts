@@ -58,13 +58,13 @@ class Fleet extends Replicas {
     while (!state.isDone)
     return done
   }
+}
 
-  async expectKey(key: string): Promise<void> {
-    const { draws } = this.at(this.hosts[0]!)
-    await draws.draw(`at ${this.time.monotonicMs()}`)
-    expect(await draws.key()).toBe(key)
-    expect(this.lines.filter((line) => /before the handover|new authority/.test(line))).toEqual([])
-  }
+async function expectKey(world: Fleet, key: string): Promise<void> {
+  const { draws } = world.at(world.hosts[0]!)
+  await draws.draw(`at ${world.time.monotonicMs()}`)
+  expect(await draws.key()).toBe(key)
+  expect(world.lines.filter((line) => /before the handover|new authority/.test(line))).toEqual([])
 }
 
 /** The voters a, b and c, and some learners. */
@@ -85,7 +85,7 @@ describe('stopping in order', () => {
       await world.underLoad('d', Promise.all(closing))
       expect(await world.listed('voter')).toEqual(['d', 'e', 'f'])
       await world.kill(world.leader)
-      await world.expectKey(key)
+      await expectKey(world, key)
       await world.run('h')
     },
   )
@@ -98,7 +98,7 @@ describe('stopping in order', () => {
       await world.underLoad(next, world.close(world.hosts[0]!))
       expect(world.withRole('leader', 'follower')).toHaveLength(voters)
     }
-    await world.expectKey(key)
+    await expectKey(world, key)
   })
 
   test('a voter without a successor stops quickly, and is swapped as soon as one appears', async () => {
@@ -151,7 +151,7 @@ describe('dead replicas', () => {
     expect([node.status().ready, world.at('b').status().ready]).toEqual([false, true])
     await node.ready({ timeoutMs: 7_000 })
     await world.kill('b')
-    await world.expectKey(key)
+    await expectKey(world, key)
   })
 
   test('a dead voter is removed only after it was swapped', async () => {
