@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Program } from '../../../execution/index.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
 import { SimulatedInterrupter } from '../../../src/testing/ports/interrupter.ts'
+import { simulatedSharing } from '../../../src/testing/ports/secret-sharing.ts'
 import { Replicas } from './world.ts'
 
 class Fleet extends Replicas {
@@ -98,6 +99,18 @@ describe('stopping in order', () => {
       await world.underLoad(next, world.close(world.hosts[0]!))
       expect(world.withRole('leader', 'follower')).toHaveLength(voters)
     }
+    await expectKey(world, key)
+  })
+
+  test('demoted voters stay until they have dealt the key of draws, even if that is slow', async () => {
+    const world = new Fleet()
+    const quick = simulatedSharing()
+    const slow: typeof quick = { ...quick, deal: (task) => world.pass(2_000).then(() => quick.deal(task)) }
+    for (const host of ['a', 'b', 'c']) await world.start(host, { ports: { sharing: async () => slow } })
+    await world.ready('a', 'b', 'c')
+    const key = await world.at('a').draws.key()
+    await world.run('d', 'e', 'f')
+    await world.close('a', 'b', 'c')
     await expectKey(world, key)
   })
 
