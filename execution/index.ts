@@ -94,6 +94,7 @@ export type {
   GuardedCall,
   Method,
   MethodGuard,
+  OutcomeStore,
   Program,
   ProgramErrorDetails,
   PutOptions,

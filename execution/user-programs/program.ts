@@ -117,6 +117,15 @@ export interface MethodGuard {
   leave(): string | undefined
   /** Runs a query. A query may use any API, but the work that it leaves behind must not harm the node. */
   runQuery?<T>(call: GuardedCall, query: () => T): T
+  readonly outcomes?: OutcomeStore | undefined
+}
+
+/** Holds the result and the changes of calls that must not run a second time, because they leave endless work behind. */
+export interface OutcomeStore {
+  /** Precedes each call, and returns an outcome to apply in its place. `identify` names the call and the history before it. */
+  find(index: number, identify: () => string): Uint8Array | undefined
+  /** Follows each call that has run to its end. */
+  offer(encode: () => Uint8Array): void
 }
 
 /** Reads the state; runs on one node, outside the log. */

@@ -3,7 +3,7 @@
  * commits.
  */
 import { NitroError } from '../../base/index.ts'
-import type { ByteWriter } from '../../base/index.ts'
+import type { ByteReader, ByteWriter } from '../../base/index.ts'
 import { leaseExists } from '../leases/leases.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
@@ -108,6 +108,27 @@ export class TransactionLeases implements LeaseTransaction {
       }
     }
     writer.uint(this.counter)
+  }
+
+  /** Writes all that {@link commit} needs, in the method's order. */
+  save(writer: ByteWriter): void {
+    for (const ids of [this.ended, this.renewed]) {
+      writer.uint(ids.size)
+      for (const id of ids) writer.uint(id)
+    }
+    writer.uint(this.granted.size)
+    for (const [id, ttlMs] of this.granted) {
+      writer.uint(id)
+      writer.uint(ttlMs)
+    }
+    writer.uint(this.counter)
+  }
+
+  restore(reader: ByteReader): void {
+    for (const ids of [this.ended, this.renewed])
+      for (let left = reader.uint(); left > 0; left--) ids.add(reader.uint())
+    for (let left = reader.uint(); left > 0; left--) this.granted.set(reader.uint(), reader.uint())
+    this.counter = reader.uint()
   }
 
   private end(id: number): void {

@@ -3,6 +3,7 @@
  * are buffered until the method returns, so a rollback only has to discard them.
  */
 import { ByteWriter, NitroError, assert, fromLatin1, latin1, utf8 } from '../../base/index.ts'
+import type { ByteReader } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import { isDocumentKey } from '../format/document-key.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
@@ -213,6 +214,32 @@ export class StateTransaction implements Transaction {
       writer.latin1(text)
     this.leases.describe(writer)
     return writer.take()
+  }
+
+  /** Writes all that {@link commit} needs, in the method's order. A delete has no bytes. */
+  save(writer: ByteWriter): void {
+    for (const changes of [[...this.pending], this.emitted.map((event) => [event.key, event] as const)]) {
+      writer.uint(changes.length)
+      for (const [key, change] of changes) {
+        writer.blob(fromLatin1(key))
+        writer.blob(change?.bytes ?? new Uint8Array())
+        writer.uint(change?.lease ?? 0)
+      }
+    }
+    this.leases.save(writer)
+  }
+
+  /** Takes the changes that a transaction over the same state has saved. */
+  restore(reader: ByteReader): void {
+    const read = (): BufferedWrite[] =>
+      Array.from({ length: reader.uint() }, () => ({
+        key: latin1(reader.blob()),
+        bytes: reader.blob().slice(),
+        lease: reader.uint(),
+      }))
+    for (const change of read()) this.pending.set(change.key, change.bytes.length === 0 ? undefined : change)
+    for (const event of read()) this.emitted.push(event)
+    this.leases.restore(reader)
   }
 
   private checkRoom(): void {

@@ -4,6 +4,7 @@
  */
 import {
   AssertionError,
+  ByteReader,
   ByteWriter,
   NitroError,
   assert,
@@ -137,14 +138,38 @@ export class UserPrograms {
     return result
   }
 
-  private transact({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Uint8Array {
+  private transact(call: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Uint8Array {
+    const outcomes = this.checks.guard?.outcomes
+    const saved = outcomes?.find(call.index, () => this.identify(call, args, times))
+    const execution = saved === undefined ? this.checked(call, run, args, times) : this.restore(saved, times)
+    outcomes?.offer(() => encodeExecution(execution))
+    const { tx, outcome } = execution
+    return outcome[0] === okStatus ? committed(tx, outcome) : outcome
+  }
+
+  private checked({ program: name, method }: MethodCall, run: Method, args: Uint8Array, times: ViewTimes): Execution {
     const first = this.execute(name, method, run, args, times, false)
-    if (this.checks.twice === true) {
-      const second = this.execute(name, method, run, args, times, true)
-      const what = difference(first, second)
-      if (what !== undefined) return nonDeterministic(name, method, what)
-    }
-    return first.outcome[0] === okStatus ? committed(first.tx, first.outcome) : first.outcome
+    if (this.checks.twice !== true) return first
+    const what = difference(first, this.execute(name, method, run, args, times, true))
+    return what === undefined ? first : { tx: first.tx, outcome: nonDeterministic(name, method, what) }
+  }
+
+  private identify(
+    { program, version, method, index, position }: MethodCall,
+    args: Uint8Array,
+    times: ViewTimes,
+  ): string {
+    const history = folded(this.base.state.chain)
+    return `${program} ${version} ${method} ${index} ${position} ${times.wallTime} ${checksum32(args)} ${history}`
+  }
+
+  private restore(saved: Uint8Array, times: ViewTimes): Execution {
+    const reader = new ByteReader(saved)
+    const outcome = reader.blob().slice()
+    const tx = new StateTransaction(this.base, times, this.base.state.revision + 1)
+    tx.restore(reader)
+    tx.close()
+    return { tx, outcome }
   }
 
   /** Answers a query. Throws `StateDamaged` only. */
@@ -278,6 +303,13 @@ function folded(hash: Hash128): number {
 interface Execution {
   readonly tx: StateTransaction
   readonly outcome: Uint8Array
+}
+
+function encodeExecution({ tx, outcome }: Execution): Uint8Array {
+  const writer = new ByteWriter(64)
+  writer.blob(outcome)
+  tx.save(writer)
+  return writer.take()
 }
 
 /** Describes how two runs of the same command differ, or returns undefined if they are equal. */

@@ -2,13 +2,16 @@
  * Assembles the guard of a node's programs from the parts in `guards/`. It catches mistakes, not malice: it cannot replace
  * a function that a module has already copied (`const { now } = Date`).
  */
-import { silentLogger } from '../../base/index.ts'
+import { silentLogger, systemScheduler } from '../../base/index.ts'
 import type { Clock, Logger } from '../../base/index.ts'
 import type { MethodGuard } from '../../execution/index.ts'
+import { defaultCallTimeoutMs } from '../replica/index.ts'
+import { nodeFiles } from '../storage/index.ts'
 import { ContainingGuard } from './guards/containing-guard.ts'
 import { alwaysGuarded, guardedIfStrict } from './guards/functions.ts'
 import { guardModuleExports } from './guards/module-exports.ts'
 import { SwappingGuard } from './guards/swapping-guard.ts'
+import { NodeLeftovers } from './leftovers/node-leftovers.ts'
 import type { NodeOptions } from './options.ts'
 import { isRealNode } from './runtime.ts'
 
@@ -31,5 +34,18 @@ export function guardOf(options: NodeOptions, logger: Logger, clock: Clock): Met
   if (ports?.guard === undefined) guardModuleExports(checkPrograms)
   const inner = ports?.guard ?? (checkPrograms ? strictMethodGuard : methodGuard)
   if (!isRealNode) return inner
-  return new ContainingGuard(inner, logger === silentLogger ? processWarnings : logger, clock)
+  return new ContainingGuard(
+    inner,
+    logger === silentLogger ? processWarnings : logger,
+    clock,
+    leftoversOf(options, logger),
+  )
+}
+
+/** Under virtual time nothing is watched, and only the real file system can save a call. */
+function leftoversOf(options: NodeOptions, logger: Logger): NodeLeftovers | undefined {
+  const { callTimeoutMs = defaultCallTimeoutMs, dataDir, ports = {} } = options
+  const { scheduler = systemScheduler, files = nodeFiles } = ports
+  if (scheduler !== systemScheduler) return undefined
+  return new NodeLeftovers(files === nodeFiles ? dataDir : undefined, callTimeoutMs, logger)
 }

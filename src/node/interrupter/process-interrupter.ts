@@ -99,7 +99,7 @@ class ProcessInterrupter implements Interrupter {
 }
 
 /** Node's permission model forbids the inspector. */
-function usableInspector(): typeof import('node:inspector') | undefined {
+export function usableInspector(): typeof import('node:inspector') | undefined {
   const { features, permission } = process
   const isUsable = features.inspector && permission === undefined && isRealNode
   return isUsable ? process.getBuiltinModule('node:inspector') : undefined

@@ -76,6 +76,12 @@ try {
 Atomics.notify(shared, slots.thread)
 `
 
+/** The size of the heap, and by how much a call may let the process grow. */
+export function memoryLimits(): { readonly heapLimitBytes: number; readonly growthBytes: number } {
+  const { heapLimitBytes, limitBytes } = processMemory().usage()
+  return { heapLimitBytes, growthBytes: Math.min(growthBytesMax, limitBytes / 4) }
+}
+
 export class Watchdog {
   private readonly shared = new Int32Array(new SharedArrayBuffer(4 * Object.keys(slots).length))
   private calls = 0
@@ -85,9 +91,7 @@ export class Watchdog {
   constructor(terminated: (interruption: Interruption) => void) {
     const { shared } = this
     const { port1, port2: port } = new MessageChannel()
-    const { heapLimitBytes, limitBytes } = processMemory().usage()
-    const growthBytes = Math.min(growthBytesMax, limitBytes / 4)
-    const workerData = { port, shared, slots, states, threadStates, pollMs, heapLimitBytes, growthBytes }
+    const workerData = { port, shared, slots, states, threadStates, pollMs, ...memoryLimits() }
     const worker = new Worker(script, {
       name: 'nitrostate watchdog',
       eval: true,

@@ -10,6 +10,8 @@ import { defaultSizes, defaultTiming } from './ports.ts'
 import type { ReplicaSizes, ReplicaTiming } from './ports.ts'
 import type { Consensus } from './protocols.ts'
 
+export const defaultCallTimeoutMs = 30_000
+
 /** The part of an invite that a joining node presents to the cluster. */
 export interface InviteProof {
   readonly number: number
@@ -124,7 +126,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
   if (sizes.logSegmentBytes % 512 !== 0 || sizes.logSegmentBytes < 1024) {
     bad('logSegmentBytes', 'must be a multiple of 512 from 1,024 on')
   }
-  const { callTimeoutMs = 30_000, minFreeDiskBytes } = settings
+  const { callTimeoutMs = defaultCallTimeoutMs, minFreeDiskBytes } = settings
   if (!(Number.isSafeInteger(callTimeoutMs) && callTimeoutMs >= 0)) {
     bad('callTimeoutMs', 'must be a whole number of milliseconds, or 0 for no limit')
   }

@@ -37,8 +37,8 @@ export const revisions: readonly Mutant[] = [
     patches: [
       {
         file: 'execution/user-programs/user-programs.ts',
-        find: 'first.outcome[0] === okStatus ? committed(first.tx, first.outcome) : first.outcome',
-        replace: 'committed(first.tx, first.outcome)',
+        find: 'outcome[0] === okStatus ? committed(tx, outcome) : outcome',
+        replace: 'committed(tx, outcome)',
       },
     ],
     breaks: ['transactions are atomic', 'one history'],
