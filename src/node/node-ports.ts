@@ -16,7 +16,6 @@ import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
 import { threadFolding } from './folding/thread.ts'
-import { guardOf } from './method-guard.ts'
 import { processInterrupter } from './interrupter/process-interrupter.ts'
 import type { NodeOptions } from './options.ts'
 import { withOutputRepair } from './interrupter/output-repair.ts'
@@ -101,7 +100,6 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     loadModules: given.loadModules,
     interrupter: interrupterOf(options),
     print: options.print ?? given.print,
-    guard: guardOf(options, logger, clock),
   }
 }
 

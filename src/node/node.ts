@@ -59,6 +59,7 @@ import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
+import { guardOf } from './method-guard.ts'
 import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
 import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
@@ -192,7 +193,8 @@ export async function openLocalNode<const List extends readonly Program[] = read
         sizes: { ...(options.dataDir === undefined ? memorySizes : {}), ...options.sizes },
         minFreeDiskBytes: options.minFreeDiskBytes,
       },
-      ports,
+      // The guard saves calls in the data directory, which a worker knows only once it has its port.
+      { ...ports, guard: guardOf({ ...options, dataDir }, ports.logger, ports.clock) },
     )
     operator?.reloadUntil(replica.stopped)
     return new RunningNode<List>(replica, ports, nodeListener, options, timeoutMs, encryption)
