@@ -44,6 +44,8 @@ await main('replicas', async ({ report, directory }) => {
   process.env['E2E_DNS'] = join(directory, 'dns')
   mkdirSync(process.env['E2E_DNS'])
   await import('./replicas/resolver.mjs')
+  // Hundreds of processes load the same code.
+  process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')
 
   const runCase = (name: string, run: Case, kind: Kind): Promise<void> =>
     report.group(`${name}, ${kind}`, async (group) => {
