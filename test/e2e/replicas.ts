@@ -34,11 +34,14 @@ import { reset, wait } from './replicas/quorum-loss.ts'
 import type { Kind } from './replicas/replica.ts'
 import { rollouts } from './replicas/rollouts.ts'
 
-/** The longest cases come first. */
-const cases = { founding, rollouts, wait, reset, healing, frozen, adoption, addresses, mistakes, workers, thread }
-const { chosen, isShort } = chosenParts<Case>('replicas', cases)
-/** The cases mostly wait, so this many run side by side. */
-const lanes = 4
+/** The stages run in turn, each with `lanes` cases side by side. The longest cases of a stage come first. */
+const stages = [
+  // These have deadlines that an overloaded machine would miss.
+  { lanes: 2, cases: { rollouts, healing, adoption } },
+  { lanes: 1, cases: { thread } },
+  { lanes: 4, cases: { founding, wait, reset, frozen, mistakes, addresses, workers } },
+]
+const { chosen, isShort } = chosenParts<Case>('replicas', Object.assign({}, ...stages.map(({ cases }) => cases)))
 
 await main('replicas', async ({ report, directory }) => {
   process.env['E2E_DNS'] = join(directory, 'dns')
@@ -58,18 +61,17 @@ await main('replicas', async ({ report, directory }) => {
       }
     })
 
-  const queue = chosen
-    .filter(([, run]) => run !== thread)
-    .flatMap(([name, run]) => {
-      const kinds: Kind[] = run === workers ? ['openNode'] : ['openNode', 'server']
-      return kinds.map((kind) => () => runCase(name, run, kind))
-    })
-    .values()
-  await Promise.all(
-    Array.from({ length: lanes }, async () => {
+  for (const { lanes, cases } of stages) {
+    const queue = chosen
+      .filter(([name]) => name in cases)
+      .flatMap(([name, run]) => {
+        const kinds: Kind[] = run === workers || run === thread ? ['openNode'] : ['openNode', 'server']
+        return kinds.map((kind) => () => runCase(name, run, kind))
+      })
+      .values()
+    const runLane = async (): Promise<void> => {
       for (const next of queue) await next()
-    }),
-  )
-  // This case runs alone, because an overloaded machine causes elections, too.
-  if (chosen.some(([, run]) => run === thread)) await runCase('thread', thread, 'openNode')
+    }
+    await Promise.all(Array.from({ length: lanes }, runLane))
+  }
 })
