@@ -70,7 +70,7 @@ export const replicas: readonly Mutant[] = [
   {
     name: 'learner-leaves-unannounced',
     why: 'a learner exits while its promotion commits',
-    climate: 'replicas: scaling',
+    climate: 'replicas: successor leaves',
     patches: [
       {
         file: autopilot,
@@ -91,7 +91,7 @@ export const replicas: readonly Mutant[] = [
   {
     name: 'close-ignores-the-dealing',
     why: 'the holders of the key of draws exit before the new voters have their shares',
-    climate: 'replicas: scaling',
+    climate: 'replicas: voters leave',
     patches: [{ file: planner, find: 'if (cluster.isDealing) return undefined', replace: '' }],
     breaks: ['rollouts keep quorum and key'],
   },

@@ -23,11 +23,12 @@ export function unsettled(pods: readonly Pod[], target: number): string | undefi
   return voters.length === target && running === target ? undefined : `${running} of ${voters.length} voters run`
 }
 
-/** Every voter holds a share of the key of draws. */
+/** Every voter holds a share of the key of draws, if the cluster has drawn. */
 export function undealt({ draws, voters }: ObservedCluster): string | undefined {
+  if (draws.ceremony === undefined) return undefined
   const lacking = voters.find(({ id }) => draws.ceremony?.shared?.holders.includes(id) !== true)
   if (lacking !== undefined) return `${lacking.name} has no share of the key of draws`
-  return draws.ceremony?.round === null ? undefined : 'a dealing goes on'
+  return draws.ceremony.round === null ? undefined : 'a dealing goes on'
 }
 
 /** The table has no other members than these replicas. */

@@ -106,7 +106,7 @@ export class Orchestrator {
     const { world } = this
     const gapMsMax = world.random.pick([0, 20, 300])
     for (const pod of pods) {
-      await world.pass(0, gapMsMax)
+      if (pod !== pods[0]) await world.pass(0, gapMsMax)
       pod.stop()
     }
     await world.until(() => pods.every(({ life }) => life === undefined), 2 * graceMs)

@@ -47,6 +47,7 @@ export class Pod {
   private readonly world: World
   private readonly random: SeededRandom
   private lives = 0
+  private isStopping = false
 
   constructor(name: string, ordinal: number, host: string, world: World) {
     const random = world.random.split(name)
@@ -87,7 +88,9 @@ export class Pod {
   /** Sends SIGTERM, upon which the application closes its node and exits. */
   stop(): void {
     const { node, life, world } = this
+    if (this.isStopping) return
     if (node === undefined || this.process.paused) return this.kill()
+    this.isStopping = true
     this.node = undefined
     this.isReady = false
     world.note(`${this.name} is asked to stop`)
@@ -118,6 +121,7 @@ export class Pod {
     this.world.note(`${this.name} ${how}`)
     this.cluster?.checkers.down(this.volume.identity?.name ?? '')
     this.life = undefined
+    this.isStopping = false
     this.node = undefined
     this.cluster = undefined
     this.isReady = false

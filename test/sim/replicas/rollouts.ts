@@ -2,8 +2,9 @@
 import { unspread } from './convergence.ts'
 import { settleMs } from './orchestrator.ts'
 import type { Orchestrator } from './orchestrator.ts'
+import { graceMs } from './pod.ts'
 import type { Pod } from './pod.ts'
-import { delayMs, replicasMax } from './settings.ts'
+import { replicasMax } from './settings.ts'
 
 /** Stops and deletes pods. If enough others may vote, none of the pods may take a vote with it. */
 async function retire(platform: Orchestrator, pods: readonly Pod[]): Promise<void> {
@@ -52,20 +53,33 @@ export async function evictions(platform: Orchestrator): Promise<void> {
   }
 }
 
-/** A voter leaves while another hears the leader late. Then the leader is lost, and that other voter loses power. */
+/** All voters stop at once, as when a platform switches from the old replicas to a full set of new ones. */
+export async function votersLeave(platform: Orchestrator): Promise<void> {
+  await platform.ready(platform.growTo(2 * platform.world.settings.voters))
+  await retire(platform, platform.shuffled(platform.voters))
+}
+
+/** A voter stops, and so does its successor, at the moment when the promotion commits. */
+export async function successorLeaves(platform: Orchestrator): Promise<void> {
+  const { world } = platform
+  await platform.ready(platform.growTo(world.settings.voters + 2))
+  const { voters } = platform
+  const successors = (): Pod[] => platform.voters.filter((pod) => !voters.includes(pod))
+  const leaving = world.random.pick(voters)
+  leaving.stop()
+  await world.until(() => successors().length > 0, graceMs)
+  await retire(platform, [...successors(), leaving])
+}
+
+/** As soon as a voter has left, all replicas lose power, and the leader loses its disk. */
 export async function lossAfterHandover(platform: Orchestrator): Promise<void> {
   const { world } = platform
-  platform.growTo(world.settings.voters + 1)
-  await platform.settle()
+  await platform.ready(platform.growTo(world.settings.voters + 1))
+  await retire(platform, [world.random.pick(platform.voters)])
   const { leader } = platform
-  const [leaving, late] = platform.shuffled(platform.voters.filter((pod) => pod !== leader))
-  if (leader === undefined || leaving === undefined || late === undefined) return
-  world.network.delay(leader.host, late.host, world.random.between(0, 400))
-  await retire(platform, [leaving])
-  late.crash()
-  world.network.delay(leader.host, late.host, delayMs.min, delayMs.max)
-  platform.replace([leader])
-  late.start()
+  for (const pod of platform.pods) pod.crash()
+  if (leader !== undefined) platform.replace([leader])
+  platform.heal()
 }
 
 /** Nothing fails until the votes are spread over the zones. */

@@ -7,8 +7,9 @@ import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
 import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
 import { Orchestrator, settleMs } from './orchestrator.ts'
-import { evictions, lossAfterHandover, rollout, rolloutByKills, scaling, spreading } from './rollouts.ts'
+import { evictions, lossAfterHandover, rollout, rolloutByKills, scaling, spreading, successorLeaves, votersLeave } from './rollouts.ts'
 import { drawSettings } from './settings.ts'
+import type { Settings } from './settings.ts'
 import { RunEnded, World } from './world.ts'
 
 interface Episode {
@@ -17,31 +18,39 @@ interface Episode {
   readonly weight: number
   readonly isFounding?: true
   readonly isOrderly?: true
-  readonly needsDns?: true
+  /** The settings that it needs, in place of the drawn ones. */
+  readonly needs?: Partial<Settings>
 }
+
+const dns = { listed: 0 }
+/** No dealing writes entries after a swap, so only a late flush stores that the swap is committed. */
+const lateFlush = { ...dns, hasDraws: false, flushIntervalMs: 1_500 }
+const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
 
 const table = {
   'calm founding': { play: calmFounding, weight: 5, isFounding: true },
   'disturbed founding': { play: disturbedFounding, weight: 4, isFounding: true },
   'stalled founding': { play: stalledFounding, weight: 1, isFounding: true },
-  scaling: { play: scaling, weight: 16, isOrderly: true },
+  scaling: { play: scaling, weight: 12, isOrderly: true },
   rollout: { play: rollout, weight: 12, isOrderly: true },
   'rollout by kills': { play: rolloutByKills, weight: 8, isOrderly: true },
   evictions: { play: evictions, weight: 10, isOrderly: true },
-  'loss after handover': { play: lossAfterHandover, weight: 10, isOrderly: true, needsDns: true },
+  'loss after handover': { play: lossAfterHandover, weight: 8, isOrderly: true, needs: lateFlush },
+'voters leave': { play: votersLeave, weight: 6, isOrderly: true, needs: slowDealing },
+'successor leaves': { play: successorLeaves, weight: 6, isOrderly: true, needs: dns },
   spreading: { play: spreading, weight: 6, isOrderly: true },
   'lost disk': { play: lostDisk, weight: 14 },
   'dead voter': { play: deadVoter, weight: 8 },
   'new addresses': { play: newAddresses, weight: 12 },
   chaos: { play: chaos, weight: 30 },
   sleeper: { play: sleeper, weight: 6 },
-  'long sleeper': { play: (platform) => sleeper(platform, 70), weight: 1, needsDns: true },
-  'frozen members': { play: (platform) => newcomersInOutage(platform, 'frozen'), weight: 5, needsDns: true },
-  'leaderless members': { play: (platform) => newcomersInOutage(platform, 'leaderless'), weight: 5, needsDns: true },
+  'long sleeper': { play: (platform) => sleeper(platform, 70), weight: 1, needs: dns },
+  'frozen members': { play: (platform) => newcomersInOutage(platform, 'frozen'), weight: 5, needs: dns },
+  'leaderless members': { play: (platform) => newcomersInOutage(platform, 'leaderless'), weight: 5, needs: dns },
   'total loss': { play: totalLoss, weight: 4 },
   'lost quorum': { play: lostQuorum, weight: 10 },
   'all damaged': { play: allDamaged, weight: 4 },
-  'hidden cluster': { play: hiddenCluster, weight: 5, needsDns: true },
+  'hidden cluster': { play: hiddenCluster, weight: 5, needs: dns },
 } satisfies Readonly<Record<string, Episode>>
 
 export type EpisodeName = keyof typeof table
@@ -65,14 +74,16 @@ export interface ReplicasRun {
 
 export async function simulateReplicas(seed: number, { episode, log }: RunOptions = {}): Promise<ReplicasRun> {
   const random = new SeededRandom(`replicas ${seed}`)
-  const settings = drawSettings(random.split('settings'), episode !== undefined && episodes[episode].needsDns === true)
+  const plan = planOf(random.split('plan'), episode)
+  const settings = drawSettings(random.split('settings'))
+  for (const name of plan) Object.assign(settings, episodes[name].needs)
   const world = new World(random, settings, log)
   const broke = (error: unknown): void => world.reportOf('run')(stackOf(error) ?? messageOf(error))
   const stopWatching = watchRejections(broke)
   world.note(JSON.stringify(settings))
   world.reached(`discovery: ${settings.listed > 0 ? 'list' : 'DNS'}`)
   try {
-    await play(new Orchestrator(world), planOf(world, episode))
+    await play(new Orchestrator(world), plan)
   } catch (error) {
     if (!(error instanceof RunEnded)) broke(error)
   } finally {
@@ -81,10 +92,9 @@ export async function simulateReplicas(seed: number, { episode, log }: RunOption
   return { violations: world.violations.found, situations: [...world.situations], hash: world.time.trace.hash }
 }
 
-function planOf({ random, settings }: World, only: EpisodeName | undefined): readonly EpisodeName[] {
+function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly EpisodeName[] {
   if (only !== undefined) return episodes[only].isFounding ? [only] : ['calm founding', only]
   const weighted = episodeNames
-    .filter((name) => settings.listed === 0 || !episodes[name].needsDns)
     .flatMap((name) => Array.from({ length: episodes[name].weight }, () => name))
   const later = weighted.filter((name) => !episodes[name].isFounding)
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))

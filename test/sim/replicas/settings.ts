@@ -16,6 +16,8 @@ export interface Settings {
   readonly listensOnAll: boolean
   readonly dnsLagMsMax: number
   readonly isDnsPartial: boolean
+  readonly flushIntervalMs: number
+  readonly hasDraws: boolean
   /** The longest time that one step of the cryptography of draws takes. */
   readonly dealingStepMsMax: number
 }
@@ -33,13 +35,13 @@ export const delayMs = { min: 0.2, max: 3 } as const
 /** The fixed address of a listed replica. */
 export const listedHost = (ordinal: number): string => `10.0.0.${ordinal + 1}`
 
-export function drawSettings(random: SeededRandom, needsDns: boolean): Settings {
-  const voters = random.chance(0.12) ? 5 : 3
-  const hasList = random.chance(0.35) && !needsDns
+export function drawSettings(random: SeededRandom): Settings {
+  const voters = random.chance(0.08) ? 5 : 3
+  const hasList = random.chance(0.45)
   const listed = hasList ? voters + random.pick([0, 0, 1]) : 0
   const onQuorumLoss = random.pick(['wait', 'reset'] as const)
   return {
-    replicas: Math.max(voters, listed, random.pick([3, 3, 3, 4, 4, 5, 7])),
+    replicas: Math.max(voters, listed, random.pick([3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 7])),
     voters,
     listed,
     onQuorumLoss,
@@ -48,6 +50,8 @@ export function drawSettings(random: SeededRandom, needsDns: boolean): Settings 
     listensOnAll: random.chance(0.5),
     dnsLagMsMax: random.pick([0, 2_000, 8_000]),
     isDnsPartial: random.chance(0.5),
+    flushIntervalMs: 200,
+    hasDraws: random.chance(0.7),
     dealingStepMsMax: random.pick([8, 60, 200]),
   }
 }

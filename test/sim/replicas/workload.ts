@@ -77,6 +77,7 @@ export class Workload {
 
   /** Draws a new name, which needs the key, and an old one. */
   readonly draw: Request = async ({ draws, address }, { key, values }) => {
+    if (!this.world.settings.hasDraws) return
     for (const name of [`lot/${++this.names}`, 'lot/0']) {
       const draw = await draws.draw(name)
       const wrong = drawError(name, draw, key.keys)
