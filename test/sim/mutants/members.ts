@@ -70,9 +70,9 @@ export const members: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/data/data-directory.ts',
-        find: 'incarnation: random.bytes(incarnationBytes),',
+        find: 'const incarnation = random.bytes(incarnationBytes)',
         replace:
-          'incarnation: Uint8Array.from({ length: incarnationBytes }, (_, i) => name.charCodeAt(i % name.length)),',
+          'const incarnation = Uint8Array.from({ length: incarnationBytes }, (_, i) => name.charCodeAt(i % name.length))',
       },
       {
         file: 'src/replica/members/bootstrap.ts',

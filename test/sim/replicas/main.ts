@@ -17,6 +17,7 @@ type Result = ReplicasRun & { readonly seed: number }
 
 /** One seed in this many is run twice, and both runs must be equal. */
 const twiceEvery = 50
+const progressEvery = 25
 
 const { values } = scriptArgs('test/sim/replicas/main.ts', {
   options: {
@@ -59,7 +60,7 @@ async function work(job: number): Promise<void> {
 }
 
 function take(result: Result): void {
-  results.push(result)
+  if (results.push(result) % progressEvery === 0) print(`${results.length} of ${runs} runs`)
   for (const what of result.violations.slice(0, 2)) print(`seed ${result.seed} FAILED ${what}`)
 }
 

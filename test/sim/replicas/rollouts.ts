@@ -4,7 +4,7 @@ import { settleMs } from './orchestrator.ts'
 import type { Orchestrator } from './orchestrator.ts'
 import { graceMs } from './pod.ts'
 import type { Pod } from './pod.ts'
-import { replicasMax } from './settings.ts'
+import { delayMs, replicasMax } from './settings.ts'
 
 /** Stops and deletes pods. If enough others may vote, none of the pods may take a vote with it. */
 async function retire(platform: Orchestrator, pods: readonly Pod[]): Promise<void> {
@@ -75,10 +75,16 @@ export async function successorLeaves(platform: Orchestrator): Promise<void> {
 export async function lossAfterHandover(platform: Orchestrator): Promise<void> {
   const { world } = platform
   await platform.ready(platform.growTo(world.settings.voters + 1))
-  await retire(platform, [world.random.pick(platform.voters)])
-  const { leader } = platform
-  for (const pod of platform.pods) pod.crash()
-  if (leader !== undefined) platform.replace([leader])
+  const { leader, pods } = platform
+  if (leader === undefined) return
+  // On a fast network, followers would store the commit index along with the entry.
+  for (const { host } of pods) world.network.delay(leader.host, host, 40, 60)
+  await retire(platform, [world.random.pick(platform.voters.filter((pod) => pod !== leader))])
+  for (const pod of pods) {
+    world.network.delay(leader.host, pod.host, delayMs.min, delayMs.max)
+    pod.crash()
+  }
+  platform.replace([leader])
   platform.heal()
 }
 

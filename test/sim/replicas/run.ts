@@ -7,7 +7,16 @@ import { allDamaged, hiddenCluster, lostQuorum, totalLoss } from './disasters.ts
 import { chaos, deadVoter, lostDisk, newAddresses, newcomersInOutage, sleeper } from './faults.ts'
 import { calmFounding, disturbedFounding, stalledFounding } from './foundings.ts'
 import { Orchestrator, settleMs } from './orchestrator.ts'
-import { evictions, lossAfterHandover, rollout, rolloutByKills, scaling, spreading, successorLeaves, votersLeave } from './rollouts.ts'
+import {
+  evictions,
+  lossAfterHandover,
+  rollout,
+  rolloutByKills,
+  scaling,
+  spreading,
+  successorLeaves,
+  votersLeave,
+} from './rollouts.ts'
 import { drawSettings } from './settings.ts'
 import type { Settings } from './settings.ts'
 import { RunEnded, World } from './world.ts'
@@ -36,8 +45,8 @@ const table = {
   'rollout by kills': { play: rolloutByKills, weight: 8, isOrderly: true },
   evictions: { play: evictions, weight: 10, isOrderly: true },
   'loss after handover': { play: lossAfterHandover, weight: 8, isOrderly: true, needs: lateFlush },
-'voters leave': { play: votersLeave, weight: 6, isOrderly: true, needs: slowDealing },
-'successor leaves': { play: successorLeaves, weight: 6, isOrderly: true, needs: dns },
+  'voters leave': { play: votersLeave, weight: 6, isOrderly: true, needs: slowDealing },
+  'successor leaves': { play: successorLeaves, weight: 6, isOrderly: true, needs: dns },
   spreading: { play: spreading, weight: 6, isOrderly: true },
   'lost disk': { play: lostDisk, weight: 14 },
   'dead voter': { play: deadVoter, weight: 8 },
@@ -94,8 +103,7 @@ export async function simulateReplicas(seed: number, { episode, log }: RunOption
 
 function planOf(random: SeededRandom, only: EpisodeName | undefined): readonly EpisodeName[] {
   if (only !== undefined) return episodes[only].isFounding ? [only] : ['calm founding', only]
-  const weighted = episodeNames
-    .flatMap((name) => Array.from({ length: episodes[name].weight }, () => name))
+  const weighted = episodeNames.flatMap((name) => Array.from({ length: episodes[name].weight }, () => name))
   const later = weighted.filter((name) => !episodes[name].isFounding)
   const founding = random.pick(weighted.filter((name) => episodes[name].isFounding))
   return [founding, ...Array.from({ length: random.pick([1, 1, 2]) }, () => random.pick(later))]
