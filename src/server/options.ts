@@ -99,6 +99,8 @@ export interface ServerOptionSources {
 }
 
 const defaultAddress = '127.0.0.1:7401'
+/** Longer than the handover of a replica's vote and of its share of the key of draws. */
+const replicaGraceMs = 30_000
 
 /**
  * Merges the sources and checks the result.
@@ -161,7 +163,9 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     minFreeDiskBytes: readSize(given.minFreeDiskBytes),
     logLevel: readChoice(given.logLevel, logLevels) ?? 'info',
     logFormat: readChoice(given.logFormat, logFormats) ?? 'auto',
-    shutdownGraceMs: readMilliseconds(given.shutdownGraceMs, 1, 600_000) ?? 10_000,
+    shutdownGraceMs:
+      readMilliseconds(given.shutdownGraceMs, 1, 600_000) ??
+      (discovery.discover === undefined ? 10_000 : replicaGraceMs),
     exitWithParent: readBoolean(given.exitWithParent) ?? false,
     grpcProcesses: readCount(given.grpcProcesses, 64) ?? 0,
     invocation: sources.invocation ?? 'nitrostate',

@@ -85,6 +85,11 @@ test.each([
   expect(inspect(error)).not.toContain(secret)
 })
 
+test('a replica has time for its handover, unless the operator says otherwise', async () => {
+  expect((await optionsOf({}, withSecret)).shutdownGraceMs).toBe(30_000)
+  expect((await optionsOf({ shutdownGraceMs: 500 }, withSecret)).shutdownGraceMs).toBe(500)
+})
+
 test('the node gets the settings of discovery', async () => {
   const flags = { name: 'web', voters: 5, bootstrapExpect: 7, onQuorumLoss: 'reset', zone: 'a', removeAfterMs: 60_000 }
   expect((await serve(flags, 'Removed')).opened).toMatchObject({ ...replica, ...flags, joinSecret: [secret] })

@@ -10,8 +10,13 @@ import type { AutopilotOptions, RunningMember } from './options.ts'
 import { StatusExchange } from './status-exchange.ts'
 import type { LeaderStatus, ReplicaStatus } from './status-frame.ts'
 
-/** Leaves time to flush within the ten seconds that Docker and the server's `--shutdown-grace-ms` allow by default. */
+/** Leaves time to flush within the ten seconds that Docker allows by default. */
 const leaveMsMax = 7_000
+/**
+ * The key of draws may be lost with its holders, which is worse than being killed, and dealing it is slow on a busy
+ * machine. So a holder uses most of the 30 seconds that Kubernetes and the server allow by default.
+ */
+const holderLeaveMsMax = 25_000
 const leavePollMs = 10
 const logWaitingEveryMs = 5_000
 /** The status of a leader that leaves membership to the operator. */
@@ -139,7 +144,8 @@ export class Autopilot implements AutopilotStatus {
    */
   async leave(): Promise<boolean> {
     const { clock, logger, scheduler } = this.options.ports
-    const deadlineMs = clock.monotonicMs() + leaveMsMax
+    const isHolder = this.member.draws.mayHoldShare(this.member.selfId)
+    const deadlineMs = clock.monotonicMs() + (isHolder ? holderLeaveMsMax : leaveMsMax)
     this.isLeaving = true
     this.tick()
     while (!this.member.halted && this.canHandOver) {

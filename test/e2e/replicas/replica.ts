@@ -106,7 +106,7 @@ export class Replica {
 
   async ready(): Promise<void> {
     const isOver = async (): Promise<boolean> => !this.process.running || (await this.waiting()) === ''
-    await until(`${this.host} is ready`, isOver, { everyMs: 250, why: () => this.tail() })
+    await until(`${this.host} is ready`, isOver, { timeoutMs: 120_000, everyMs: 250, why: () => this.tail() })
     expect(this.process.running, () => `ended before it was ready: ${this.tail()}`)
   }
 

@@ -105,10 +105,12 @@ describe('stopping in order', () => {
   test('demoted voters stay until they have dealt the key of draws, even if that is slow', async () => {
     const world = new Fleet()
     const quick = simulatedSharing()
-    const slow: typeof quick = { ...quick, deal: (task) => world.pass(2_000).then(() => quick.deal(task)) }
+    let dealMs = 2_000
+    const slow: typeof quick = { ...quick, deal: (task) => world.pass(dealMs).then(() => quick.deal(task)) }
     for (const host of ['a', 'b', 'c']) await world.start(host, { ports: { sharing: async () => slow } })
     await world.ready('a', 'b', 'c')
     const key = await world.at('a').draws.key()
+    dealMs = 8_000
     await world.run('d', 'e', 'f')
     await world.close('a', 'b', 'c')
     await expectKey(world, key)
