@@ -25,6 +25,8 @@ export interface MemberInfo {
   readonly match: number | undefined
   /** The option `zone` of a replica, while the answering node is connected to it. */
   readonly zone?: string
+  /** With `discover`: a learner that is not connected. The leader removes it after `removeAfterMs`, unless it returns. */
+  readonly departed?: true
 }
 
 /** Evidence of equivocation: a Byzantine member has signed two conflicting votes in the same view. */

@@ -134,7 +134,7 @@ const statusFields: Fields<WithoutOptional<NodeStatus>> = {
 
 const hashFields: Fields<HashInfo> = { name: 'string', index: 'number', revision: 'number', hash: 'string' }
 
-const memberFields: Fields<Omit<MemberInfo, 'match' | 'zone'>> = {
+const memberFields: Fields<Omit<MemberInfo, 'match' | 'zone' | 'departed'>> = {
   name: 'string',
   id: 'number',
   address: 'string',

@@ -32,8 +32,9 @@ export interface RestoreOptions {
   readonly file: string
   /** The data directory to make. If it exists, it must be empty. */
   readonly dataDir: string
-  readonly name: string
-  readonly listen: string
+  /** The member's name and address. Omit both for a replica that will start with `discover`. */
+  readonly name?: string | undefined
+  readonly listen?: string | undefined
   /** All members of the new cluster, including this member. Default: only this member. */
   readonly peers?: Readonly<Record<string, string>> | undefined
   /**
@@ -50,7 +51,7 @@ export interface RestoreOptions {
 
 /** Facts about the restored data. */
 export interface RestoreResult {
-  /** The cluster id, 64 hexadecimal digits; empty with several members, because the id depends on all of them. */
+  /** The cluster id, 64 hexadecimal digits; empty with several members or `discover`, where the founding decides it. */
   readonly clusterId: string
   /** The revision of the backup. The new cluster continues at a revision that is at least 10^9 higher. */
   readonly revision: number
@@ -77,8 +78,13 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   restoreRules.check(options, 'restoreSnapshot')
   const files = options.files ?? nodeFiles
   const crypto = options.crypto ?? nodeCrypto
-  const { file, dataDir, name, listen, peers } = options
-  parseAddress(listen)
+  const { file, dataDir, name = 'restored', listen, peers } = options
+  const isForDiscovery = options.name === undefined && listen === undefined && peers === undefined
+  if (!isForDiscovery && (options.name === undefined || listen === undefined)) {
+    const message = 'give both name and listen; for a replica with discover, omit name, listen and peers'
+    throw new NitroError('InvalidArgument', message)
+  }
+  if (listen !== undefined) parseAddress(listen)
   if (peers !== undefined && !Object.hasOwn(peers, name)) {
     throw new NitroError('InvalidArgument', `peers: ${name} itself is missing`)
   }
@@ -106,7 +112,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
     bootstrap: undefined,
     stage: 'new',
   })
-  const alone = Object.keys(peers ?? {}).length <= 1
+  const alone = listen !== undefined && Object.keys(peers ?? {}).length <= 1
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
   const inviteAnew = options.keys === undefined ? trust.holders : []
   return { clusterId, revision: info.revision, records: info.records, inviteAnew, hadDrawKey }

@@ -3,6 +3,8 @@ import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { openNode } from '../../src/node/index.ts'
+import { nodeFiles, saveSnapshotFile } from '../../src/storage/index.ts'
 import { runInHarness } from './harness.ts'
 
 let root: string
@@ -16,6 +18,21 @@ test('a directory in place of the file is named before anything is fetched', asy
   expect({ code, connections }).toEqual({ code: 1, connections: [] })
   expect(err).toContain(`${root} is a directory; name a file in it, such as ${root}/backup.snap`)
   expect((await runInHarness(['snapshot', 'verify', root])).err).toContain(`${root} is a directory, not a file`)
+})
+
+test('a restore for replicas takes no name or address, and prints no line for a lone server', async () => {
+  const file = join(root, 'replicas.snap')
+  const node = await openNode({ dataDir: join(root, 'old') })
+  await node.ready()
+  await saveSnapshotFile(nodeFiles, file, node.admin.snapshot()).finally(() => node.close())
+  const restore = ['snapshot', 'restore', file, '--data-dir', join(root, 'replica')]
+  for (const partial of ['--name=a', '--listen=a:1', '--peers=a=a:1']) {
+    expect(await runInHarness([...restore, partial])).toMatchObject({ code: 2, err: expect.stringContaining('both') })
+  }
+  const { code, err } = await runInHarness(restore)
+  expect(code).toBe(0)
+  expect(err).toContain('start all replicas with their usual discover')
+  expect(err).not.toContain('nitrostate server')
 })
 
 // Root can read every file. The test is then omitted rather than skipped, because a skipped test means missing test

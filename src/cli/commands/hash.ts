@@ -24,9 +24,8 @@ export function hashCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async ({ cluster }: { readonly cluster?: true }, command: Command) => {
       const shared = sharedOptions(context, command)
-      const probes = await probeNodes(context, command, cluster === true, (client, timeoutMs) =>
-        client.admin.hash({ timeoutMs }),
-      )
+      const scope = cluster === true ? 'present' : 'endpoints'
+      const probes = await probeNodes(context, command, scope, (client, timeoutMs) => client.admin.hash({ timeoutMs }))
       const answers: HashInfo[] = []
       for (const { endpoint, answer, error } of probes) {
         if (answer === undefined) await note(context, `${endpoint}: ${error}`)

@@ -21,7 +21,8 @@ export function healthCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async ({ cluster }: { readonly cluster?: true }, command: Command) => {
       const shared = sharedOptions(context, command)
-      const probes = await probeNodes(context, command, cluster === true, async ({ store }, timeoutMs) => {
+      const scope = cluster === true ? 'present' : 'endpoints'
+      const probes = await probeNodes(context, command, scope, async ({ store }, timeoutMs) => {
         await store.get('health', { timeoutMs, consistency: 'linearizable' })
         return true
       })

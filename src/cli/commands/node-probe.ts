@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { isNitroError, messageOf } from '../../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { unreachableHint } from '../hints.ts'
-import type { CliContext } from '../context.ts'
+import { note, type CliContext } from '../context.ts'
 import { hintLine } from '../failure.ts'
 import { followMembers } from '../endpoint-update.ts'
 import { openClient, sharedOptions, withNode, type SharedOptions } from '../shared-options.ts'
@@ -20,18 +20,21 @@ export interface Probe<T> {
   readonly tookMs: number
 }
 
+/** Whom to ask: the given endpoints, all members, or all members but the replicas that have departed. */
+type Scope = 'endpoints' | 'members' | 'present'
+
 /**
- * Probes the given endpoints, or all members if `cluster` is set. If an unreachable address from the identity file no
+ * Probes the nodes of `scope`. If an unreachable address from the identity file no
  * longer belongs to a member, the current members are probed instead.
  */
 export async function probeNodes<T>(
   context: CliContext,
   command: Command,
-  cluster: boolean,
+  scope: Scope,
   ask: (client: Client, timeoutMs: number) => Promise<T>,
 ): Promise<readonly Probe<T>[]> {
   const shared = sharedOptions(context, command)
-  const endpoints = await probedEndpoints(context, command, cluster)
+  const endpoints = await probedEndpoints(context, command, scope)
   const identity = shared.login?.identity
   const all = await probe(context, shared, endpoints, ask)
   // A discovery name leads to one of the members, which must not be shown twice.
@@ -101,14 +104,18 @@ export async function hintIfUnreachable(
     await context.stderr.write(hintLine(endpointsHint ?? unreachableHint, context.invocation))
 }
 
-/** The endpoints to ask: the given endpoints, or with `cluster` the addresses of all members. */
-async function probedEndpoints(context: CliContext, command: Command, cluster: boolean): Promise<readonly string[]> {
+async function probedEndpoints(context: CliContext, command: Command, scope: Scope): Promise<readonly string[]> {
   const shared = sharedOptions(context, command)
-  if (!cluster) return shared.endpoints
+  if (scope === 'endpoints') return shared.endpoints
   const client = await openClient(context, shared, shared.endpoints)
   try {
     const members = await client.admin.members({ timeoutMs: shared.timeoutMs })
-    return members.map(({ address }) => address)
+    const absent = members.filter(({ departed }) => scope === 'present' && departed === true)
+    if (absent.length > 0) {
+      const names = absent.map(({ name }) => name).join(', ')
+      await note(context, `These learners are away and were not asked; the leader will remove them: ${names}`)
+    }
+    return members.filter((member) => !absent.includes(member)).map(({ address }) => address)
   } finally {
     await client.close()
   }

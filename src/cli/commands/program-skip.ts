@@ -24,7 +24,9 @@ export function skipCommand(context: CliContext): Command {
       const index = wholeNumber('entry', entry)
       const position = wholeNumber('position', place)
       const ask = (cluster: boolean): ReturnType<typeof probeNodes<boolean>> =>
-        probeNodes(context, command, cluster, ({ admin }, timeoutMs) => admin.skipCall(index, position, { timeoutMs }))
+        probeNodes(context, command, cluster ? 'members' : 'endpoints', ({ admin }, timeoutMs) =>
+          admin.skipCall(index, position, { timeoutMs }),
+        )
       // On BFT several members must approve. Those that are asked at once hear of each other only afterwards.
       let probes = await ask(false)
       const isSkipped = (): boolean => probes.some(({ answer }) => answer === true)

@@ -16,9 +16,9 @@ import { showProgress } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient } from '../shared-options.ts'
 
 interface RestoreFlags {
-  readonly name: string
+  readonly name?: string
   readonly dataDir: string
-  readonly listen: string
+  readonly listen?: string
   readonly peers?: Readonly<Record<string, string>>
   readonly keys?: string
 }
@@ -29,7 +29,10 @@ Examples:
   nitrostate snapshot verify backup.snap
 
   # a new cluster of one node
-  nitrostate snapshot restore backup.snap --name n1 --data-dir data/n1 --listen 127.0.0.1:7401`
+  nitrostate snapshot restore backup.snap --name n1 --data-dir data/n1 --listen 127.0.0.1:7401
+
+  # a new cluster of replicas that use discover
+  nitrostate snapshot restore backup.snap --data-dir data`
 
 export function snapshotCommand(context: CliContext): Command {
   return new Command('snapshot')
@@ -86,11 +89,9 @@ function restoreCommand(context: CliContext): Command {
   return addSharedOptions(new Command('restore'), ['output'])
     .description('create the data directory for a node of a new cluster from a snapshot file')
     .argument('<file>', 'snapshot file to read')
-    .requiredOption('--name <name>', 'name of the node that will use the directory (required)')
+    .option('--name <name>', 'name of the node that will use the directory (omit it with discover)')
     .requiredOption('--data-dir <dir>', 'directory to create; if it exists, it must be empty (required)', homePath)
-    .addOption(
-      new Option('--listen <host:port>', 'address of the node (required)').argParser(endpoint).makeOptionMandatory(),
-    )
+    .addOption(new Option('--listen <host:port>', 'address of the node (omit it with discover)').argParser(endpoint))
     .addOption(
       new Option(
         '--peers <name=host:port,...>',
@@ -150,6 +151,12 @@ function drawsNote({ invocation }: CliContext): string {
 }
 
 function startNote({ invocation }: CliContext, { name, dataDir, listen, peers }: RestoreFlags): string {
+  if (name === undefined || listen === undefined) {
+    return (
+      'Now start all replicas with their usual discover and join secret: one on this directory, the others on empty ones.\n' +
+      'For a node without discover, restore with --name and --listen instead.'
+    )
+  }
   const list = Object.entries(peers ?? {}).map(([peer, address]) => `${peer}=${address}`)
   const own = ['--name', name, '--data-dir', dataDir, '--listen', listen]
   const others = list.length === 0 ? [] : ['--peers', list.join(',')]

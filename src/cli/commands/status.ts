@@ -49,7 +49,8 @@ export function statusCommand(context: CliContext): Command {
     .action(async ({ cluster, check, resources, methods }: Options, command: Command) => {
       const shared = sharedOptions(context, command)
       let members: readonly MemberInfo[] = []
-      const probes = await probeNodes(context, command, cluster === true, async (client, timeoutMs) => {
+      const scope = cluster === true ? 'present' : 'endpoints'
+      const probes = await probeNodes(context, command, scope, async (client, timeoutMs) => {
         const { admin } = client
         await followMove(context, command, client, shared.login?.identity)
         const status = await admin.status({ timeoutMs })

@@ -48,6 +48,8 @@ const answersWithinMs = 2_000
 const answersPauseMs = 10
 /** Errors after which a change is tried again: nothing was executed, and the cause may go away soon. */
 const changeRetries: ReadonlySet<string> = new Set(['NotLeader', 'MembershipChangePending'])
+const replicasJoinAlone =
+  'this cluster adds and replaces its members itself: start a replica with an empty data directory and the same discover and join secret'
 const votesAreAssigned =
   'the leader assigns the votes while all members have the option discover: raise the option voters to get more voters'
 
@@ -123,10 +125,12 @@ export class AdminService {
       case 'changeMembers':
         return this.changeMembers(params)
       case 'addMember':
+      case 'replaceMember':
+        if (this.replica.discovery !== undefined) throw new NitroError('InvalidArgument', replicasJoinAlone)
+        return this.onLeader(method, params)
       case 'promoteMember':
       case 'updateMember':
       case 'removeMember':
-      case 'replaceMember':
       case 'transferLeadership':
       case 'newDrawKey':
       case 'join':
@@ -346,6 +350,9 @@ export class AdminService {
   members(): readonly MemberInfo[] {
     const { group } = this
     const view = group.ordering.view()
+    const isManaged = group.autopilot?.isActive === true && group.leaderId !== 0
+    const hasDeparted = (id: number): boolean =>
+      isManaged && !view.connected(id) && memberRole(group.configuration, id) === 'learner'
     return group.configuration.members.map((member) => ({
       name: member.name,
       id: member.id,
@@ -356,6 +363,7 @@ export class AdminService {
       leader: member.id === group.leaderId,
       match: member.id === group.parts.raftId && group.isLeader ? view.lastIndex : view.progress(member.id)?.match,
       ...(group.autopilot?.zoneOf(member.id) ? { zone: group.autopilot.zoneOf(member.id) } : {}),
+      ...(hasDeparted(member.id) ? { departed: true as const } : {}),
     }))
   }
 

@@ -88,7 +88,7 @@ describe('discovered members', () => {
     const files = world.disk('restored')
     await files.makeDirectory('backups')
     await saveSnapshotFile(files, 'backups/one', world.at('a').admin.snapshot(), nodeCrypto)
-    await restoreSnapshot({ file: 'backups/one', dataDir: 'data', name: 'r', listen: 'r:1', files })
+    await restoreSnapshot({ file: 'backups/one', dataDir: 'data', files })
     const restored = await world.start('r', {}, 'restored')
     await expect(restored.ready({ timeoutMs: 10_000 })).rejects.toThrow('was restored from a backup')
     await world.wipe('a')

@@ -1,5 +1,6 @@
 /** How the votes follow replicas that come and go. */
 import { describe, expect, test } from 'vitest'
+import { runInHarness } from '../../cli/harness.ts'
 import type { Program } from '../../../execution/index.ts'
 import type { NodeOptions } from '../../../src/node/index.ts'
 import { SimulatedInterrupter } from '../../../src/testing/ports/interrupter.ts'
@@ -266,5 +267,28 @@ describe('who votes', () => {
     await admin.promoteMember(name)
     await world.pass(3_000)
     expect(await world.listed('voter')).toHaveLength(4)
+  })
+
+  test('adding or replacing a member by hand is refused, and changes nothing', async () => {
+    const world = await fleet('')
+    const { admin } = world.at('a')
+    await expect(admin.addMember('x', 'x:1')).rejects.toThrow('start a replica')
+    await expect(admin.replaceMember(world.at('b').status().name)).rejects.toThrow('start a replica')
+    expect((await admin.members()).map(({ role }) => role)).toEqual(['voter', 'voter', 'voter'])
+  })
+
+  test('health --cluster passes over a departed learner, but not over an absent voter', async () => {
+    const world = await fleet('d')
+    const { name } = world.at('d').status()
+    const health = async (...down: string[]) => {
+      await world.pass(3_000)
+      const members = await world.at('a').admin.members()
+      return runInHarness(['health', '--cluster'], { admin: { members: async () => members }, down })
+    }
+    expect(await health('d:1')).toMatchObject({ code: 5 })
+    await world.close('d')
+    expect(await health('d:1')).toMatchObject({ code: 0, err: expect.stringContaining(name) })
+    await world.kill('c')
+    expect(await health('c:1', 'd:1')).toMatchObject({ code: 5 })
   })
 })
