@@ -4,7 +4,7 @@ import { settleMs } from './orchestrator.ts'
 import type { Orchestrator } from './orchestrator.ts'
 import { graceMs } from './pod.ts'
 import type { Pod } from './pod.ts'
-import { delayMs, replicasMax } from './settings.ts'
+import { replicasMax } from './settings.ts'
 
 /** Stops and deletes pods. If enough others may vote, none of the pods may take a vote with it. */
 async function retire(platform: Orchestrator, pods: readonly Pod[]): Promise<void> {
@@ -71,19 +71,21 @@ export async function successorLeaves(platform: Orchestrator): Promise<void> {
   await retire(platform, [...successors(), leaving])
 }
 
-/** As soon as a voter has left, all replicas lose power, and the leader loses its disk. */
+/** Followers store the end of a swap late. Once the old voter has left, all lose power, and the leader its disk. */
 export async function lossAfterHandover(platform: Orchestrator): Promise<void> {
   const { world } = platform
   await platform.ready(platform.growTo(world.settings.voters + 1))
   const { leader, pods } = platform
   if (leader === undefined) return
-  // On a fast network, followers would store the commit index along with the entry.
-  for (const { host } of pods) world.network.delay(leader.host, host, 40, 60)
-  await retire(platform, [world.random.pick(platform.voters.filter((pod) => pod !== leader))])
-  for (const pod of pods) {
-    world.network.delay(leader.host, pod.host, delayMs.min, delayMs.max)
-    pod.crash()
+  const leaving = world.random.pick(platform.voters.filter((pod) => pod !== leader))
+  leaving.stop()
+  await world.until(() => !platform.voters.includes(leaving), graceMs)
+  for (const { process, volume } of pods.filter((pod) => pod !== leader && pod !== leaving)) {
+    volume.disk.hang('all')
+    process.outside(world.random.between(400, 900), () => volume.disk.resume())
   }
+  await retire(platform, [leaving])
+  for (const pod of pods) pod.crash()
   platform.replace([leader])
   platform.heal()
 }

@@ -32,8 +32,8 @@ interface Episode {
 }
 
 const dns = { listed: 0 }
-/** No dealing writes entries after a swap, so only a late flush stores that the swap is committed. */
-const lateFlush = { ...dns, hasDraws: false, flushIntervalMs: 1_500 }
+/** A dealing would make a leaving voter wait for the disks of the others anyway. */
+const noDraws = { ...dns, hasDraws: false }
 const slowDealing = { ...dns, hasDraws: true, dealingStepMsMax: 700 }
 
 const table = {
@@ -44,7 +44,7 @@ const table = {
   rollout: { play: rollout, weight: 12, isOrderly: true },
   'rollout by kills': { play: rolloutByKills, weight: 8, isOrderly: true },
   evictions: { play: evictions, weight: 10, isOrderly: true },
-  'loss after handover': { play: lossAfterHandover, weight: 8, isOrderly: true, needs: lateFlush },
+  'loss after handover': { play: lossAfterHandover, weight: 8, isOrderly: true, needs: noDraws },
   'voters leave': { play: votersLeave, weight: 6, isOrderly: true, needs: slowDealing },
   'successor leaves': { play: successorLeaves, weight: 6, isOrderly: true, needs: dns },
   spreading: { play: spreading, weight: 6, isOrderly: true },

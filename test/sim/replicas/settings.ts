@@ -16,7 +16,6 @@ export interface Settings {
   readonly listensOnAll: boolean
   readonly dnsLagMsMax: number
   readonly isDnsPartial: boolean
-  readonly flushIntervalMs: number
   readonly hasDraws: boolean
   /** The longest time that one step of the cryptography of draws takes. */
   readonly dealingStepMsMax: number
@@ -50,7 +49,6 @@ export function drawSettings(random: SeededRandom): Settings {
     listensOnAll: random.chance(0.5),
     dnsLagMsMax: random.pick([0, 2_000, 8_000]),
     isDnsPartial: random.chance(0.5),
-    flushIntervalMs: 200,
     hasDraws: random.chance(0.7),
     dealingStepMsMax: random.pick([8, 60, 200]),
   }

@@ -58,7 +58,7 @@ export class World {
   }
 
   nodeOptions(): NodeOptions {
-    const { listed, voters, onQuorumLoss, flushIntervalMs } = this.settings
+    const { listed, voters, onQuorumLoss } = this.settings
     const list = Array.from({ length: listed }, (_, ordinal) => `${listedHost(ordinal)}:${port}`)
     return {
       discover: listed > 0 ? list : `dns:shop-peers:${port}`,
@@ -69,7 +69,7 @@ export class World {
       removeAfterMs,
       tickMs,
       electionTimeoutMs,
-      sizes: { ...smallSizes, flushIntervalMs, logSegmentBytes: 16 << 10 },
+      sizes: { ...smallSizes, flushIntervalMs: 200, logSegmentBytes: 16 << 10 },
     }
   }
 
