@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { equalBytes, isNitroError } from '../../base/index.ts'
 import type { MemberInfo } from '../api/index.ts'
-import { isAbsentLearner } from '../client/members.ts'
+import { addressOf, isAbsentLearner } from '../client/members.ts'
 import type { Client, Identity } from '../client/index.ts'
 import { nodeCertificates, readIdentityFile, writeIdentityFile } from '../identity/index.ts'
 import { note, type CliContext } from './context.ts'
@@ -73,7 +73,9 @@ async function saveEndpoints(
 }
 
 /** Returns the members of the connected cluster, or none if their addresses may be wrong for this identity. */
-async function verifiedMembers({ admin, trust, endpoint }: Client, identity: Identity): Promise<readonly MemberInfo[]> {
+async function verifiedMembers(client: Client, identity: Identity): Promise<readonly MemberInfo[]> {
+  const { admin, trust } = client
+  const endpoint = addressOf(client)
   const members = await admin.members()
   // Behind a tunnel, the addresses of the members may be unreachable from here.
   if (!members.some(({ address }) => address === endpoint)) return []

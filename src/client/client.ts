@@ -269,6 +269,11 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   }
 
   get endpoint(): string {
+    return this.connector.endpoint
+  }
+
+  /** As `endpoint`, but never a name of several machines. */
+  get address(): string {
     return this.connector.current?.address ?? ''
   }
 

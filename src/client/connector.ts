@@ -3,7 +3,7 @@
  * the leader's address, and leaves a node that makes no progress for one that does. A client is pinned to one cluster: a
  * node of another cluster is refused with `WrongCluster`.
  */
-import { Backoff, NitroError, emptyBytes, equalBytes, isNitroError, messageOf } from '../../base/index.ts'
+import { Backoff, NitroError, capabilities, emptyBytes, equalBytes, isNitroError, messageOf } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import { clientHello, isPermanentRefusal, isUrl } from '../../net/index.ts'
 import type { Hello, Link, Session } from '../../net/index.ts'
@@ -59,6 +59,8 @@ export class Connector {
   /** The names through which connections were found, if these stand for several machines. */
   private readonly names = new WeakMap<Connection, string>()
   private clusterId: Uint8Array = emptyBytes
+  /** Whether the cluster consists of discovered replicas, which may found a new one without an operator. */
+  private isDiscovered = false
   private hinted = ''
   private readonly hintsBefore = new WeakMap<Connection, LeaderHint>()
   /** A move to a leader that is planned. */
@@ -117,7 +119,8 @@ export class Connector {
   /** Returns `WrongCluster` if another cluster has taken the place of this client's cluster. */
   private replacedError(): NitroError | undefined {
     const reasons = this.settings.endpoints.map((address) => this.reasons.get(address))
-    if (this.clusterId.length === 0 || reasons.includes(undefined)) return undefined
+    if (!this.isDiscovered) return reasons.every((one) => one?.code === 'WrongCluster') ? reasons[0] : undefined
+    if (reasons.includes(undefined)) return undefined
     const foreign = reasons.filter(
       (one) => one?.code === 'WrongCluster' || one?.details['reason'] === 'another authority',
     )
@@ -229,12 +232,19 @@ export class Connector {
       closed: (from, error) => this.lost(from, error),
     })
     if (session.remote.clusterId.length > 0) this.clusterId = session.remote.clusterId
+    this.isDiscovered = session.remote.capabilities?.includes(capabilities.discovery) === true
     if (name !== undefined) this.names.set(connection, name)
     this.note(name ?? address, undefined)
     this.backoff.reset()
     this.stallTimeout.allowFor(tookMs)
     this.connections.add(connection)
     return connection
+  }
+
+  /** The endpoint in use as it was given or, for a discovery name, the replica's address. Empty while there is none. */
+  get endpoint(): string {
+    if (this.current === undefined) return ''
+    return this.isDiscovered ? this.current.address : this.endpointOf(this.current)
   }
 
   private endpointOf(connection: Connection): string {

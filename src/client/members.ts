@@ -6,6 +6,7 @@ import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { MemberInfo } from '../api/index.ts'
 import { RemoteClient } from './client.ts'
+import type { Client } from './client.ts'
 import { endpointsMax } from './options.ts'
 import type { ClientSettings } from './options.ts'
 import type { Platform } from './platform.ts'
@@ -13,6 +14,11 @@ import type { Platform } from './platform.ts'
 /** The polling interval doubles each time. Most CLI commands finish before the first poll. */
 const pauseMinMs = 500
 const pauseMaxMs = 30_000
+
+/** The address in use, for comparing with those of members. Unlike `endpoint`, it is never a name of several machines. */
+export function addressOf(client: Client): string {
+  return client instanceof RemoteClient ? client.address : client.endpoint
+}
 
 /** Every replaced replica stays in the member table as a learner for some minutes. Its address is not worth dialing. */
 export function isAbsentLearner({ role, connected }: MemberInfo): boolean {

@@ -5,6 +5,7 @@
 import { NitroError } from '../../base/index.ts'
 import type { Random } from '../../base/index.ts'
 import { formatAddress, isPermanentRefusal, isUrl, parseAddress } from '../../net/index.ts'
+import type { Encryption } from '../../net/index.ts'
 import { inTime } from '../waiting/index.ts'
 import { dialAny, shuffled } from './dialing.ts'
 import type { DialName, DialPlan } from './dialing.ts'
@@ -12,11 +13,14 @@ import type { DialName, DialPlan } from './dialing.ts'
 /** Returns the IP addresses of a host name. */
 type Resolve = (host: string) => Promise<readonly string[]>
 
-/** Returns a {@link DialName} for clients that encrypt. */
-export function nameDialer(resolve: Resolve, random: Random): DialName {
+/** Returns a {@link DialName} for clients that encrypt. `policy` is the encryption of a client without an identity. */
+export function nameDialer(resolve: Resolve, random: Random, policy: Encryption | undefined): DialName {
   return async (plan, endpoint) => {
     const machines = await machinesOf(endpoint, resolve, plan)
     if (machines === undefined) return undefined
+    // The transport sees only the machines' addresses, so it could not apply a policy that depends on the name.
+    if (policy && (policy.dials(endpoint) !== 'never' || machines.some((one) => policy.dials(one) === 'only')))
+      return undefined
     const failures = new Map<string, NitroError>()
     const dialed = await dialAny({
       ...plan,

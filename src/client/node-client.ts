@@ -15,9 +15,12 @@ import type { Platform } from './platform.ts'
 
 export const nodePlatform: Platform = {
   transport: wsTransport,
-  // The system does not know the names of a custom transport.
-  nameDialer: ({ transport, resolve = transport ? undefined : resolveHost, random = systemRandom }) =>
-    resolve && nameDialer(resolve, random),
+  nameDialer({ identity, encryption, ports }) {
+    // The system does not know the names of a custom transport.
+    const { transport, resolve = transport ? undefined : resolveHost, random } = ports ?? {}
+    const policy = identity === undefined ? encryption : undefined
+    return (identity ?? encryption) && resolve && nameDialer(resolve, random ?? systemRandom, policy)
+  },
   cronOf,
   loadDocuments: loadedDocuments,
   openStorage: async (path) => (await import('../storage/device.ts')).openFolder(path),

@@ -207,7 +207,7 @@ export function checkOptions(options: ConnectOptions, platform: Platform): Clien
     identity: options.identity,
     storage: storageOf(options, platform),
     mesh,
-    dialName: (options.identity ?? options.encryption) && platform.nameDialer?.(options.ports ?? {}),
+    dialName: platform.nameDialer?.(options),
     ports: {
       clock: options.ports?.clock ?? systemClock,
       scheduler,

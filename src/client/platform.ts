@@ -8,7 +8,7 @@ import type { LoadDocuments } from '../store/index.ts'
 import type { SyncPorts } from '../sync/index.ts'
 import type { Agreement } from './agree/agree.ts'
 import type { DialName } from './dialing.ts'
-import type { ClientPorts, ClientSettings } from './options.ts'
+import type { ClientSettings, ConnectOptions } from './options.ts'
 
 export type OpenStorage = (name: string) => Promise<DocumentStorage>
 
@@ -19,8 +19,8 @@ export interface Platform {
   readonly openStorage?: OpenStorage | undefined
   /** Returns the device key stored under this name. Undefined if the runtime cannot store keys. */
   readonly deviceKeys?: (name: string) => DeviceKeys
-  /** Returns how a client with these ports dials a name of several machines. Web pages cannot resolve names. */
-  readonly nameDialer?: (ports: Partial<ClientPorts>) => DialName | undefined
+  /** Returns how a client with these options dials a name of several machines. Web pages cannot resolve names. */
+  readonly nameDialer?: (options: ConnectOptions) => DialName | undefined
   readonly loadDocuments: LoadDocuments
   readonly cronOf: SyncPorts['cronOf']
   /**

@@ -1,6 +1,7 @@
 /** Sends the same request to several nodes, over one connection each, for `nitrostate status`, `health` and `hash`. */
 import type { Command } from 'commander'
 import { isNitroError, messageOf } from '../../../base/index.ts'
+import { addressOf } from '../../client/members.ts'
 import type { Client } from '../../client/index.ts'
 import { unreachableHint } from '../hints.ts'
 import { note, type CliContext } from '../context.ts'
@@ -65,7 +66,7 @@ export function probe<T>(
       const took = (): number => Math.round((context.clock.monotonicMs() - started) * 10) / 10
       try {
         const result = await askOne(context, shared, endpoint, async (client) => ({
-          reached: client.endpoint,
+          reached: addressOf(client),
           answer: await ask(client, shared.timeoutMs),
         }))
         return { endpoint, ...result, error: '', tookMs: took() }

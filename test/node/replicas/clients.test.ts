@@ -90,3 +90,33 @@ test('a certificate has the name and the learned address; invites name no learne
   expect(decodeInvite((await trust.invite({ user: 'bob' })).invite).endpoints).toEqual(['peers:1', 'a:1', 'b:1', 'c:1'])
   await expect(trust.invite({})).rejects.toThrow('start another replica')
 })
+
+const manual = { discover: undefined, joinSecret: undefined, bootstrapExpect: undefined }
+
+test('without discover, a client shows the name that it was given, and waits while another cluster is there', async () => {
+  const world = new Replicas({ ...manual, tls: 'on' })
+  await world.run('a')
+  const ports = { ...world.clientPorts, resolve: async (host: string) => (host === 'both' ? ['a', 'b'] : [host]) }
+  const invite = decodeInvite((await world.at('a').trust.invite({ user: 'ada', role: 'root' })).invite)
+  const identity = new Identity(await enter(invite, certificates, ports), { certificates, ...world.clock })
+  await using client = await connect({ endpoints: ['both:1'], identity, ports })
+  expect(client.endpoint).toBe('both:1')
+
+  await world.kill('a')
+  for (const host of ['a', 'b']) await world.start(host, {}, `other ${host}`)
+  await world.pass(3_000)
+  const written = client.store.put('k', 'v').catch((error: unknown) => error)
+  await world.pass(2_000)
+  await world.kill('a', 'b')
+  await world.run('a')
+  expect(await written).toHaveProperty('revision')
+})
+
+test('a client whose policy allows plain text uses it with a name of several machines', async () => {
+  const world = new Replicas(manual)
+  await world.run('a')
+  const ports = { ...world.clientPorts, resolve: async () => ['a', 'b'] }
+  const encryption = { accepts: () => 'also', dials: () => 'also' } as const
+  await using client = await connect({ endpoints: ['a:1'], encryption, ports, failFast: true })
+  expect(await client.store.get('k')).toBeUndefined()
+})
