@@ -174,7 +174,7 @@ async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirecto
   if (pointer === undefined) {
     const database = await openDatabase(options, path, { create: true })
     hook('state:before-pointer')
-    await replaceFile(files, directory, pointerName, encodePointer(crypto, number))
+    await pointTo(options, database, number)
     hook('state:after-pointer')
     return new StateDirectory(options, lock, number, database, 'new')
   }
@@ -186,6 +186,20 @@ async function openLocked(options: StateOptions, lock: Kv): Promise<StateDirecto
   } catch (error) {
     // other errors are not the database's fault
     if (!isNitroError(error, 'StateDamaged')) await removeMarker(files, directory)
+    throw error
+  }
+}
+
+/** Makes a new database the current one. If that fails, it closes the database, which the pointer may name all the same. */
+async function pointTo(
+  { files, crypto, directory }: StateOptions,
+  database: SeparatedKv,
+  number: number,
+): Promise<void> {
+  try {
+    await replaceFile(files, directory, pointerName, encodePointer(crypto, number))
+  } catch (error) {
+    await database.close().catch(noop)
     throw error
   }
 }
@@ -359,13 +373,16 @@ export class StateDirectory {
       const { logger = silentLogger } = this.options
       logger.warn({ reason: messageOf(error) }, 'a replacement of the state database failed')
     }
-    await this.current.close()
-    await this.unmark()
-    await this.lock.close()
+    try {
+      await this.current.close()
+      await this.unmark()
+    } finally {
+      await this.lock.close()
+    }
   }
 
   private async endReplacement(database: SeparatedKv, number: number, chosen: boolean): Promise<void> {
-    const { files, crypto, directory } = this.options
+    const { files, directory } = this.options
     try {
       if (!chosen) {
         // Closing can fail on a full disk, which is when the room is needed most.
@@ -377,7 +394,7 @@ export class StateDirectory {
         return
       }
       this.hook('state:before-pointer')
-      await replaceFile(files, directory, pointerName, encodePointer(crypto, number))
+      await pointTo(this.options, database, number)
       this.hook('state:after-pointer')
       const old = this.current
       this.current = database
