@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { concatBytes, isNitroError, NitroError } from '../../base/index.ts'
+import { concatBytes, helloFields, isNitroError, NitroError } from '../../base/index.ts'
 import { decodeHandshake, encodeHello, encodeRefusal, type Hello } from '../../net/index.ts'
 import type { HelloFields } from '../../net/session/hello-fields.ts'
 import { peer } from './peers.ts'
@@ -24,6 +24,8 @@ const anyHello: fc.Arbitrary<Hello> = fc.record({
 const anyFields: fc.Arbitrary<HelloFields> = fc.record(
   {
     keys: bytes(64, 64),
+    joinProofs: fc.integer({ min: 1, max: 4 }).chain((count) => bytes(32 * count, 32 * count)),
+    callee: bytes(16, 16),
     capabilities: fc.uniqueArray(fc.nat(127), { minLength: 1, maxLength: 64 }).map((all) => all.sort((a, b) => a - b)),
   },
   { requiredKeys: [] },
@@ -59,6 +61,10 @@ describe('handshake codec', () => {
     ['too long', [2, 65, ...new Uint8Array(65)], 'MalformedFrame'],
     ['too long for all fields together', [100, 0x80, 8, ...new Uint8Array(1024)], 'MalformedFrame'],
     ['with capabilities out of order', [6, 2, 5, 1], 'MalformedFrame'],
+    ['with no join proof', [helloFields.joinProofs, 0], 'MalformedFrame'],
+    ['with a part of a join proof', [helloFields.joinProofs, 33, ...new Uint8Array(33)], 'MalformedFrame'],
+    ['with five join proofs', [helloFields.joinProofs, 0xa0, 1, ...new Uint8Array(160)], 'MalformedFrame'],
+    ['with a short callee', [helloFields.callee, 15, ...new Uint8Array(15)], 'MalformedFrame'],
     ['with no capability', [6, 0], 'MalformedFrame'],
   ])('a field %s', (_what, field, code) => {
     const plain = { ...peer('n1'), keys: new Uint8Array(0), capabilities: [] }
