@@ -17,6 +17,7 @@ const long = [
   'test/node/bft*.test.ts',
   'test/node/draws/*.test.ts',
   'test/node/replicas/healing.test.ts',
+  'test/node/replicas/interruptions.test.ts',
   'test/node/replicas/voters.test.ts',
   'test/examples/{recipes,replicated-service}.test.ts',
   'test/node/loaded.test.ts',

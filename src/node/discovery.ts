@@ -15,7 +15,9 @@ export function discoveryOf(options: NodeOptions): DiscoveryOptions | undefined 
   if (options.discover !== undefined) checkExclusions(options)
   const discovery = resolveDiscovery(options)
   if (discovery === undefined) return undefined
-  if (options.advertise !== undefined) parseAddress(options.advertise)
+  if (options.advertise !== undefined && parseAddress(options.advertise).port === 0) {
+    throw new NitroError('InvalidArgument', 'advertise: port 0 cannot be dialed', { details: { option: 'advertise' } })
+  }
   if (options.listen !== undefined) return discovery
   const addresses = discovery.list.map((address) => parseAddress(address))
   const localPorts = new Set(addresses.filter(({ host }) => isLoopback(host)).map(({ port }) => port))

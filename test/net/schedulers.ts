@@ -30,6 +30,11 @@ export class VirtualTime implements Scheduler, Clock {
     return { cancel: () => void this.events.delete(event) }
   }
 
+  /** How many timers are set. */
+  get pending(): number {
+    return this.events.size
+  }
+
   endOfTurn(run: () => void): void {
     this.after(0, run)
   }

@@ -19,6 +19,8 @@ export type EntryStep =
 
 /** How long the same replicas must have been seen before they found a cluster. */
 export const settleMs = 5_000
+/** The year 2200. Revisions begin at the time in microseconds, and must stay safe integers. */
+const wallMsMax = 7_258_118_400_000
 
 /** Decides the next step of a replica that is no member. `isSettled`: its surveys have not changed for {@link settleMs}. */
 export function entryStep(survey: Survey, options: DiscoveryOptions, isSettled: boolean, wallMs: number): EntryStep {
@@ -62,6 +64,8 @@ function foundingStep(self: Greeting, founders: readonly Greeting[], wallMs: num
   )
   if (!sameFounders(membersIn(proposer.founders), expected)) {
     if (proposer !== self) return wait(`waiting for ${namesOf([proposer])} to propose the founding list`)
+    if (wallMs < 0 || wallMs > wallMsMax)
+      return wait('waiting for the clock to be set: it is before 1970 or after 2200')
     return { kind: 'intend', founders: [...expected, revisionEntry(Math.floor(wallMs) * 1_000)] }
   }
   const behind = founders.filter((one) => !sameFounders(one.founders, proposer.founders))

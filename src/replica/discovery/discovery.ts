@@ -46,6 +46,7 @@ export class Discovery {
   private seed = ''
   private loggedAtMs = 0
   private refusalLoggedAtMs = -Infinity
+  private copyLoggedAtMs = -Infinity
   private diskWork: Promise<unknown> = Promise.resolve()
   private readonly stopping = new AbortController()
 
@@ -54,7 +55,7 @@ export class Discovery {
     this.replica = replica
     this.options = options
     this.fatal = fatal
-    this.calls = new SecretCalls(ports, startId, options.secrets)
+    this.calls = new SecretCalls(ports, startId, options.secrets, this.stopping.signal)
     this.context = {
       ports,
       options,
@@ -64,6 +65,7 @@ export class Discovery {
         discovery: options,
         address: dataDirectory.options.address,
         calls: this.calls,
+        stopping: this.stopping.signal,
         self: () => this.greeting(),
         heard: (greeting) => this.heard(greeting),
       }),
@@ -169,12 +171,24 @@ export class Discovery {
 
   private heard(greeting: Greeting): void {
     this.mustRun()
+    if (equalBytes(greeting.incarnation, this.replica.dataDirectory.identity.incarnation)) this.reportCopy(greeting)
     try {
       this.search?.heard(greeting)
     } catch (error) {
       if (error instanceof NitroError && error.code === 'Removed') this.fatal(error)
       throw error
     }
+  }
+
+  /** Neither of the two can tell which one is the copy, so both go on. */
+  private reportCopy({ address }: Greeting): void {
+    const { clock, logger } = this.replica.ports
+    if (clock.monotonicMs() - this.copyLoggedAtMs < warnEveryMs) return
+    this.copyLoggedAtMs = clock.monotonicMs()
+    logger.error(
+      { address },
+      'another replica runs on a copy of this data directory: stop one, and empty its directory',
+    )
   }
 
   private waitsFor(waiting: string): void {

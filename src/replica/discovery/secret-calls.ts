@@ -6,6 +6,7 @@ import { NitroError, asNitroError, concatBytes, emptyBytes, sameSecret, utf8 } f
 import { clientHello, joinProofBytes, linkMessage } from '../../../net/index.ts'
 import type { Hello, OtherEnd, Session } from '../../../net/index.ts'
 import { nodeSecrets } from '../../storage/index.ts'
+import { onAbort } from '../../waiting/index.ts'
 import { decodeCall, encodeReply, frameKinds } from '../../wire/index.ts'
 import type { Call, CallParams, CallValue } from '../../wire/index.ts'
 import { callOnce, memberCallName } from '../members/calls.ts'
@@ -19,18 +20,23 @@ export class SecretCalls {
   private readonly ports: ReplicaPorts
   private readonly startId: Uint8Array
   private readonly secrets: readonly Uint8Array[]
+  private readonly stopping: AbortSignal
 
-  constructor(ports: ReplicaPorts, startId: Uint8Array, secrets: readonly Uint8Array[]) {
+  constructor(ports: ReplicaPorts, startId: Uint8Array, secrets: readonly Uint8Array[], stopping: AbortSignal) {
     this.ports = ports
     this.startId = startId
     this.secrets = secrets
+    this.stopping = stopping
   }
 
   call(address: string, method: string, params: CallParams): Promise<CallValue> {
     const { ports, startId } = this
     const prove = (own: OtherEnd): Hello => this.prove(own)
     const verify = (other: OtherEnd): NitroError | undefined => this.verify(other)
-    return callOnce({ ports, startId, address, timeoutMs: callTimeoutMs, prove, verify }, method, params)
+    const ending = new AbortController()
+    const detach = onAbort(this.stopping, () => ending.abort())
+    const target = { ports, startId, address, timeoutMs: callTimeoutMs, signal: ending.signal, prove, verify }
+    return callOnce(target, method, params).finally(detach)
   }
 
   /** Returns this replica's hello for a caller, or the reason to refuse it. */

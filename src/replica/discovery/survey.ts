@@ -24,6 +24,7 @@ export interface SurveyorOptions {
   /** The advertised address, or else the bound one, which may be a wildcard. */
   readonly address: string
   readonly calls: SecretCalls
+  readonly stopping: AbortSignal
   readonly self: () => Greeting
   /** Gets each greeting of another replica as it arrives. */
   readonly heard: (greeting: Greeting) => void
@@ -145,7 +146,7 @@ export class Surveyor {
         failure = messageOf(error)
       }
     }
-    await atMost(ports.scheduler, lookUpMs, lookUp())
+    await atMost(ports.scheduler, lookUpMs, lookUp(), this.options.stopping)
     // Identical replicas listen alike, so with IPv4 the other half of a dual-stack name would never answer.
     const usable = /^[\d.]+:/.test(address) ? hosts.filter((host) => !host.includes(':')) : hosts
     this.resolved = usable.map((host) => formatAddress(host, dns.port))

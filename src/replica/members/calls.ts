@@ -17,6 +17,8 @@ export interface CallTarget {
   readonly startId: Uint8Array
   readonly address: string
   readonly timeoutMs: number
+  /** Ends the call at any stage. It must not be used for another call. */
+  readonly signal?: AbortSignal
   /** Adds a proof to this side's hello. */
   readonly prove?: ((own: OtherEnd) => Hello) | undefined
   /** Checks the remote node's identity, and returns an error to abort the call. Default: no check. */
@@ -25,9 +27,11 @@ export interface CallTarget {
 
 /** Calls `method` of the node at an address and resolves with the answer. Throws the error that the node answers, or `Unavailable`. */
 export async function callOnce(target: CallTarget, method: string, params: CallParams): Promise<CallValue> {
-  const { ports, startId, address, timeoutMs, prove, verify } = target
+  const { ports, startId, address, timeoutMs, signal, prove, verify } = target
   const { scheduler } = ports
-  const link = await ports.transport.dial(address, { timeoutMs })
+  const link = await ports.transport.dial(address, { timeoutMs, ...(signal && { signal }) })
+  if (signal?.aborted === true) link.close()
+  signal?.addEventListener('abort', () => link.close())
   const own = { hello: clientHello(memberCallName, startId), security: link.security, hasDialed: true }
   const session = await connectSession(link, prove?.(own) ?? own.hello, {
     scheduler,

@@ -137,7 +137,7 @@ function checkWhole(option: string, value: number, min: number, max: number): vo
   if (Number.isInteger(value) && value >= min && value <= max) return
   bad(
     option,
-    `must be a whole number from ${min} to ${max}, not ${typeof value === 'number' ? value : `a ${typeof value}`}`,
+    `must be a whole number from ${min} to ${max}, not ${typeof value === 'number' ? value : JSON.stringify(value)}`,
   )
 }
 

@@ -84,6 +84,16 @@ describe('empty replicas', () => {
     expect(await waitingOf(world, 'e')).toBe('ready')
   })
 
+  it('wait for a clock whose time would be too large a revision', async () => {
+    const world = new Replicas({ voters: 1, bootstrapExpect: 1 })
+    let aheadMs = 1e13
+    const clock = { ...world.clock, wallMs: () => world.clock.wallMs() + aheadMs }
+    const node = await world.start('a', { ports: { clock } })
+    await expect(node.ready({ timeoutMs: 7_000 })).rejects.toThrow('waiting for the clock to be set')
+    aheadMs = 0
+    await world.ready('a')
+  })
+
   it('name a name that does not resolve', async () => {
     const world = new Replicas()
     world.dns = () => {
@@ -141,6 +151,8 @@ describe('empty replicas', () => {
     [{ joinSecret: undefined }, 'joinSecret: is missing'],
     [{ joinSecret: 'short' }, 'joinSecret: has 5 characters'],
     [{ voters: 2.5 }, 'voters: must be a whole number'],
+    [{ voters: null }, 'from 1 to 9, not null'],
+    [{ advertise: 'a:0' }, 'advertise: port 0 cannot be dialed'],
     [{ bootstrapExpect: 2 }, 'must be at least voters'],
     [{ onQuorumLoss: 'restart' }, 'must be wait or reset'],
     [{ onQuorumLoss: 'reset', bootstrapExpect: undefined }, 'reset needs bootstrapExpect or a list'],

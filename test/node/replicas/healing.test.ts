@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { restoreSnapshot } from '../../../src/node/index.ts'
-import { nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
+import { MemoryFiles, nodeCrypto, saveSnapshotFile } from '../../../src/storage/index.ts'
 import { Replicas } from './world.ts'
 
 async function withData(options = {}) {
@@ -47,6 +47,25 @@ describe('discovered members', () => {
     expect(await hasData(world, 'c')).toBe(true)
     expect(await disk.list('data')).not.toContain('set-aside')
     expect(await disk.list('data')).toContain('uploads')
+  })
+
+  it('rebuild the lost state of founders with the same revisions', async () => {
+    const world = await withData()
+    const entry = await world.at('a').store.get('key')
+    await world.kill('a', 'b', 'c')
+    for (const host of ['a', 'b']) await world.disk(host).remove('data/state')
+    for (const node of await world.run('a', 'b', 'c')) expect(await node.store.get('key')).toEqual(entry)
+  })
+
+  it('report a copy of their directory that runs too, and keep the data', async () => {
+    const world = await withData()
+    world.disks.set('d', new MemoryFiles({ image: world.disk('c').image() }))
+    await world.disk('d').remove('data/state')
+    await world.disk('d').remove('data/lock')
+    await world.start('d')
+    await world.pass(10_000)
+    expect(world.lines.filter((line) => line.startsWith('c another replica runs on a copy'))).toHaveLength(1)
+    expect(await hasData(world, 'a')).toBe(true)
   })
 
   it('leave a folder called log alone that no member has made', async () => {
