@@ -27,6 +27,10 @@ void node.stopped.then((reason) => {
 
 // Requests finish first. Then the node hands over its job and its vote.
 for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void app.close().then(() => node.close()))
+// A connection that stayed open after its last answer would delay the handover by Fastify's 72 seconds of keep-alive.
+app.addHook('onSend', async (_request, reply) => {
+  if (!app.server.listening) reply.header('connection', 'close')
+})
 
 /** Leaves the exit to the handler above if the node has ended. Other errors crash the process. */
 async function unlessClosed(error: unknown): Promise<void> {

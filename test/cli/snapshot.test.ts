@@ -24,7 +24,8 @@ test('a restore for replicas takes no name or address, and prints no line for a 
   const file = join(root, 'replicas.snap')
   const node = await openNode({ dataDir: join(root, 'old') })
   await node.ready()
-  await saveSnapshotFile(nodeFiles, file, node.admin.snapshot()).finally(() => node.close())
+  await saveSnapshotFile(nodeFiles, file, node.admin.snapshot())
+  await node.close()
   const restore = ['snapshot', 'restore', file, '--data-dir', join(root, 'replica')]
   for (const partial of ['--name=a', '--listen=a:1', '--peers=a=a:1']) {
     expect(await runInHarness([...restore, partial])).toMatchObject({ code: 2, err: expect.stringContaining('both') })

@@ -1,6 +1,8 @@
 /** Runs three copies of the README's service, and of the complete example, from the installed package. */
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { copyFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { type IncomingMessage, request } from 'node:http'
 import { join } from 'node:path'
 import { Section } from '../day/manual.ts'
 import { RunningProcess } from '../deploy/processes.ts'
@@ -24,6 +26,24 @@ export async function runReplicas(report: Report, project: Project, nodes: reado
   }
 }
 
+/** The request must be answered, and its connection must not keep the copy from handing over its vote. */
+async function stopDuringRequest(url: string, copy: RunningProcess): Promise<void> {
+  const pending = request(url, { method: 'POST', headers: { expect: '100-continue', 'content-type': 'text/plain' } })
+  await once(pending, 'continue')
+  const stopped = copy.stop()
+  await copy.until('its port closes', () =>
+    fetch(url, { method: 'HEAD' }).then(
+      () => undefined,
+      () => true,
+    ),
+  )
+  const [response] = (await once(pending.end('body'), 'response')) as [IncomingMessage]
+  const outcome = `${response.statusCode} ${response.headers.connection}`
+  response.resume()
+  await stopped
+  expect(outcome === '200 close', `the last answer was: ${outcome}`)
+}
+
 async function runCopies(cwd: string, words: readonly string[]): Promise<void> {
   rmSync(join(cwd, 'data'), { recursive: true, force: true })
   const peers = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
@@ -40,6 +60,7 @@ async function runCopies(cwd: string, words: readonly string[]): Promise<void> {
       }),
     )
     expect(tickets.toSorted().join() === '{"ticket":1},{"ticket":2},{"ticket":3}', tickets.join())
+    for (const { url, copy } of copies.slice(0, 1)) await stopDuringRequest(url, copy)
   } finally {
     await Promise.all(copies.map(({ copy }) => copy.stop()))
   }
