@@ -52,7 +52,7 @@ const minutes: Readonly<Partial<Record<string, string>>> = {
   failover: '4',
   partitions: '7',
   membership: '2',
-  replicas: '9',
+  replicas: 'more than 15',
   damage: '14',
   input: '3',
   durability: '1',

@@ -40,7 +40,7 @@ export const wait: Case = async (report, fleet) => {
     const file = join(fleet.directory, 'survivor.snap')
     await survivor.command('snapshot', 'save', file)
     await Promise.all(fleet.replicas.map((replica) => replica.stop().then(() => replica.wipe())))
-    await wiped[0].command('snapshot', 'restore', file, '--name', 'restored', '--listen', wiped[0].address)
+    await wiped[0].command('snapshot', 'restore', file)
     for (const replica of fleet.replicas) replica.start()
     await fleet.settled()
     await expectMarker(fleet)
