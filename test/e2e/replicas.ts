@@ -31,7 +31,7 @@ import { founding, frozen } from './replicas/founding.ts'
 import { addresses, healing } from './replicas/healing.ts'
 import { mistakes } from './replicas/mistakes.ts'
 import { reset, wait } from './replicas/quorum-loss.ts'
-import type { Kind } from './replicas/replica.ts'
+import { type Kind, resolverUrl } from './replicas/replica.ts'
 import { rollouts } from './replicas/rollouts.ts'
 
 /** The stages run in turn, each with `lanes` cases side by side. The longest cases of a stage come first. */
@@ -46,7 +46,7 @@ const { chosen, isShort } = chosenParts<Case>('replicas', Object.assign({}, ...s
 await main('replicas', async ({ report, directory }) => {
   process.env['E2E_DNS'] = join(directory, 'dns')
   mkdirSync(process.env['E2E_DNS'])
-  await import('./replicas/resolver.mjs')
+  await import(resolverUrl)
   // Hundreds of processes load the same code.
   process.env['NODE_COMPILE_CACHE'] = join(directory, 'compile-cache')
 

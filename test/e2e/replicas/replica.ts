@@ -11,7 +11,9 @@ export type Kind = 'openNode' | 'server'
 /** Options of `openNode`. Those that are undefined are left out. */
 export type Options = Readonly<Record<string, string | number | boolean | Readonly<Record<string, string>> | undefined>>
 
-const withResolver = { NODE_OPTIONS: `--import=${new URL('resolver.mjs', import.meta.url).href}` }
+/** It is JavaScript, because the replicas load it without a compiler. */
+export const resolverUrl = new URL('resolver.mjs', import.meta.url).href
+const withResolver = { NODE_OPTIONS: `--import=${resolverUrl}` }
 
 export class Replica {
   host: string

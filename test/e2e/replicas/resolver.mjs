@@ -15,7 +15,8 @@ function addressesOf(name) {
   return file === undefined ? [] : readFileSync(file, 'utf8').split('\n').filter(Boolean)
 }
 
-dns.lookup = (name, options, done = options) => {
+dns.lookup = (name, ...rest) => {
+  const [options, done] = [rest[0], rest.at(-1)]
   const found = addressesOf(name).map((address) => ({ address, family: isIP(address) }))
   process.nextTick(() => {
     if (found.length === 0) done(Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), { code: 'ENOTFOUND' }))
