@@ -14,6 +14,7 @@ import type { DiscoveryContext } from './context.ts'
 import { clusterConflict, isComplete, missingQuorum, namesOf } from './decisions.ts'
 import type { Greeting } from './greeting.ts'
 import { Streak } from './streak.ts'
+import { lacksOnly } from './survey.ts'
 import type { Survey } from './survey.ts'
 
 const searchEveryMs = 2_000
@@ -31,6 +32,8 @@ export class PeerSearch {
   private readonly quorumGone: Streak
   /** Since when nothing has been heard of each unlinked member, by raft id. */
   private awaySinceMs = new Map<number, number>()
+  /** The addresses that answered the last counted survey, if it showed that the quorum is gone. */
+  private answeredWithoutQuorum: readonly string[] = []
   private conflict: string | undefined
 
   constructor(context: DiscoveryContext, group: Group, addressBook: AddressBook) {
@@ -124,7 +127,11 @@ export class PeerSearch {
     this.conflict = conflict
     const missing = hadLeader || this.hasLeader ? undefined : missingQuorum(survey, this.addressBook.configuration)
     waitsFor(missing === undefined ? '' : (conflict ?? describeLoss(survey, missing)))
-    this.checkQuorum(missing !== undefined && isComplete(survey, this.context.options))
+    // Survivors restart one after the other. If each made the others count anew, a reset would take a minute for each.
+    if (missing !== undefined && lacksOnly(survey, this.answeredWithoutQuorum)) return
+    const isGone = missing !== undefined && isComplete(survey, this.context.options)
+    this.answeredWithoutQuorum = isGone ? [...survey.answers.keys()] : []
+    this.checkQuorum(isGone)
   }
 
   private checkQuorum(isGone: boolean): void {

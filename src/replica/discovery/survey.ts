@@ -154,6 +154,11 @@ export class Surveyor {
   }
 }
 
+/** Whether a survey is incomplete, and only because some of these addresses gave no greeting. */
+export function lacksOnly({ failures }: Survey, addresses: readonly string[]): boolean {
+  return failures.length > 0 && failures.every((failure) => addresses.some((one) => failure.startsWith(`${one} (`)))
+}
+
 /** The replicas of a survey, this one included, each once and in the order of their incarnations. */
 export function replicasOf({ self, answers }: Survey): readonly Greeting[] {
   const byProcess = new Map([...answers.values(), self].map((greeting) => [hex(greeting.startId), greeting]))

@@ -13,6 +13,16 @@ test.each(['scaling', 'lost disk', 'new addresses', 'lost quorum'] as const)(
   },
 )
 
+test(
+  'under reset, a survivor that restarts does not make the others wait for another minute',
+  { timeout },
+  async () => {
+    const { violations, situations } = await simulateReplicas(94)
+    expect(violations).toEqual([])
+    expect(situations).toEqual(expect.arrayContaining(['lost quorum: reset', 'replicas: 10']))
+  },
+)
+
 test('the same seed gives the same run', { timeout }, async () => {
   const run = await simulateReplicas(2)
   expect(run.violations).toEqual([])
