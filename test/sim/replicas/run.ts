@@ -47,7 +47,7 @@ const table = {
   'loss after handover': { play: lossAfterHandover, weight: 8, isOrderly: true, needs: noDraws },
   'voters leave': { play: votersLeave, weight: 6, isOrderly: true, needs: slowDealing },
   'successor leaves': { play: successorLeaves, weight: 6, isOrderly: true, needs: dns },
-  spreading: { play: spreading, weight: 6, isOrderly: true },
+  spreading: { play: spreading, weight: 6, isOrderly: true, needs: { ...dns, zones: 3 } },
   'lost disk': { play: lostDisk, weight: 14 },
   'dead voter': { play: deadVoter, weight: 8 },
   'new addresses': { play: newAddresses, weight: 12 },
