@@ -20,7 +20,7 @@ import type { Survey } from './survey.ts'
 const searchEveryMs = 2_000
 /** While all is well, a survey only looks for a second cluster. */
 const routineEveryMs = 30_000
-/** A learner that has been away for this long is only greeted, and no longer dialed several times a second. */
+/** After this long away, a learner, or a voter whose address another replica has, is greeted but no longer dialed. */
 const stopDialingMs = 10_000
 /** A founder that has stored nothing starts over when the quorum has been gone for this long. */
 const startOverMs = 30_000
@@ -49,7 +49,7 @@ export class PeerSearch {
     let routineAtMs = 0
     for (;;) {
       const unlinked = this.peers().filter(({ id }) => !this.group.peers.linked(id))
-      this.stopDialing(unlinked)
+      this.noteAbsences(unlinked)
       const isWell = unlinked.length === 0 && this.hasLeader && surveyor.isDiscoverable === true
       if (!isWell || ports.clock.monotonicMs() >= routineAtMs) {
         await this.search(unlinked)
@@ -105,13 +105,19 @@ export class PeerSearch {
     this.group.peers.relink()
   }
 
-  private stopDialing(unlinked: readonly Member[]): void {
+  private noteAbsences(unlinked: readonly Member[]): void {
+    const nowMs = this.context.ports.clock.monotonicMs()
+    this.awaySinceMs = new Map(unlinked.map(({ id }) => [id, this.awaySinceMs.get(id) ?? nowMs]))
+  }
+
+  /** `inUse` are the addresses at which some replica answers. An absent member would have been heard of if it were the one. */
+  private stopDialing(inUse: readonly string[]): void {
     const nowMs = this.context.ports.clock.monotonicMs()
     const { learners } = this.addressBook.configuration.confState
-    this.awaySinceMs = new Map(unlinked.map(({ id }) => [id, this.awaySinceMs.get(id) ?? nowMs]))
-    for (const member of unlinked) {
+    for (const member of this.peers()) {
       const awayMs = nowMs - (this.awaySinceMs.get(member.id) ?? nowMs)
-      if (awayMs >= stopDialingMs && learners.includes(member.id)) this.dialAt(member, '')
+      if (awayMs < stopDialingMs || this.group.peers.linked(member.id)) continue
+      if (learners.includes(member.id) || inUse.includes(this.addressBook.addressOf(member))) this.dialAt(member, '')
     }
   }
 
@@ -121,6 +127,7 @@ export class PeerSearch {
     const linked = this.peers().flatMap(({ id }) => this.group.peers.helloOf(id)?.address ?? [])
     const lastKnown = new Set((hadLeader ? unlinked : this.peers()).map(({ address }) => address))
     const survey = await surveyor.survey(hadLeader ? linked : [], [...lastKnown])
+    if (!this.group.halted) this.stopDialing([...linked, ...survey.answers.keys()])
     const conflict = clusterConflict(survey)
     if (conflict !== undefined && conflict !== this.conflict)
       ports.logger.error({ reason: conflict }, 'found another cluster')
