@@ -45,6 +45,11 @@ export class DrawsContext {
     return this.options.memberStatus.isLeader
   }
 
+  /** Whether the leader moves the votes by itself, as among discovered replicas. */
+  get hasAutopilot(): boolean {
+    return this.options.memberStatus.autopilot?.isActive === true
+  }
+
   get halted(): boolean {
     return this.options.memberStatus.halted
   }

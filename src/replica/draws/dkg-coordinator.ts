@@ -53,7 +53,9 @@ export class DkgCoordinator {
     const next = withPhaseClosed(ceremony)
     const canDoWithout = next.round !== null || next.shared?.round === ceremony.rounds
     const isLinked = awaitedIn(ceremony).some((id) => context.isReachable(id))
-    return waitedMs >= phaseTimeoutMs[canDoWithout ? 'spare' : 'needed'][isLinked ? 'linked' : 'away']
+    // In a rollout the next holder leaves soon, so a successor that is slow to start is needed all the same.
+    const isSpare = canDoWithout && !(isLinked && context.hasAutopilot)
+    return waitedMs >= phaseTimeoutMs[isSpare ? 'spare' : 'needed'][isLinked ? 'linked' : 'away']
   }
 
   private begin({ cluster, rounds }: Ceremony, members: readonly number[], isNew: boolean): Promise<void> {

@@ -117,6 +117,18 @@ describe('stopping in order', () => {
     await expectKey(world, key)
   })
 
+  test('a dealing waits for a slow successor, so that the key survives the next crash', async () => {
+    const world = await fleet()
+    const key = await world.at('a').draws.key()
+    const quick = simulatedSharing()
+    const slow: typeof quick = { ...quick, join: (task) => world.pass(3_000).then(() => quick.join(task)) }
+    await world.start('d', { ports: { sharing: async () => slow } })
+    await world.ready('d')
+    expect(await world.close('a')).toBeLessThan(10_000)
+    await world.kill('b')
+    await expectKey(world, key)
+  })
+
   test('a voter without a successor stops quickly, and is swapped as soon as one appears', async () => {
     const world = await fleet()
     expect(await world.close(world.leader)).toBeLessThan(1_500)
