@@ -122,7 +122,7 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   MembershipChangePending: `another change is in progress: try again in a moment, or ${seeMembers}`,
   LearnerNotReady: 'the learner is still catching up: watch it in "nitrostate member list" and try again',
   UnsafeMembershipChange: `add other members or bring them back first: ${seeMembers}`,
-  QuorumLost: 'start the replica again; it then founds or joins a new cluster',
+  QuorumLost: `start the replica again, so that it enters a new cluster; ${seeMembers}`,
   Removed: `give --endpoints of the members that are left; ${seeMembers}`,
 
   WrongCluster: 'check --endpoints, and see with "nitrostate env list" which cluster is meant',
