@@ -52,17 +52,21 @@ async function machinesOf(endpoint: string, resolve: Resolve, plan: DialPlan): P
   return hosts.length > families.size ? hosts.map((one) => formatAddress(one, port)) : undefined
 }
 
-/** A refusal is permanent only if every machine refuses alike, or the client's certificate was revoked. */
+/** A refusal is permanent only if every machine that answers refuses alike, or the client's certificate was revoked. */
 function combined(failures: ReadonlyMap<string, NitroError>): NitroError {
   const errors = [...failures.values()]
   const revoked = errors.find(({ code }) => code === 'CertificateRevoked')
   if (revoked !== undefined) return revoked
-  const [first] = errors
-  const isAlike = errors.every(
+  const answers = errors.filter(({ code }) => code !== 'Unavailable')
+  const [first] = answers
+  const isAlike = answers.every(
     ({ code, details }) => code === first?.code && details['reason'] === first.details['reason'],
   )
-  if (first !== undefined && isAlike && isPermanentRefusal(first))
-    return new NitroError(first.code, first.message, { details: { ...first.details, machines: errors.length } })
+  if (first !== undefined && isAlike && isPermanentRefusal(first)) {
+    // These details make a running client give its cluster up, which may still come back on a machine that is down.
+    const details = answers.length === errors.length ? { ...first.details, machines: errors.length } : {}
+    return new NitroError(first.code, first.message, { details })
+  }
   const lines = [...failures].map(([address, { code, message }]) => `${address}: ${code}, ${message}`)
   const isCertificateRefused = errors.some(({ code }) => code === 'CertificateInvalid')
   return new NitroError('Unavailable', lines.join('; '), { details: { isCertificateRefused } })

@@ -120,3 +120,14 @@ test('a client whose policy allows plain text uses it with a name of several mac
   await using client = await connect({ endpoints: ['a:1'], encryption, ports, failFast: true })
   expect(await client.store.get('k')).toBeUndefined()
 })
+
+test('a wrong identity is refused at once, even if another machine of the name is down', async () => {
+  const world = new Replicas({ ...manual, tls: 'on' })
+  await world.run('a', 'b')
+  const ports = { ...world.clientPorts, resolve: async (host: string) => (host === 'both' ? ['b', 'down'] : [host]) }
+  const invite = decodeInvite((await world.at('a').trust.invite({ user: 'ada', role: 'root' })).invite)
+  const identity = new Identity(await enter(invite, certificates, ports), { certificates, ...world.clock })
+  await expect(connect({ endpoints: ['both:1'], identity, ports })).rejects.toMatchObject({
+    code: 'CertificateInvalid',
+  })
+})
