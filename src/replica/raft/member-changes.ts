@@ -236,7 +236,7 @@ export class MemberChanges {
    */
   tick(): void {
     const { autopilot, machine } = this.options.memberStatus
-    if (autopilot !== undefined) this.dropOverwritten(machine?.appliedTerm ?? 0)
+    this.dropOverwritten(machine?.appliedTerm ?? 0)
     this.ticks++
     if (this.ticks % promotionTicks !== 0 || this.pending) return
     const view = this.view()
