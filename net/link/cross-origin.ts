@@ -14,7 +14,7 @@
  *
  * The rules apply to HTTP/1, HTTP/2 and WebSocket upgrades, with and without a login.
  */
-import { isLoopback } from './address.ts'
+import { isLoopback, isWildcard } from './address.ts'
 
 /** A server's policy for requests from web pages. */
 export interface PageRules {
@@ -152,7 +152,7 @@ function isKnownHost(name: string, { hosts, allowOrigin }: PageRules): boolean {
  * loopback, but browsers do not send `Sec-Fetch-Site` to them.
  */
 function isLocal(name: string): boolean {
-  return isLoopback(name) || name === '0.0.0.0' || name === '::' || /^::ffff:(?:7f[0-9a-f]{2}:|0:0$|0\.)/.test(name)
+  return isLoopback(name) || isWildcard(name) || /^::ffff:(?:7f[0-9a-f]{2}:|0:0$|0\.)/.test(name)
 }
 
 function withoutUsualPort(host: string, isEncrypted: boolean): string {

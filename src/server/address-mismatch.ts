@@ -3,7 +3,7 @@
  * fix it. It does not update the table.
  */
 import type { Logger } from '../../base/index.ts'
-import { isLoopback, parseAddress } from '../../net/index.ts'
+import { isLoopback, isWildcard, parseAddress } from '../../net/index.ts'
 import type { ServerOptions } from './options.ts'
 
 /** `bound` is the address that the node listens on. */
@@ -34,8 +34,4 @@ function mayLeadTo(known: string, address: string): boolean {
   if (from.port !== to.port) return false
   if (from.host === to.host || isWildcard(to.host)) return true
   return [from, to].some(({ host }) => !/^[\d.]+$|:/.test(host)) && isLoopback(from.host) === isLoopback(to.host)
-}
-
-function isWildcard(host: string): boolean {
-  return host === '0.0.0.0' || host === '::'
 }

@@ -6,7 +6,7 @@ import { concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../..
 import type { Certificates, Files, Logger, Scheduler } from '../../../base/index.ts'
 import { trustFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import { isLoopback, parseAddress } from '../../../net/index.ts'
+import { isLoopback, isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Credentials } from '../../../net/index.ts'
 import { isClaimed } from '../../replica/index.ts'
 import type { Configuration, Replica } from '../../replica/index.ts'
@@ -35,8 +35,6 @@ const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 /** The lifetime of a member's certificate. */
 const memberTtlMs = 30 * dayMs
-/** Wildcard addresses, which can be listened on but not advertised. */
-const anyHost: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 const intervalMs = 10_000
 const afterFailureMs = 200
 const ticketKeysBytes = 48
@@ -120,7 +118,7 @@ export class TrustReconciler {
     const known = members.find((member) => member.name === name)?.address
     const { host } = parseAddress(address)
     if (known === undefined || known === address || !isLoopback(parseAddress(known).host)) return
-    if (!isLoopback(host) && !anyHost.has(host)) await move(address)
+    if (!isLoopback(host) && !isWildcard(host)) await move(address)
   }
 
   /**

@@ -6,7 +6,7 @@ import { NitroError, checkObject, checkTimeout, hex, messageOf, silentLogger, st
 import type { Value } from '../../../base/index.ts'
 import { Gossip, checkHandler, checkName } from '../../../net/gossip/index.ts'
 import type { GossipContext, GossipProtocol, RelayConnection, MeshMember } from '../../../net/gossip/index.ts'
-import { isPermanentRefusal, parseAddress } from '../../../net/index.ts'
+import { isPermanentRefusal, isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Link, Listener } from '../../../net/index.ts'
 import { requestRules } from '../../api/codec.ts'
 import type { Presence, PresenceChange, RequestOptions } from '../../api/index.ts'
@@ -219,7 +219,7 @@ function listen<T>(listeners: Set<T>, listener: T): () => void {
 }
 
 function dialable(address: string): string {
-  return address === '' || ['0.0.0.0', '::'].includes(parseAddress(address).host) ? '' : address
+  return address === '' || isWildcard(parseAddress(address).host) ? '' : address
 }
 
 function isRefusal(error: NitroError | undefined): boolean {

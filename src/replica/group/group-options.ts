@@ -10,7 +10,7 @@ import type { Links } from '../members/links.ts'
 import type { MembershipCopy } from '../members/membership-file.ts'
 import type { LoadModules } from '../modules/member-modules.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
-import type { DiscoveryOptions } from '../ports/discovery-options.ts'
+import type { DiscoveryStatus } from '../voters/options.ts'
 import type { MemoryMode } from '../ports/memory.ts'
 import type { ReplicaPorts, ReplicaSizes, ReplicaTiming } from '../ports/ports.ts'
 
@@ -40,15 +40,7 @@ export interface GroupOptions {
   readonly newMachine: (readBlock: BlockReader) => Machine
   readonly events: GroupEvents
   /** Set if the replica has the option `discover`. */
-  readonly discovery?:
-    | {
-        readonly options: DiscoveryOptions
-        /** False for a replica that the list does not name; undefined while that is unknown. */
-        mayVote(): boolean | undefined
-        /** Where others reach this member; empty while that is unknown. */
-        address(): string
-      }
-    | undefined
+  readonly discovery?: DiscoveryStatus | undefined
 }
 
 export interface GroupEvents {

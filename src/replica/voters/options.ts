@@ -22,8 +22,17 @@ export interface RunningMember extends MemberStatus {
   readonly parts: GroupParts
 }
 
+/** What discovery knows about this replica. */
+export interface DiscoveryStatus {
+  readonly options: DiscoveryOptions
+  /** False for a replica that the list does not name; undefined while that is unknown. */
+  mayVote(): boolean | undefined
+  /** Where others reach this member; empty while that is unknown. */
+  address(): string
+}
+
 export interface AutopilotOptions {
   readonly member: RunningMember
   readonly ports: ReplicaPorts
-  readonly discovery: { readonly options: DiscoveryOptions; mayVote(): boolean | undefined; address(): string }
+  readonly discovery: DiscoveryStatus
 }
