@@ -5,8 +5,9 @@ import type { Node } from './node.ts'
 import type { NodeOptions, ThreadNodeOptions } from './options.ts'
 
 /**
- * Opens a node in a worker thread, with the programs of a module. For typed calls, give the type of the module's default
- * export as `List`. Throws as any other node does, and `Unavailable` if the thread cannot be started.
+ * Opens a node in a worker thread. `programs` names a module whose default export is the list of programs; write
+ * `openNode<typeof programs>` with that export for typed calls. Throws the same errors as without `thread`, and
+ * `Unavailable` if the thread cannot be started.
  */
 export function openNode<const List extends readonly Program[] = readonly []>(
   options: ThreadNodeOptions,
