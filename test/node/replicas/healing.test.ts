@@ -24,8 +24,9 @@ describe('discovered members', () => {
   it('keep their links to a replica that has the address of a dead one', async () => {
     const world = await withData()
     await world.wipe('c')
-    await world.run('c')
-    await world.pass(2_000)
+    // By the time it is ready, nobody dials the dead one any more.
+    await world.start('c')
+    await world.pass(4_000)
     for (let round = 0; round < 300; round++) {
       await world.pass(7)
       expect((await world.at('c').admin.members()).filter(({ connected }) => connected)).toHaveLength(3)

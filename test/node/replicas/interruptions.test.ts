@@ -53,13 +53,18 @@ test.each(['DiskFailed', 'DiskFull'] as const)('healing goes on after %s at each
   for (let steps = 0, hasFailed = true; hasFailed; steps++) {
     await world.kill('b')
     await disk.remove('data/log')
+    const identity = await disk.readFile('data/identity')
     stepsLeft = steps
     const node = await world.start('b').catch(() => undefined)
     await world.until(() => stepsLeft < 0 || !disk.paths().some((path) => path.includes('set-aside')))
     hasFailed = stepsLeft < 0
+    const hasState = (node?.status().appliedIndex ?? 0) > 0
     await node?.close({ transfer: false }).catch(() => undefined)
     if (code === 'DiskFailed') disk.crash(new SeededRandom(steps))
     stepsLeft = Infinity
+    const identities = disk.paths().filter((path) => path.endsWith('/identity'))
+    const kept = await Promise.all(identities.map((path) => disk.readFile(path)))
+    if (!hasState) expect(kept, `after ${steps} steps`).toContainEqual(identity)
     await world.run('b')
     expect((await world.at('b').store.get('key'))?.text(), `after ${steps} steps`).toBe('value')
     await world.pass(2_100)
