@@ -4,7 +4,7 @@
  * Creating the folder `set-aside/moving` (or `discarding`) records the decision. The next start moves the files there and
  * then renames (or removes) the folder, all before it makes a new identity. So a crash at any point only repeats the work.
  */
-import { equalBytes, isNitroError } from '../../../base/index.ts'
+import { equalBytes, isNitroError, replaceFile } from '../../../base/index.ts'
 import type { Files, Logger } from '../../../base/index.ts'
 import { readIdentity } from '../../storage/index.ts'
 import { readMembership } from '../members/membership-file.ts'
@@ -14,6 +14,8 @@ const memberFiles: ReadonlySet<string> = new Set([
   ...['identity', 'keys', 'shares', 'log', 'state', 'membership', 'calls'],
   ...['divergence', 'interrupted-calls', 'seed', 'seed-deactivated', 'secret'],
 ])
+/** A power loss may cut a rename between two directories in half, so these small files are copied before they are removed. */
+const copiedFiles: ReadonlySet<string> = new Set(['identity', 'keys', 'shares', 'membership', 'secret'])
 const healable: ReadonlySet<string> = new Set(['Removed', 'LogDamaged', 'IdentityLost', 'QuorumLost'])
 
 export class OldFiles {
@@ -72,8 +74,16 @@ export class OldFiles {
     await files.syncDirectory(dataDir)
     for (const name of await files.list(dataDir)) {
       if (!memberFiles.has(name)) continue
-      await files.remove(`${path}/${name}`)
-      await files.rename(`${dataDir}/${name}`, `${path}/${name}`)
+      const from = `${dataDir}/${name}`
+      // A file that is too damaged to be read can still be renamed.
+      const bytes = copiedFiles.has(name) ? await files.readFile(from).catch(() => undefined) : undefined
+      if (bytes === undefined) {
+        await files.remove(`${path}/${name}`)
+        await files.rename(from, `${path}/${name}`)
+      } else {
+        await replaceFile(files, path, name, bytes)
+        await files.remove(from)
+      }
     }
     await files.syncDirectory(path)
     await files.syncDirectory(dataDir)
