@@ -51,6 +51,7 @@ export function shareAcrossCopies(type: { readonly prototype: object }, name: st
   const brand = Symbol.for(`nitrostate.${name}`)
   Object.defineProperty(type.prototype, brand, { value: true })
   Object.defineProperty(type, Symbol.hasInstance, {
+    configurable: true,
     value(this: object, value: unknown): boolean {
       if (isOwnInstance(value, this)) return true
       return this === type && typeof value === 'object' && value !== null && brand in value
