@@ -16,6 +16,7 @@ export const flagNumbers = {
   programOptions: 9,
   settings: 10,
   programs: 11,
+  signedBatches: 12,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */

@@ -114,7 +114,7 @@ function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions
  * missing or cannot reserve address space for a memory.
  */
 export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: ReplicaPorts): readonly number[] {
-  const flags = flagsUpTo(options.flagsUpTo)
+  const flags = flagsUpTo(options.flagsUpTo, options.consensus)
   if (!flags.includes(wasmFlag) || (wasm !== undefined && proven.has(wasm))) return flags
   try {
     if (wasm === undefined) throw new Error('this process has no WebAssembly')

@@ -315,8 +315,7 @@ export class AdminService {
       sessions: machine?.sessionCount ?? 0,
       active: namesOf(machine?.activation.active ?? emptyProgramSet),
       offered: namesOf(offer),
-      // The flags that a BFT member does not offer are unsupported on BFT, not held back.
-      heldBack: options.consensus === 'bft' ? [] : lacking({ programs: [], flags: flagsUpTo() }, offer),
+      heldBack: lacking({ programs: [], flags: flagsUpTo(Infinity, options.consensus) }, offer),
       stateHash: machine === undefined || group?.applier.atBoundary !== true ? '' : hashText(machine.stateHash()),
       logBytes: group?.parts.log.retainedBytes ?? 0,
       lateMs: Math.round(group?.lateness.lastMs ?? 0),
