@@ -72,6 +72,7 @@ export const memberFrames = {
   space: 30,
   linkHeartbeat: 31,
   replicaStatus: 48,
+  cosign: 49,
 } as const
 
 /** Kinds of messages between a client and a node. */

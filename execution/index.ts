@@ -32,7 +32,12 @@ export {
   drawMethods,
   flagOfProgram,
   moduleMethods,
+  systemMethods,
 } from './format/command.ts'
+export { stateVersionOf } from './dispatch/cosigned.ts'
+export { decodeCosigned, encodeCosigned } from './format/cosigned-codec.ts'
+export type { Cosigned, CosignedCommand, CosignedMethod } from './format/cosigned-codec.ts'
+export { membersVersionOf } from './format/member-table.ts'
 export {
   authFlag,
   documentsFlag,

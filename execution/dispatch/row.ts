@@ -14,6 +14,8 @@ import type { Trust } from '../trust/trust.ts'
 /** The parts of the machine that handlers work on. */
 export interface BuiltinContext extends TxnContext {
   readonly auth: Auth
+  /** The encoded member table. */
+  readonly configuration: () => Uint8Array
   readonly draws: Draws
   readonly modules: Modules
   readonly sessions: Sessions

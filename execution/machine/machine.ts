@@ -26,7 +26,7 @@ import { Auth } from '../auth/auth.ts'
 import { MachineGate } from './machine-gate.ts'
 import type { Caller } from '../format/principal.ts'
 import { Builtins } from './builtins.ts'
-import { CommandHeader, builtins, decodeCommandHeader } from '../format/command.ts'
+import { CommandHeader, builtins, decodeCommandHeader, systemMethods } from '../format/command.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
@@ -162,7 +162,8 @@ export class Machine {
     this.state.txnParts = () => this.activation.txnParts
     this.gate = new MachineGate(this.auth, this.state, this.leases)
     const { activation, auth, trust } = this
-    this.builtins = new Builtins({ ...parts, activation, auth, trust }, options.lendsAnswers)
+    const configuration = (): Uint8Array => this.configuration
+    this.builtins = new Builtins({ ...parts, activation, auth, trust, configuration }, options.lendsAnswers)
     this.loader = new Loader(parts, this.auth, this.trust)
   }
 
@@ -292,8 +293,9 @@ export class Machine {
     this.begin(index, term)
     const data = plainBytes(bytes)
     const { count, logTime, wallTime } = readEntryHeader(data, isOwn)
-    refuseUnknown(data, count, ({ program, argsAt, argsEnd }) => {
-      if (program === builtins.system) this.activation.check(readActivateArgs(data, argsAt, argsEnd))
+    refuseUnknown(data, count, ({ program, method, argsAt, argsEnd }) => {
+      if (program === builtins.system && method === systemMethods.activate)
+        this.activation.check(readActivateArgs(data, argsAt, argsEnd))
     })
     this.entry = data
     this.entryIndex = index

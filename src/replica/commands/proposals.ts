@@ -83,6 +83,12 @@ export class Proposals {
     this.queued++
   }
 
+  /** Counts a command that bypasses the queues and gets an entry of its own. */
+  single(owner: CommandOwner): ProposedBatch {
+    this.pending++
+    return { term: 0, owners: [owner], tags: [0] }
+  }
+
   private queueOf(owner: CommandOwner): OwnerQueue {
     let queue = this.queues.get(owner)
     if (queue === undefined) {

@@ -11,6 +11,7 @@ import type { CallObserver, Machine, ProgramSet } from '../../../execution/index
 import { frameKinds } from '../../wire/index.ts'
 import { Applier } from '../commands/applier.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
+import { Cosigning } from '../cosigning/cosigning.ts'
 import { Folds } from '../documents/folds.ts'
 import { documentsOf } from '../documents/machine-documents.ts'
 import { MemberDraws } from '../draws/member-draws.ts'
@@ -63,6 +64,8 @@ export class Group implements MemberStatus {
   readonly divergence: Divergence
   readonly interruptions: InterruptedCalls
   readonly watches: Watches
+  /** Undefined on Raft. */
+  readonly cosigning: Cosigning | undefined
   /** Undefined if there is no `folding` port. */
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
@@ -274,6 +277,17 @@ export class Group implements MemberStatus {
       failed: (error) => this.fail(error),
     })
     this.callObservers.push(this.divergence.calls)
+    const { cosigning } = this.ordering
+    this.cosigning =
+      cosigning &&
+      new Cosigning({
+        ...cosigning,
+        memberStatus: this,
+        ports,
+        peers: this.peers,
+        refusal: () => this.divergence.refusal,
+        damaged: (error) => this.fail(error),
+      })
     this.draws = new MemberDraws({
       memberStatus: this,
       ports,
@@ -510,6 +524,7 @@ export class Group implements MemberStatus {
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
     if (!up) this.autopilot?.linkLost(id)
+    if (!up) this.cosigning?.linkLost(id)
     this.divergence.linkChanged(id)
     if (up) this.interruptions.tick()
     else this.interruptions.linkLost(id)
@@ -627,6 +642,7 @@ export class Group implements MemberStatus {
     this.streamReads.failAll(closed)
     this.ordering.failChanges(closed)
     this.watches.stop(closed)
+    this.cosigning?.stop()
     this.folds?.stop()
     this.modules.stop()
     this.changed()

@@ -102,7 +102,7 @@ export class Batches implements Omit<Content, 'change'> {
   /** Batches that are missing here. */
   readonly missing = new Map<string, Stage>()
   private readonly crypto: Crypto
-  private readonly admit: (command: Uint8Array) => Verdict
+  private readonly admit: (command: Uint8Array, isAlone: boolean) => Verdict
   private readonly marks: Marks
   /** The limit on the total size of a block's batches. */
   private readonly blockBytes: number
@@ -111,7 +111,7 @@ export class Batches implements Omit<Content, 'change'> {
   /** `admit` validates each command, because one that the machine cannot decode would halt all members. */
   constructor(
     crypto: Crypto,
-    admit: (command: Uint8Array) => Verdict,
+    admit: (command: Uint8Array, isAlone: boolean) => Verdict,
     timing: MarkTiming,
     blockBytes = 4 << 20,
     held = defaultPeerQuota,
@@ -178,7 +178,7 @@ export class Batches implements Omit<Content, 'change'> {
     if (!isWithinEntryLimits(commands, entry.length)) return 'wait'
     let worst: Verdict = 'yes'
     forEachCommandOf(entry, (command) => {
-      const verdict = this.admit(command)
+      const verdict = this.admit(command, commands === 1)
       if (verdict !== worst && verdictsBestFirst.indexOf(verdict) > verdictsBestFirst.indexOf(worst)) worst = verdict
     })
     return worst

@@ -5,12 +5,15 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Clock, Crypto, Metrics, Random } from '../../../base/index.ts'
 import { EntryBuilder } from '../../../execution/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
 import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
 import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
 
 /** While this many batches are in flight, commands accumulate for the next one. */
 const inFlightMax = 2
+/** The limit for the member's own commands, which have a batch each. With the others they must fit a peer's quota. */
+const singlesMax = 8
 
 interface BatchContent {
   readonly entry: Uint8Array
@@ -18,6 +21,7 @@ interface BatchContent {
   /** The reads that use this batch's log index as their read index. */
   readonly reads: readonly Uint8Array[]
   readonly madeAtMs: number
+  readonly isSingle?: true
 }
 
 interface SentBatch extends BatchContent {
@@ -60,13 +64,30 @@ export class OwnBatches {
     const { proposals } = this.options
     const { reads } = this
     const isNeeded = proposals.queued > 0 || reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
-    if (!isNeeded || this.inFlight.size >= inFlightMax) return undefined
+    if (!isNeeded || this.inFlight.size - this.singles >= inFlightMax) return undefined
     this.reads = []
     this.wantsTime = false
     this.builder.clear()
     const proposed = proposals.fill(this.builder, 0)
     const madeAtMs = this.options.clock.monotonicMs()
     return this.send({ entry: this.builder.finish(0, 0), proposed, reads, madeAtMs }, view)
+  }
+
+  private get singles(): number {
+    let count = 0
+    for (const { isSingle } of this.inFlight.values()) if (isSingle) count++
+    return count
+  }
+
+  /** A batch for one command of this member, which the clients' commands don't wait for. Undefined if there are too many. */
+  single(command: Uint8Array, owner: CommandOwner, view: number): Batch | undefined {
+    if (this.singles >= singlesMax) return undefined
+    const { clock, proposals } = this.options
+    this.builder.clear()
+    this.builder.add(command)
+    const entry = this.builder.finish(0, 0)
+    const proposed = proposals.single(owner)
+    return this.send({ entry, proposed, reads: [], madeAtMs: clock.monotonicMs(), isSingle: true }, view)
   }
 
   /** A batch that voters may refuse. Nobody waits for its outcome, and it is not sent again. */

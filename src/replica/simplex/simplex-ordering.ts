@@ -6,14 +6,15 @@
  * leader to the rest of its node. A turn does this in order: request read indexes, send the next batch, then process
  * the core's effects. Messages that the core holds back are sent once its vote log records are durable.
  */
-import { latin1 } from '../../../base/index.ts'
-import type { NitroError } from '../../../base/index.ts'
+import { NitroError, latin1 } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { Effects, Simplex } from '../../../consensus/simplex/index.ts'
+import { signedBatchesFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ProvenLie } from '../../api/index.ts'
 import { frameKinds } from '../../wire/index.ts'
-import type { CommittedRun, Ordering, OrderingStatus } from '../commands/ordering.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { CommittedRun, CosigningPorts, Ordering, OrderingStatus } from '../commands/ordering.ts'
 import type { VoteLogLocation } from '../data/vote-log-files.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
@@ -21,8 +22,9 @@ import { LogClock } from '../raft/log-clock.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import { Activations } from './activations.ts'
 import { Batches } from './batches.ts'
-import type { Batch } from './batches.ts'
+import type { Batch, Verdict } from './batches.ts'
 import { Committer } from './committer.ts'
+import { cosignedVerdict, isCosigned } from './cosigned-verdict.ts'
 import { EpochInstance } from './epoch-instance.ts'
 import { VoterSet } from './voter-set.ts'
 import { Evidence } from './evidence.ts'
@@ -111,7 +113,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       clock: ports.clock,
       check: options.check,
     })
-    this.batches = new Batches(ports.crypto, (command) => this.activations.validate(command), {
+    this.batches = new Batches(ports.crypto, (command, isAlone) => this.validate(command, isAlone), {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
     })
@@ -323,6 +325,29 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       this.outbox.own(batch.bytes)
     }
     core.contentChanged(this.nowMs())
+  }
+
+  get cosigning(): CosigningPorts {
+    const { sign, verify } = this.options
+    return { sign, verify, submit: (command, owner) => this.submitSingle(command, owner) }
+  }
+
+  private submitSingle(command: Uint8Array, owner: CommandOwner): void {
+    const { core } = this
+    if (core === undefined || this.isStopped)
+      return owner.failed(0, new NitroError('Unavailable', 'this member takes no part in consensus now'))
+    const batch = this.own.single(command, owner, core.view)
+    if (batch === undefined) return owner.failed(0, new NitroError('Overloaded', 'too many co-signed commands wait'))
+    this.submit(core, [batch])
+    this.wake()
+  }
+
+  /** Decides whether a command from another member may enter the log. */
+  private validate(command: Uint8Array, isAlone: boolean): Verdict {
+    if (!isCosigned(command)) return this.activations.validate(command)
+    const { memberStatus, ports } = this.options
+    const isOn = memberStatus.machine?.activation.flagOn(signedBatchesFlag) === true
+    return cosignedVerdict({ crypto: ports.crypto, epochs: this.voterSet.epochs, isOn }, command, isAlone)
   }
 
   /** Carries out the core's effects. */
