@@ -127,7 +127,7 @@ const furtherEntries = new Set([
 const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
+    'format fuel keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
     'ports members replay data commands health snapshots divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',

@@ -73,6 +73,7 @@ const machineRules = new OptionRules<MachineOptions>({
   checkPrograms: 'truthy',
   leaseGraceMs: 'number',
   opensOnce: 'truthy',
+  membersOf: 'any',
   streamSizes: 'object',
   drawNamesMax: 'number',
   cacheBytes: 'number',
@@ -155,7 +156,10 @@ export class Machine {
     const programs = new NamedPrograms(options, parts)
     this.programs = programs
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
-    this.activation = new Activation(offer, (active) => programs.use(active))
+    this.activation = new Activation(offer, (active) => {
+      programs.use(active)
+      parts.makers.require(active.flags.includes(flagNumbers.signedBatches))
+    })
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
     this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
@@ -193,6 +197,7 @@ export class Machine {
     this.leases.logTime = metadata.logTime
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
+    this.guard(() => this.parts.makers.configure(metadata.configuration))
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
     if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
   }
@@ -292,7 +297,7 @@ export class Machine {
   startEntry(index: number, term: number, bytes: Uint8Array, isOwn = false): void {
     this.begin(index, term)
     const data = plainBytes(bytes)
-    const { count, logTime, wallTime } = readEntryHeader(data, isOwn)
+    const { count, logTime, wallTime, maker = 0 } = readEntryHeader(data, isOwn)
     refuseUnknown(data, count, ({ program, method, argsAt, argsEnd }) => {
       if (program === builtins.system && method === systemMethods.activate)
         this.activation.check(readActivateArgs(data, argsAt, argsEnd))
@@ -308,6 +313,7 @@ export class Machine {
     this.wallTime = wallTime
     this.leases.logTime = this.logTime
     const { leases, sync, limits } = this.parts
+    this.parts.makers.startEntry(maker)
     sync.wallTime = wallTime
     expire(leases, sync, limits)
     expireForSpace(this.parts, previousLogTime, this.logTime)
@@ -350,6 +356,7 @@ export class Machine {
   applyConfiguration(index: number, term: number, configuration: Uint8Array): void {
     this.begin(index, term)
     this.configuration = configuration.slice()
+    this.parts.makers.configure(configuration)
     this.finish(index, term, checksum32(configuration), 1)
   }
 
@@ -440,6 +447,8 @@ export class Machine {
 
   private execute(entry: Uint8Array, start: number, end: number): Answer {
     const { header, sessions } = this
+    const { makers } = this.parts
+    if (makers.areRequired && makers.refusal !== undefined) return makers.refusal
     try {
       decodeCommandHeader(entry, start, end, header)
     } catch (thrown) {

@@ -57,7 +57,7 @@ class Scene {
   private readonly links: readonly Link[]
 
   constructor(name: BehaviourName) {
-    const status = (): never => ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1 }) as never
+    const status = (): never => ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1, active: [] }) as never
     this.liar = new ByzantineMember(
       { adversary: this.adversary as never, random: new SeededRandom(name), status, lied: () => this.lies++ },
       byzantineBehaviours[name],

@@ -35,6 +35,8 @@ export interface OwnBatchesOptions {
   readonly proposals: Proposals
   readonly crypto: Crypto
   readonly random: Random
+  /** Signs the entry of a batch with this head. */
+  readonly signed: (head: Uint8Array, entry: Uint8Array) => Uint8Array
   readonly metrics: Metrics
   readonly readState: (context: Uint8Array, index: number) => void
 }
@@ -96,8 +98,8 @@ export class OwnBatches {
   }
 
   private batchOf(entry: Uint8Array, view: number): Batch {
-    const { crypto, random, selfId } = this.options
-    return makeBatch(entry, view + viewsAllowed, random.u32(), selfId, crypto)
+    const { crypto, random, selfId, signed } = this.options
+    return makeBatch(entry, view + viewsAllowed, random.u32(), selfId, crypto, signed)
   }
 
   private send(own: BatchContent, view: number): Batch {

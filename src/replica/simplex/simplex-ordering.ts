@@ -21,6 +21,7 @@ import type { MembershipView } from '../members/membership.ts'
 import { LogClock } from '../raft/log-clock.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import { Activations } from './activations.ts'
+import { BatchSignatures } from './batch-signatures.ts'
 import { Batches } from './batches.ts'
 import type { Batch, Verdict } from './batches.ts'
 import { Committer } from './committer.ts'
@@ -113,9 +114,15 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       clock: ports.clock,
       check: options.check,
     })
+    const batchSignatures = new BatchSignatures({
+      ...options,
+      crypto: ports.crypto,
+      epochs: () => this.voterSet.epochs,
+    })
     this.batches = new Batches(ports.crypto, (command, isAlone) => this.validate(command, isAlone), {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
+      checkMaker: batchSignatures.check,
     })
     this.own = new OwnBatches({
       selfId: raftId,
@@ -123,6 +130,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       clock: ports.clock,
       crypto: ports.crypto,
       random: ports.random,
+      signed: batchSignatures.signed,
       metrics: ports.metrics,
       readState: (context, index) => options.events.readState(context, index),
     })

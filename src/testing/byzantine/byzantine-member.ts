@@ -6,8 +6,10 @@ import { ByteReader, ByteWriter, concatBytes, fromHex, fromLatin1, latin1 } from
 import type { KeyPair, Keys } from '../../../base/index.ts'
 import { encodeBlock, readMessage, voteText, writeMessage } from '../../../consensus/simplex/index.ts'
 import type { Block, Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
+import { signedBatchesFlag, signedEntry } from '../../../execution/index.ts'
 import type { Link } from '../../../net/index.ts'
 import type { NodeStatus } from '../../api/index.ts'
+import { batchText } from '../../replica/simplex/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { SeededRandom } from '../runtime/random.ts'
@@ -60,6 +62,7 @@ export class ByzantineMember implements FrameInterceptor {
   private pair: KeyPair | undefined
   private known: Pick<NodeStatus, 'clusterId' | 'id'> | undefined
   private version = 0
+  private signsBatches = false
 
   constructor(options: ByzantineMemberOptions, behaviour: (byzantine: ByzantineMember) => ByzantineBehaviour) {
     this.options = options
@@ -83,6 +86,12 @@ export class ByzantineMember implements FrameInterceptor {
     const { clusterId = '', id = 0 } = this.options.status() ?? {}
     if (id > 0 && clusterId !== '') this.known = { clusterId, id }
     return this.known
+  }
+
+  /** The id under which this member signs batches; 0 until its state has the flag for that. */
+  get maker(): number {
+    this.signsBatches ||= this.options.status()?.active.includes(`flag ${signedBatchesFlag}`) === true
+    return this.signsBatches ? (this.member?.id ?? 0) : 0
   }
 
   isOwn({ signer }: Vote): boolean {
@@ -180,11 +189,18 @@ export function hashOf(block: Block): string {
   return idOf(encodeBlock(block))
 }
 
-export function batchOf(entry: Uint8Array, view: number, { random }: ByzantineMember): Uint8Array {
+/** A batch of this member. It is signed once the cluster expects that, in the name of `maker`. */
+export function batchOf(
+  entry: Uint8Array,
+  view: number,
+  byzantine: ByzantineMember,
+  maker = byzantine.maker,
+): Uint8Array {
   const writer = new ByteWriter(16 + entry.length)
   writer.u64(view + viewsAhead)
-  writer.u64(random.u32())
-  writer.raw(entry)
+  writer.u64(byzantine.random.u32())
+  const text = (clusterId: Uint8Array): Uint8Array => batchText(nodeCrypto, clusterId, writer.view(), maker, entry)
+  writer.raw(maker === 0 ? entry : signedEntry(entry, maker, byzantine.signatureOf(text)))
   return writer.take()
 }
 
