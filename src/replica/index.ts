@@ -33,7 +33,7 @@ export {
 } from './members/membership.ts'
 export { decodeFrame as decodeDivergenceFrame, encodeFrame as encodeDivergenceFrame } from './divergence/frames.ts'
 export { choiceText, signChoice } from './divergence/signed-choice.ts'
-export { signChange } from './members/signed-change.ts'
+export { fingerprintOf, signChange } from './members/signed-change.ts'
 export type { SetChange } from './members/signed-change.ts'
 export type { Folded, Folding, FoldSource } from './ports/folding.ts'
 export { defaultTiming } from './ports/ports.ts'

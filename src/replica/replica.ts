@@ -28,6 +28,7 @@ import { Handshakes } from './members/handshakes.ts'
 import { Links } from './members/links.ts'
 import { OwnOffer } from './members/offers.ts'
 import { Refusals } from './members/refusals.ts'
+import { fingerprintOf } from './members/signed-change.ts'
 import type { RaftOptions } from './raft/raft-ordering.ts'
 import { resolveOptions } from './ports/options.ts'
 import type { ReplicaOptions, ReplicaSettings } from './ports/options.ts'
@@ -238,6 +239,10 @@ export class Replica {
       ...(this.own.hasKeys ? { keys: this.dataDirectory.keys.pair.publicKeys } : {}),
       ...(this.options.invite === undefined ? {} : { invite: { ...this.options.invite } }),
     }
+    if (this.simplex !== undefined) {
+      const fingerprint = fingerprintOf(this.ports.crypto, this.dataDirectory.keys.pair.publicKeys)
+      this.ports.logger.info({ fingerprint }, 'waiting for the operator to sign for this node')
+    }
     const admission = await askToJoin(
       this.ports,
       this.startId,
@@ -314,6 +319,7 @@ export class Replica {
 
   private refused(name: string, error: NitroError): void {
     this.refusals.add(name, error, this.dataDirectory.identity.stage === 'joining')
+    if (error.code === 'EncryptionRequired') this.ports.plainRefused?.()
     if (this.group === undefined) {
       if (error.code === 'IdentityLost' || error.code === 'Removed') this.handshakes.bootstrap?.fail(error)
       return

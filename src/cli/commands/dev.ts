@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import picocolors from 'picocolors'
-import { NitroError } from '../../../base/index.ts'
 import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
 import { protocols } from '../../replica/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
@@ -107,9 +106,6 @@ export function devCommand(context: CliContext): Command {
     .option('--no-dashboard', 'serve no dashboard')
     .addHelpText('after', examples)
     .action(async (given: GivenOptions) => {
-      if (given.consensus === 'bft' && given.tls === true) {
-        throw new NitroError('InvalidArgument', 'a cluster that runs BFT has no encryption: leave --tls out')
-      }
       const isBft = given.consensus === 'bft'
       const options = { ...given, nodes: given.nodes ?? (isBft ? 4 : 3), services: given.services && !isBft }
       await assertPortsFree(host, clusterPorts(options.nodes, options.port))

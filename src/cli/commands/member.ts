@@ -9,7 +9,13 @@ import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord, printRows } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
-import { changeMembers, operatorKeyOption, signedChoice, type NewMember } from '../signed-membership.ts'
+import {
+  changeMembers,
+  fingerprintOption,
+  operatorKeyOption,
+  signedChoice,
+  type NewMember,
+} from '../signed-membership.ts'
 
 const examples = `
 A new member is first a learner: it receives all data, but does not vote. When it has caught up, it
@@ -77,20 +83,21 @@ function addCommand(context: CliContext): Command {
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
     .argument('[more...]', 'with BFT: names and addresses of further nodes for the same change')
     .addOption(operatorKeyOption())
-    .action(
-      (name: string, address: string, more: readonly string[], { operatorKey }: OperatorKeyFlag, command: Command) =>
-        change(context, command, { added: name, address }, async (client, options, endpoints) => {
-          const { admin, trust } = client
-          if (operatorKey !== undefined) {
-            const joining = [{ name, address }, ...pairsOf(more)]
-            await changeMembers(context, client, sharedOptions(context, command), operatorKey, { joining })
-            return undefined
-          }
-          if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
-          await admin.addMember(name, address, options)
-          const invite = await inviteFor(trust, options)
-          return joinNote(context, { name, address, directory: `data/${name}`, invite }, endpoints)
-        }),
+    .addOption(fingerprintOption())
+    .action((name: string, address: string, more: readonly string[], flags: OperatorKeyFlag, command: Command) =>
+      change(context, command, { added: name, address }, async (client, options, endpoints) => {
+        const { admin, trust } = client
+        const { operatorKey, fingerprint: fingerprints } = flags
+        if (operatorKey !== undefined) {
+          const joining = [{ name, address }, ...pairsOf(more)]
+          await changeMembers(context, client, sharedOptions(context, command), operatorKey, { joining, fingerprints })
+          return undefined
+        }
+        if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
+        await admin.addMember(name, address, options)
+        const invite = await inviteFor(trust, options)
+        return joinNote(context, { name, address, directory: `data/${name}`, invite }, endpoints)
+      }),
     )
 }
 
@@ -100,6 +107,7 @@ interface ReplaceFlags extends OperatorKeyFlag {
 
 interface OperatorKeyFlag {
   readonly operatorKey?: string
+  readonly fingerprint?: readonly string[]
 }
 
 /** Parses `name address name address`. Throws `InvalidArgument`. */
@@ -154,12 +162,9 @@ function removeCommand(context: CliContext): Command {
     .action((name: string, { operatorKey, stolen }: OperatorKeyFlag & { readonly stolen?: true }, command: Command) =>
       change(context, command, { removed: name }, async (client, options) => {
         const { admin, trust } = client
-        if (operatorKey !== undefined) {
-          await changeMembers(context, client, sharedOptions(context, command), operatorKey, { leaving: [name] })
-          return undefined
-        }
         try {
-          await admin.removeMember(name, options)
+          if (operatorKey === undefined) await admin.removeMember(name, options)
+          else await changeMembers(context, client, sharedOptions(context, command), operatorKey, { leaving: [name] })
         } catch (error) {
           // `--stolen` accepts a member that is already removed: its directory may have been stolen afterwards, or an
           // earlier attempt may have stopped halfway.
@@ -167,10 +172,17 @@ function removeCommand(context: CliContext): Command {
           await note(context, `${error.message}. If ${name} is mistyped, run this again with the right name.`)
         }
         if (stolen !== true) return undefined
+        if (operatorKey !== undefined && !(await hasAuthority(trust, options))) return undefined
         await trust.replaceAuthority(options)
         return `The cluster has a new authority. Everybody but the members must be invited anew: ${context.invocation} invite`
       }),
     )
+}
+
+/** An authority that a Byzantine member has made may have no id, or no holder, so a cluster that requires TLS always counts. */
+async function hasAuthority(trust: Trust, options: RequestOptions): Promise<boolean> {
+  const { isRequired, members, trust: id } = await trust.status(options)
+  return id !== '' || isRequired || members.some(({ hasSecret }) => hasSecret)
 }
 
 function replaceCommand(context: CliContext): Command {
@@ -182,12 +194,14 @@ function replaceCommand(context: CliContext): Command {
     )
     .option('--force', 'on a terminal: replace it even if it is connected, which shuts it down')
     .addOption(operatorKeyOption())
-    .action((name: string, address: string | undefined, { force, operatorKey }: ReplaceFlags, command: Command) =>
+    .addOption(fingerprintOption())
+    .action((name: string, address: string | undefined, flags: ReplaceFlags, command: Command) =>
       change(context, command, { replaced: name, address }, async (client, options, endpoints) => {
         const { admin, trust } = client
+        const { force, operatorKey, fingerprint: fingerprints } = flags
         if (operatorKey !== undefined) {
           if (address === undefined) throw new NitroError('InvalidArgument', 'give the address of the new node, too')
-          const request = { joining: [{ name, address }], leaving: [name] }
+          const request = { joining: [{ name, address }], leaving: [name], fingerprints }
           await changeMembers(context, client, sharedOptions(context, command), operatorKey, request)
           return undefined
         }
@@ -213,7 +227,7 @@ function chooseStateCommand(context: CliContext): Command {
         const { evidence, name: asked } = await client.admin.status(options)
         const isBft = evidence !== undefined
         await client.admin.chooseState(name, { ...options, signed }).catch((error: unknown) => {
-          // The usual hint asks for a login, but BFT has no users.
+          // The usual hint asks for a login, which is not enough on BFT.
           if (!isBft || !isNitroError(error, 'PermissionDenied')) throw error
           throw withHint(
             error,

@@ -34,6 +34,7 @@ import {
 import type { Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
+import { noLearners } from '../bft-refusals.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from './params.ts'
@@ -209,6 +210,9 @@ export class AdminService {
 
   private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
     const { ordering } = group
+    const isForLearner = method === 'promoteMember' || (method === 'addMember' && targetOf(params) === 'learner')
+    // The code is that of every other change without a signature.
+    if (ordering.isBft && isForLearner) throw noLearners(ordering.operator && 'PermissionDenied')
     const takeOut: typeof ordering.change = (plan) =>
       group.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
     switch (method) {

@@ -87,6 +87,7 @@ export class Group implements MemberStatus {
   private leaderlessSinceMs: number
   private stopped = false
   private trustVersion = 0
+  private hasUsers = false
   private active: ProgramSet | undefined
 
   constructor(parts: GroupParts, options: GroupOptions) {
@@ -554,7 +555,11 @@ export class Group implements MemberStatus {
     this.draws.applied()
     this.modules.review()
     const { active } = machine.activation
-    if (machine.trust.version === this.trustVersion && active === this.active) return
+    // On BFT, logins wait for the authority that members create when they hear of this.
+    const hasUsers = this.ordering.isBft && machine.auth.enabled
+    if (machine.trust.version === this.trustVersion && active === this.active && hasUsers === this.hasUsers) return
+    if (active !== this.active && this.ordering.isBft) this.peers.review()
+    this.hasUsers = hasUsers
     this.trustVersion = machine.trust.version
     this.active = active
     this.changed()
