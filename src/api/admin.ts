@@ -35,6 +35,17 @@ export type ProvenLie = {
   readonly view: number
   /** The kinds of the two votes, such as `finalize` and `nullify`; equal if they were for two blocks. */
   readonly votes: readonly [string, string]
+  /** The signer has been removed or replaced since. A member that has its name now is not accused. */
+  readonly removed?: true
+}
+
+/** The quorum of a BFT cluster, as one member sees it. */
+export type QuorumStatus = {
+  readonly members: number
+  /** How many members must sign a block. */
+  readonly needed: number
+  /** How many members this one is connected to, counting itself. */
+  readonly connected: number
 }
 
 /** One node's view of the threshold key for draws (the random beacon). */
@@ -155,6 +166,11 @@ export interface NodeStatus {
   readonly certificateEndMs?: number
   /** On BFT clusters, the evidence against Byzantine members. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
+  /**
+   * Undefined on Raft, and up to release 0.2.0. A BFT member reports itself as `leader` while it is connected to a
+   * quorum, and its view as `term`.
+   */
+  readonly quorum?: QuorumStatus
   /** Undefined until the first request for a draw or for the draw key. */
   readonly draws?: DrawsStatus
   /** Undefined while the node has no state. Releases before 0.3.0 lack this field and the following ones. */

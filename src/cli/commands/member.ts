@@ -1,10 +1,13 @@
 /** `nitrostate member list|add|promote|update|remove|replace|choose-state`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
+import { runsBft } from '../../api/codec.ts'
 import type { MemberInfo, RequestOptions, Trust } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { endpoint } from '../arguments.ts'
+import { evidenceNotes, quorumNote } from '../bft-notes.ts'
+import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord, printRows } from '../output.ts'
@@ -16,6 +19,7 @@ import {
   signedChoice,
   type NewMember,
 } from '../signed-membership.ts'
+import { survey } from './status-survey.ts'
 
 const examples = `
 A new member is first a learner: it receives all data, but does not vote. When it has caught up, it
@@ -53,6 +57,8 @@ function listCommand(context: CliContext): Command {
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
         const members = await membersOf(context, command, await admin.members({ timeoutMs }))
+        const isBftTable = output === 'table' && runsBft(await admin.status({ timeoutMs }))
+        if (isBftTable) return printBftMembers(context, command, members)
         const hasZones = members.some(({ zone }) => zone !== undefined)
         const rows = members.map(({ name, id, address, role, leader, connected, match, incarnation, zone }) => {
           const facts = { name, id, address, role, leader, connected, match, ...(hasZones ? { zone } : {}) }
@@ -61,6 +67,20 @@ function listCommand(context: CliContext): Command {
         await printRows(context, output, rows, 'name')
       }),
     )
+}
+
+/** No member of a BFT cluster knows the progress of the others, so each is asked. */
+async function printBftMembers(context: CliContext, command: Command, listed: readonly MemberInfo[]): Promise<void> {
+  const { probes, members, bft } = await survey(context, command, 'present')
+  const rows = (members.length > 0 ? members : listed).map(({ name, id, address, role, connected }) => {
+    const status = probes.find(({ endpoint }) => endpoint === address)?.answer
+    const evidence = bft?.evidence.some(({ member }) => member === name)
+    return { name, id, address, role, quorum: status && status.leader !== '', connected, view: status?.term, evidence }
+  })
+  await printRows(context, 'table', rows, 'name')
+  if (bft === undefined) return
+  const answers = probes.map(({ answer }) => answer)
+  for (const line of [quorumNote(bft), ...evidenceNotes(bft, answers)]) await note(context, escapeText(line))
 }
 
 /** Only the leader knows the progress of each member. If another node answered, asks the leader, too, and uses its answer if it comes. */

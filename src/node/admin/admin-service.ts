@@ -295,6 +295,7 @@ export class AdminService {
     const machine = group?.applier.machine
     const offer = decodeOffer(replica.own.bytes)
     const evidence = group?.ordering.evidence
+    const quorum = group?.ordering.quorumStatus
     const certificateEndMs = this.certificateEndMs()
     const draws = group?.draws.status()
     const divergence = group?.divergence.status
@@ -331,6 +332,7 @@ export class AdminService {
       waiting: this.waitingFor,
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
+      ...(quorum === undefined ? {} : { quorum }),
       ...(methods.length === 0 ? {} : { methods }),
       ...(draws === undefined ? {} : { draws }),
       ...(divergence === undefined ? {} : { divergence }),

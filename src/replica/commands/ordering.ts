@@ -6,7 +6,7 @@
 import type { NitroError } from '../../../base/index.ts'
 import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import type { ProvenLie } from '../../api/index.ts'
+import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { StateChecks } from '../data/state-checks.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -75,6 +75,8 @@ export interface Ordering {
   readonly reachesLeader: boolean
   /** Evidence against Byzantine members; undefined if the protocol trusts all members. */
   readonly evidence?: readonly ProvenLie[]
+  /** Undefined if the protocol has a stable leader. */
+  readonly quorumStatus?: QuorumStatus
   status(): OrderingStatus
   view(): MembershipView
   start(): void

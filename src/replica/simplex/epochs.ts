@@ -146,6 +146,11 @@ export class Epochs {
     return table && memberById(table, id)
   }
 
+  /** Whether this id belongs to a member of the newest epoch. */
+  isMember(id: number): boolean {
+    return memberById(this.tables.at(-1) as Configuration, id) !== undefined
+  }
+
   get clusterId(): Uint8Array {
     return (this.tables[0] as Configuration).clusterId
   }

@@ -11,7 +11,7 @@ import type { Entry } from '../../../consensus/index.ts'
 import type { Effects, Simplex } from '../../../consensus/simplex/index.ts'
 import { signedBatchesFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import type { ProvenLie } from '../../api/index.ts'
+import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { CommittedRun, CosigningPorts, Ordering, OrderingStatus } from '../commands/ordering.ts'
@@ -440,6 +440,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   get pendingWrite(): object | undefined {
     return this.writer?.writing
+  }
+
+  get quorumStatus(): QuorumStatus {
+    return this.quorum.count()
   }
 
   get evidence(): readonly ProvenLie[] {

@@ -41,6 +41,8 @@ export interface ClusterOptions {
   readonly dataDirs?: Readonly<Record<string, string>>
   /** Provides the credentials of clients, if the cluster requires them. */
   readonly entering?: () => Promise<Pick<ConnectOptions, 'identity' | 'owner'>>
+  /** Whether the cluster runs BFT with a liar. Default: whether `--consensus bft` was given. */
+  readonly hasLiar?: boolean
   /** With `--consensus bft`: further patches to the liar's build. */
   readonly lies?: readonly Patch[]
 }
@@ -52,6 +54,8 @@ export interface StartOptions {
   /** Start with these arguments instead of `--peers`. */
   readonly entry?: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
+  /** Another executable for this start. */
+  readonly main?: string
   readonly wrapper?: readonly string[]
 }
 
@@ -78,8 +82,9 @@ export class Cluster {
   /** Takes free ports and makes the directory. Nothing is started. */
   static async make(options: ClusterOptions): Promise<Cluster> {
     mkdirSync(options.directory, { recursive: true })
-    expect(!isBft() || options.founders.length >= 3, 'a cluster with a liar needs three honest founders')
-    const bft = isBft() ? await setUpBft(options.directory, options.lies ?? []) : undefined
+    const { hasLiar = isBft() } = options
+    expect(!hasLiar || options.founders.length >= 3, 'a cluster with a liar needs three honest founders')
+    const bft = hasLiar ? await setUpBft(options.directory, options.lies ?? []) : undefined
     const names = [...options.founders, ...(options.others ?? []), ...(bft === undefined ? [] : [liar])]
     const { ports: given = [] } = options
     const ports = given.length >= names.length ? given : [...given, ...(await freePorts(names.length - given.length))]
@@ -149,7 +154,7 @@ export class Cluster {
     const process = new ServerProcess({
       args: this.command(name),
       logPath: this.logPath(name),
-      main: this.bft !== undefined && isLiar(name) ? this.bft.liarMain : this.main,
+      main: options.main ?? (this.bft !== undefined && isLiar(name) ? this.bft.liarMain : this.main),
       ...(options.environment === undefined ? {} : { environment: options.environment }),
       ...(options.wrapper === undefined ? {} : { wrapper: options.wrapper }),
     })
