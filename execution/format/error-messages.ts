@@ -15,6 +15,7 @@ const countedByLimit: ReadonlyMap<unknown, string> = new Map(
     baseBytes: 'bytes in the document',
     deployedPrograms: 'deployed programs',
     devices: 'devices',
+    drawMembers: 'members of a BFT cluster that draws',
     drawNames: 'names of draws',
     foldedBytes: 'bytes in the compacted document',
     groups: 'groups of one stream',

@@ -26,6 +26,11 @@ export function readMemberIds(configuration: Uint8Array): MemberIds {
   return { members, nextId: reader.uint() }
 }
 
+/** The cluster id in `Machine.configuration`, as a copy. */
+export function readClusterId(configuration: Uint8Array): Uint8Array {
+  return configuration.slice(1, 33)
+}
+
 /** How often a member has joined or left. This identifies the members of an epoch, whose own number is not in the state. */
 export function membersVersionOf({ members, nextId }: MemberIds): number {
   const joined = nextId - 1

@@ -38,6 +38,7 @@ import { Loader } from './loader.ts'
 import type { Flush, MachineOptions, AnswerSink } from './machine-types.ts'
 import { manifestOf } from './manifest.ts'
 import { encodeMetadata, hashReplicatedMetadata, metadataKey } from './metadata.ts'
+import { advanceRounds } from '../programs/draws.ts'
 import { readActivateArgs } from '../programs/system.ts'
 import { messageBeyondDetails } from '../format/error-messages.ts'
 import { errorResult, explainedResult } from '../format/result.ts'
@@ -259,7 +260,7 @@ export class Machine {
    * one.
    */
   get nextDeadline(): number | undefined {
-    return nextDeadline(this.parts)
+    return nextDeadline(this.parts, this.configuration)
   }
 
   get leaseCount(): number {
@@ -317,6 +318,7 @@ export class Machine {
     sync.wallTime = wallTime
     expire(leases, sync, limits)
     expireForSpace(this.parts, previousLogTime, this.logTime)
+    if (this.parts.makers.areRequired) this.guard(() => advanceRounds(this.parts, this.configuration))
   }
 
   /**

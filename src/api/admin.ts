@@ -210,6 +210,12 @@ export interface ChooseStateOptions extends RequestOptions {
   readonly signed?: Uint8Array | undefined
 }
 
+/** The options of `admin.newDrawKey`. */
+export interface NewDrawKeyOptions extends RequestOptions {
+  /** On BFT: the order as `nitrostate draw --new-key` signs it. A node's own `admin` signs for that node by itself. */
+  readonly signed?: Uint8Array | undefined
+}
+
 /** State hash at one log index. */
 export interface HashInfo {
   readonly name: string
@@ -296,12 +302,13 @@ export interface Admin extends Deployments, SettingsAdmin {
   transferLeadership(to?: string, options?: RequestOptions): Promise<string>
   /**
    * Generates a new key for draws. Use it when too few members still hold shares of the current key, or when the shares
-   * may have leaked. Earlier draws are kept, together with the key that signed them.
+   * may have leaked. Earlier draws are kept, together with the key that signed them. On BFT, the operator's key must
+   * sign the order, or else the owners of more members than may be Byzantine must each ask (`PermissionDenied`).
    *
    * Throws `Unavailable`. If the error has `executed: 'maybe'`, call `draws.key()` to find out whether the key has
    * changed.
    */
-  newDrawKey(options?: RequestOptions): Promise<void>
+  newDrawKey(options?: NewDrawKeyOptions): Promise<void>
   /**
    * Chooses the state to keep when the members' states differ. Each member whose status has `divergence` discards its state,
    * and takes that of the member `name`. Resolves when the choice is recorded; the members are ready once they have the

@@ -9,10 +9,11 @@ import type { Encryption } from '../../net/index.ts'
 import type { NodeCard } from '../api/index.ts'
 import type { Client } from '../client/index.ts'
 import { readOperatorKey } from '../identity/index.ts'
-import { fingerprintOf, signChange, signChoice } from '../replica/index.ts'
+import { fingerprintOf, newKeyOrderText, signChange, signChoice } from '../replica/index.ts'
 import { homePath } from '../server/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
 import type { CliContext } from './context.ts'
+import { requireHolders } from './draw-holders.ts'
 import { withNode, type SharedOptions } from './shared-options.ts'
 
 export interface NewMember {
@@ -25,6 +26,8 @@ interface MemberChange {
   readonly leaving?: readonly string[]
   /** Those of the joining nodes, in any order. */
   readonly fingerprints?: readonly string[] | undefined
+  /** Whether the change may put the key of draws at risk. */
+  readonly force: boolean | undefined
 }
 
 /** A node that waits to join has no certificate of the cluster yet, so it gets no credentials, and only its fingerprint identifies it. */
@@ -50,7 +53,7 @@ export async function changeMembers(
   { admin, trust }: Client,
   shared: SharedOptions,
   keyFile: string,
-  { joining = [], leaving = [], fingerprints }: MemberChange,
+  { joining = [], leaving = [], fingerprints, force }: MemberChange,
 ): Promise<void> {
   const { timeoutMs } = shared
   const key = await readOperatorKey(homePath(keyFile))
@@ -58,6 +61,7 @@ export async function changeMembers(
   for (const card of cards)
     await checkFingerprint(card, fingerprints, async () => (await trust.status({ timeoutMs })).isRequired)
   const { clusterId, epoch } = await admin.card({ timeoutMs })
+  if (force !== true) await requireHolders(context, admin, shared, leaving, joining.length)
   const change = { clusterId, epoch, leaving, joining: cards }
   await admin.changeMembers(
     signChange(change, (text) => key.sign(text)),
@@ -93,6 +97,18 @@ export async function checkFingerprint(
   if (fingerprints.includes(fingerprintOf(nodeCrypto, keys))) return
   const message = `the node at ${address} has another fingerprint: compare address and fingerprint with the log of ${name}`
   throw new NitroError('CertificateInvalid', message)
+}
+
+/** Signs the order for a new key of draws, with the same key as {@link signedChoice}. Raft needs no signature. */
+export async function signedKeyOrder(
+  { admin, draws }: Client,
+  { login, timeoutMs }: SharedOptions,
+  keyFile: string | undefined,
+): Promise<Uint8Array | undefined> {
+  const key = keyFile === undefined ? login?.owner : await readOperatorKey(homePath(keyFile))
+  if (key === undefined || (await admin.status({ timeoutMs })).evidence === undefined) return undefined
+  const { clusterId } = await admin.card({ timeoutMs })
+  return key.sign(newKeyOrderText(clusterId, await draws.key({ timeoutMs })))
 }
 
 async function cardOf(

@@ -292,6 +292,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     this.admin = createNodeAdmin(
       this.service,
+      this.draws,
       createDeployments(engine, timing),
       createSettingsAdmin(engine),
       this.auditRecorder.ofProcess,

@@ -38,6 +38,8 @@ Examples:
 With BFT, start the new node first, and give the operator's key:
   nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key`
 
+const forceHelp = 'with BFT: go on even if the key of draws may be lost'
+
 export function memberCommand(context: CliContext): Command {
   return new Command('member')
     .description('list and change the members of the cluster')
@@ -102,15 +104,20 @@ function addCommand(context: CliContext): Command {
     .argument('<name>', 'name of the new node')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
     .argument('[more...]', 'with BFT: names and addresses of further nodes for the same change')
+    .option('--force', forceHelp)
     .addOption(operatorKeyOption())
     .addOption(fingerprintOption())
-    .action((name: string, address: string, more: readonly string[], flags: OperatorKeyFlag, command: Command) =>
+    .action((name: string, address: string, more: readonly string[], flags: ChangeFlags, command: Command) =>
       change(context, command, { added: name, address }, async (client, options, endpoints) => {
         const { admin, trust } = client
-        const { operatorKey, fingerprint: fingerprints } = flags
+        const { force, operatorKey, fingerprint: fingerprints } = flags
         if (operatorKey !== undefined) {
           const joining = [{ name, address }, ...pairsOf(more)]
-          await changeMembers(context, client, sharedOptions(context, command), operatorKey, { joining, fingerprints })
+          await changeMembers(context, client, sharedOptions(context, command), operatorKey, {
+            joining,
+            fingerprints,
+            force,
+          })
           return undefined
         }
         if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
@@ -121,7 +128,11 @@ function addCommand(context: CliContext): Command {
     )
 }
 
-interface ReplaceFlags extends OperatorKeyFlag {
+interface RemoveFlags extends ChangeFlags {
+  readonly stolen?: true
+}
+
+interface ChangeFlags extends OperatorKeyFlag {
   readonly force?: true
 }
 
@@ -178,13 +189,18 @@ function removeCommand(context: CliContext): Command {
       '--stolen',
       'somebody else may have its data directory: make a new authority, so that all identities are void',
     )
+    .option('--force', forceHelp)
     .addOption(operatorKeyOption())
-    .action((name: string, { operatorKey, stolen }: OperatorKeyFlag & { readonly stolen?: true }, command: Command) =>
+    .action((name: string, { force, operatorKey, stolen }: RemoveFlags, command: Command) =>
       change(context, command, { removed: name }, async (client, options) => {
         const { admin, trust } = client
         try {
           if (operatorKey === undefined) await admin.removeMember(name, options)
-          else await changeMembers(context, client, sharedOptions(context, command), operatorKey, { leaving: [name] })
+          else
+            await changeMembers(context, client, sharedOptions(context, command), operatorKey, {
+              leaving: [name],
+              force,
+            })
         } catch (error) {
           // `--stolen` accepts a member that is already removed: its directory may have been stolen afterwards, or an
           // earlier attempt may have stopped halfway.
@@ -212,16 +228,16 @@ function replaceCommand(context: CliContext): Command {
     .addArgument(
       new Argument('[address]', 'host:port of the new node (default: the address of the old one)').argParser(endpoint),
     )
-    .option('--force', 'on a terminal: replace it even if it is connected, which shuts it down')
+    .option('--force', `on a terminal: replace it even if it is connected, which shuts it down; ${forceHelp}`)
     .addOption(operatorKeyOption())
     .addOption(fingerprintOption())
-    .action((name: string, address: string | undefined, flags: ReplaceFlags, command: Command) =>
+    .action((name: string, address: string | undefined, flags: ChangeFlags, command: Command) =>
       change(context, command, { replaced: name, address }, async (client, options, endpoints) => {
         const { admin, trust } = client
         const { force, operatorKey, fingerprint: fingerprints } = flags
         if (operatorKey !== undefined) {
           if (address === undefined) throw new NitroError('InvalidArgument', 'give the address of the new node, too')
-          const request = { joining: [{ name, address }], leaving: [name], fingerprints }
+          const request = { joining: [{ name, address }], leaving: [name], fingerprints, force }
           await changeMembers(context, client, sharedOptions(context, command), operatorKey, request)
           return undefined
         }

@@ -29,6 +29,7 @@ import {
   planRemove,
   planReplace,
   planUpdate,
+  newKeyOrderText,
   signChoice,
 } from '../../replica/index.ts'
 import type { Group, Replica } from '../../replica/index.ts'
@@ -233,8 +234,8 @@ export class AdminService {
         await takeOut((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
         return null
       case 'newDrawKey':
-        group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.begin }))
-        await group.draws.renew()
+        group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.want }))
+        await group.draws.renew(isBytes(params['signed']) ? params['signed'] : undefined)
         return null
       case 'transferLeadership':
         return ordering.transfer(optionalText(params, 'to'))
@@ -261,6 +262,15 @@ export class AdminService {
     if (!ordering.isBft) return undefined
     const choice = { member: text({ name }, 'name'), timeMs: divergence.choices.nextTimeMs }
     return signChoice(configuration.clusterId, choice, (bytes) => this.replica.dataDirectory.keys.pair.sign(bytes))
+  }
+
+  /** Signs the order to give up a key of draws with this node's own key. */
+  signKeyOrder(key: string): Uint8Array {
+    return this.replica.dataDirectory.keys.pair.sign(newKeyOrderText(this.group.configuration.clusterId, key))
+  }
+
+  get isBft(): boolean {
+    return this.replica.options.consensus === 'bft'
   }
 
   /**

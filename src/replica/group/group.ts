@@ -293,6 +293,8 @@ export class Group implements MemberStatus {
       memberStatus: this,
       ports,
       peers: this.peers,
+      ordering: this.ordering,
+      cosigning: this.cosigning,
       home: options.home,
       submit: (command, owner) => this.intake.submit(command, owner, 0),
       barrier: (waiter) => this.barrier(waiter),
