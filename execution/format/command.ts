@@ -97,7 +97,7 @@ export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, set
 export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
 
 /** Methods of the cluster program by code. */
-export const clusterMethods = { configure: 1, initialize: 2, report: 3 } as const
+export const clusterMethods = { configure: 1, initialize: 2, report: 3, setFuel: 4 } as const
 
 /** The numbered methods of each built-in program. Clients need only these; `../dispatch/` has the rest of each method. */
 export interface MethodCodes {

@@ -89,3 +89,11 @@ export function flagsUpTo(last = Infinity, consensus: 'raft' | 'bft' = 'raft'): 
   // BFT needs the members' keys, so their flag can't be held back.
   return known.filter((flag) => flag === productKeysFlag || (flag <= last && !flagsNeedingSignatures.includes(flag)))
 }
+
+/** The flags of a new cluster that starts from a backup, which may be of the other protocol. */
+export function restoredFlags(flags: readonly number[], isBft: boolean): readonly number[] {
+  const others = flags.filter((flag) => flag !== signedBatchesFlag)
+  if (!isBft) return others
+  const needsSignatures = flags.some((flag) => flagsNeedingSignatures.includes(flag))
+  return needsSignatures ? [...others, signedBatchesFlag].sort((a, b) => a - b) : flags
+}

@@ -32,9 +32,13 @@ export class Makers {
     this.membersOf = membersOf
   }
 
+  get isBft(): boolean {
+    return this.membersOf !== undefined
+  }
+
   /** Follows the flag of signed batches. */
   require(isFlagOn: boolean): void {
-    this.areRequired = isFlagOn && this.membersOf !== undefined
+    this.areRequired = isFlagOn && this.isBft
   }
 
   configure(configuration: Uint8Array): void {

@@ -25,9 +25,12 @@ import type { Answer } from '../format/answer-codec.ts'
 import { Auth } from '../auth/auth.ts'
 import { MachineGate } from './machine-gate.ts'
 import type { Caller } from '../format/principal.ts'
+import { Billing } from './billing.ts'
 import { Builtins } from './builtins.ts'
 import { CommandHeader, builtins, decodeCommandHeader, systemMethods } from '../format/command.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
+import { restoredFlags } from '../format/flags.ts'
+import { prices, surchargeOf } from '../fuel/prices.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { expire, expireForSpace, nextDeadline } from './expiry.ts'
@@ -120,6 +123,10 @@ export class Machine {
   readonly settings: MachineParts['settings']
   /** The size of the state, and the members' shortages. */
   readonly space: MachineParts['space']
+  /** On BFT: who made the current entry, the members' fuel, and what their commands have cost. */
+  readonly makers: MachineParts['makers']
+  readonly buckets: MachineParts['buckets']
+  readonly billing: Billing
   private readonly parts: MachineParts
   private readonly garbageBytes: number
   private loader: Loader | undefined
@@ -151,6 +158,9 @@ export class Machine {
     this.modules = parts.modules
     this.settings = parts.settings
     this.space = parts.space
+    this.makers = parts.makers
+    this.buckets = parts.buckets
+    this.billing = new Billing(parts, this.auth)
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
@@ -164,8 +174,9 @@ export class Machine {
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
     this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
+    this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
     this.state.txnParts = () => this.activation.txnParts
-    this.gate = new MachineGate(this.auth, this.state, this.leases)
+    this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)
     const { activation, auth, trust } = this
     const configuration = (): Uint8Array => this.configuration
     this.builtins = new Builtins({ ...parts, activation, auth, trust, configuration }, options.lendsAnswers)
@@ -182,15 +193,17 @@ export class Machine {
 
   /**
    * Ends loading and verifies the whole state; if no record was loaded, the state is new and empty. Throws
-   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have. A restore may
-   * name programs to deactivate, the same on every member of the new cluster.
+   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have. A restore
+   * passes the programs to deactivate, even if there are none, the same on every member of the new cluster.
    */
-  finishLoad(deactivated: readonly string[] = []): void {
+  finishLoad(deactivated?: readonly string[]): void {
     const { loader } = this
     assert(loader !== undefined, 'loading ends once')
     const metadata = this.guard(() => loader.finish())
-    const programs = metadata.active.programs.filter(({ name }) => !deactivated.includes(name))
-    this.guard(() => this.activation.load({ ...metadata.active, programs }))
+    const programs = metadata.active.programs.filter(({ name }) => deactivated?.includes(name) !== true)
+    const flags =
+      deactivated === undefined ? metadata.active.flags : restoredFlags(metadata.active.flags, this.makers.isBft)
+    this.guard(() => this.activation.load({ programs, flags }))
     this.loader = undefined
     this.appliedIndex = metadata.appliedIndex
     this.appliedTerm = metadata.appliedTerm
@@ -198,9 +211,10 @@ export class Machine {
     this.leases.logTime = metadata.logTime
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
-    this.guard(() => this.parts.makers.configure(metadata.configuration))
+    this.guard(() => this.makers.configure(metadata.configuration))
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
     if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
+    if (deactivated !== undefined) this.buckets.startAnew()
   }
 
   /** Sets who is told of the calls of programs in code. */
@@ -314,11 +328,11 @@ export class Machine {
     this.wallTime = wallTime
     this.leases.logTime = this.logTime
     const { leases, sync, limits } = this.parts
-    this.parts.makers.startEntry(maker)
     sync.wallTime = wallTime
     expire(leases, sync, limits)
     expireForSpace(this.parts, previousLogTime, this.logTime)
     if (this.parts.makers.areRequired) this.guard(() => advanceRounds(this.parts, this.configuration))
+    this.billing.startEntry(maker, this.logTime - previousLogTime)
   }
 
   /**
@@ -358,7 +372,7 @@ export class Machine {
   applyConfiguration(index: number, term: number, configuration: Uint8Array): void {
     this.begin(index, term)
     this.configuration = configuration.slice()
-    this.parts.makers.configure(configuration)
+    this.makers.configure(configuration)
     this.finish(index, term, checksum32(configuration), 1)
   }
 
@@ -448,14 +462,23 @@ export class Machine {
   }
 
   private execute(entry: Uint8Array, start: number, end: number): Answer {
-    const { header, sessions } = this
-    const { makers } = this.parts
-    if (makers.areRequired && makers.refusal !== undefined) return makers.refusal
+    const { billing, header } = this
     try {
       decodeCommandHeader(entry, start, end, header)
     } catch (thrown) {
       return this.resultOf(thrown, false)
     }
+    if (!this.makers.areRequired) return this.runOnce(entry, header)
+    const refusal = billing.admit(entry, header, end - start)
+    if (refusal !== undefined) return refusal
+    const answer = this.runOnce(entry, header)
+    billing.settle(end - start, answer)
+    return answer
+  }
+
+  /** Runs a command, unless it is deferred or its session has the answer. */
+  private runOnce(entry: Uint8Array, header: CommandHeader): Answer {
+    const { sessions } = this
     const deferral = header.program === 0 ? this.programs.deferralOf(entry, header, this.entryIndex) : undefined
     if (deferral !== undefined) return deferral
     if (header.sessionAt < 0) return this.run(entry, header)
@@ -467,12 +490,15 @@ export class Machine {
   }
 
   private run(entry: Uint8Array, header: CommandHeader): Answer {
+    const { meter } = this.parts
+    if (meter.isOn) meter.charge(surchargeOf(header))
     this.reader.begin()
     let answer: Answer
     try {
       this.gate.command(entry, header)
       answer = header.program === 0 ? this.runUser(entry, header) : this.builtins.run(entry, header)
     } catch (thrown) {
+      meter.charge(prices.error)
       answer = this.resultOf(thrown, false)
     }
     this.reader.check()
@@ -481,6 +507,8 @@ export class Machine {
 
   private runUser(entry: Uint8Array, header: CommandHeader): Uint8Array {
     const { entryIndex: index, position, logTime, wallTime } = this
+    // Queries can come before the call ends, from a callback or after an interruption.
+    this.parts.meter.isOn = false
     return this.programs.run(entry, header, { index, position, logTime, wallTime })
   }
 

@@ -7,7 +7,9 @@ import type { Auth } from '../auth/auth.ts'
 import { Documents } from '../documents/documents.ts'
 import { Draws } from '../draws/draws.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { Buckets } from '../fuel/buckets.ts'
 import { Makers } from '../fuel/makers.ts'
+import { Meter } from '../fuel/meter.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { checkedCapacity } from '../keys/capacity.ts'
 import { StateFlush, isRewriteDue } from '../keys/flush.ts'
@@ -38,6 +40,8 @@ export interface MachineParts {
   readonly draws: Draws
   readonly modules: Modules
   readonly makers: Makers
+  readonly buckets: Buckets
+  readonly meter: Meter
   readonly sessions: Sessions
   readonly leases: Leases
   readonly retention: Retention
@@ -76,6 +80,8 @@ export function createParts(options: MachineOptions, given: MachineLimits, readB
     draws,
     modules,
     makers,
+    buckets: new Buckets(makers),
+    meter: new Meter(),
     sessions,
     leases,
     retention,

@@ -49,6 +49,9 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   // user a copy.
   if (head?.kind === documentKinds.yjs) throw documentGone(head)
   checkLength('updateBytes', args.update.length)
+  // The ledger may have to be read from the whole document. It is mostly cached, so a byte costs little.
+  if (head !== undefined && context.meter.isOn)
+    context.meter.charge((valueBytes(documents.open().records, head.base) + (head.tail?.bytes ?? 0)) >> 2)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
   const judged = inspectUpdate(ledger, args.update)
   if (judged.unknown < args.fresh) throw conflict('replica')

@@ -35,6 +35,9 @@ export class Sessions {
   opensOnce = false
   /** Roughly what the next seal will write, in bytes. */
   dirtyBytes = 0
+  /** For billing: the stored answers of each session that an entry uses, since they are hashed and written again. */
+  rewrittenBytes = 0
+  usesBeforeEntry = 0
   private readonly limits: MachineLimits
   private readonly open = new Map<string, ClientSession>()
   /** A lookup cache for `open`, indexed by the first bits of the session id. */
@@ -203,6 +206,7 @@ export class Sessions {
 
   /** Makes the session the most recently used one. */
   private touch(session: ClientSession): void {
+    if (session.lastUse <= this.usesBeforeEntry) this.rewrittenBytes += session.answerBytes
     session.lastUse = ++this.uses
     if (this.tail !== session) {
       this.unlink(session)

@@ -19,6 +19,7 @@ import {
   signedChoice,
   type NewMember,
 } from '../signed-membership.ts'
+import { fuelCommand } from './member-fuel.ts'
 import { survey } from './status-survey.ts'
 
 const examples = `
@@ -51,6 +52,7 @@ export function memberCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
     .addCommand(replaceCommand(context))
     .addCommand(chooseStateCommand(context))
+    .addCommand(fuelCommand(context))
 }
 
 function listCommand(context: CliContext): Command {

@@ -3,7 +3,7 @@ import { NitroError } from '../../../base/index.ts'
 import { addMemberRules, checkLocalRequest, chooseStateRules, newDrawKeyRules } from '../../api/codec.ts'
 import type { Admin, Deployments, Draws, RequestOptions, SettingsAdmin } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { auditedCall, changesNamed, runUnaudited } from './audit-recorder.ts'
+import { auditedCall, changesNamed, rateNamed, runUnaudited } from './audit-recorder.ts'
 import type { RunAudited } from './audit-recorder.ts'
 import type { AdminService } from './admin-service.ts'
 
@@ -35,6 +35,8 @@ export function createNodeAdmin(
       runAudited({ act: 'cluster.configure', object: changesNamed(() => changes) }, () =>
         settings.configure(changes, options),
       ),
+    setFuel: (signed, options) =>
+      runAudited({ act: 'cluster.setFuel', object: rateNamed(signed) }, () => settings.setFuel(signed, options)),
     deployProgram: (name, ...rest) => audited('deploy', name, () => deployments.deployProgram(name, ...rest)),
     rollbackProgram: (name, options) => audited('rollback', name, () => deployments.rollbackProgram(name, options)),
     removeProgram: (name, options) => audited('remove', name, () => deployments.removeProgram(name, options)),

@@ -8,6 +8,7 @@ import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
+import type { BuiltinHooks } from './hooks.ts'
 import type { StateChecks } from '../data/state-checks.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
@@ -71,6 +72,8 @@ export interface Ordering {
   readonly states?: StateChecks
   /** Undefined unless members may be Byzantine. */
   readonly cosigning?: CosigningPorts
+  /** Verifies the operator's orders to the cluster program (BFT). */
+  readonly clusterHooks?: BuiltinHooks
   /** Whether this node leads, or has a link to the leader. */
   readonly reachesLeader: boolean
   /** Evidence against Byzantine members; undefined if the protocol trusts all members. */

@@ -317,7 +317,12 @@ export class Group implements MemberStatus {
       proposals: this.proposals,
       reads: this.reads,
       ports,
-      hooks: { streams: this.streamReads, draws: this.draws, modules: this.modules },
+      hooks: {
+        streams: this.streamReads,
+        draws: this.draws,
+        modules: this.modules,
+        cluster: this.ordering.clusterHooks ?? {},
+      },
       deployed: this.modules,
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
       refusal: () => this.divergence.refusal,

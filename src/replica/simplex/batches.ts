@@ -69,6 +69,8 @@ export interface Batch {
 export interface BatchRules extends MarkTiming {
   /** Judges the signature of a batch. */
   readonly checkMaker?: (batch: Batch) => Verdict
+  /** Whether to take a batch that no block has named. */
+  readonly takesUnasked?: (batch: Batch) => boolean
 }
 
 export const headBytes = 16
@@ -180,6 +182,7 @@ export class Batches implements Omit<Content, 'change'> {
     // asked.
     if (!this.hasRoom(batch, stage === undefined ? 1 : 2)) return false
     if (stage === undefined && batch.isMark && !this.marks.isDue) return false
+    if (stage === undefined && this.rules.takesUnasked?.(batch) === false) return false
     const verdict = this.verdictOn(batch)
     if (verdict === 'never')
       throw new NitroError('MalformedFrame', 'a batch has a wrong signature, or a command that may not be in the log')
@@ -197,6 +200,8 @@ export class Batches implements Omit<Content, 'change'> {
     if (!isWithinEntryLimits(commands, entryHeaderBytes + bodyOf(entry).length)) return 'wait'
     let worst = this.rules.checkMaker?.(batch) ?? 'yes'
     forEachCommandOf(entry, (command) => {
+      // A check may verify a signature, so a batch must not make a voter fail many of them.
+      if (worst === 'never') return
       const verdict = this.admit(command, commands === 1)
       if (verdict !== worst && verdictsBestFirst.indexOf(verdict) > verdictsBestFirst.indexOf(worst)) worst = verdict
     })

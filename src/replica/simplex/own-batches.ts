@@ -9,6 +9,7 @@ import type { CommandOwner } from '../../wire/index.ts'
 import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
 import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
+import type { Pacer } from './pacer.ts'
 
 /** While this many batches are in flight, commands accumulate for the next one. */
 const inFlightMax = 2
@@ -33,6 +34,7 @@ export interface OwnBatchesOptions {
   readonly clock: Clock
   readonly selfId: number
   readonly proposals: Proposals
+  readonly pacer: Pick<Pacer, 'fill'>
   readonly crypto: Crypto
   readonly random: Random
   /** Signs the entry of a batch with this head. */
@@ -63,14 +65,15 @@ export class OwnBatches {
 
   /** Builds the next batch. Returns undefined if there is nothing to send or too many batches are in flight. */
   next(view: number): Batch | undefined {
-    const { proposals } = this.options
+    const { pacer, proposals } = this.options
     const { reads } = this
-    const isNeeded = proposals.queued > 0 || reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
-    if (!isNeeded || this.inFlight.size - this.singles >= inFlightMax) return undefined
+    const isNeeded = reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
+    if ((!isNeeded && proposals.queued === 0) || this.inFlight.size - this.singles >= inFlightMax) return undefined
+    this.builder.clear()
+    const proposed = pacer.fill(this.builder)
+    if (!isNeeded && this.builder.count === 0) return undefined
     this.reads = []
     this.wantsTime = false
-    this.builder.clear()
-    const proposed = proposals.fill(this.builder, 0)
     const madeAtMs = this.options.clock.monotonicMs()
     return this.send({ entry: this.builder.finish(0, 0), proposed, reads, madeAtMs }, view)
   }

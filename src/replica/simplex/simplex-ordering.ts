@@ -30,6 +30,7 @@ import { EpochInstance } from './epoch-instance.ts'
 import { VoterSet } from './voter-set.ts'
 import { Evidence } from './evidence.ts'
 import { FinalLog } from './final-log.ts'
+import { FuelOrders } from './fuel-orders.ts'
 import { Inbox } from './inbox.ts'
 import { StateTransfer } from './state-transfer.ts'
 import { Leaderless } from './leaderless.ts'
@@ -38,6 +39,7 @@ import { VoteLogWriter } from './vote-log-writer.ts'
 import { Notes, foundingOf } from './notes.ts'
 import { OwnBatches } from './own-batches.ts'
 import { BftOutbox } from './outbox.ts'
+import { Pacer } from './pacer.ts'
 import { BlockSync } from './block-sync.ts'
 import { QuorumMonitor } from './quorum-monitor.ts'
 import { QuorumReads } from './reads.ts'
@@ -45,6 +47,7 @@ import { Signatures } from './signatures.ts'
 import type { Signing } from './signatures.ts'
 import { BftStateChecks } from './bft-state-checks.ts'
 import { Ticker } from './ticker.ts'
+import { UnpaidBatches } from './unpaid-batches.ts'
 import { voteClock } from './vote-clock.ts'
 
 export interface SimplexOrderingOptions extends RaftOptions, Signing, VoteLogLocation {
@@ -60,6 +63,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private readonly logClock: LogClock
   private readonly batches: Batches
   private readonly own: OwnBatches
+  private readonly pacer: Pacer
+  readonly clusterHooks: FuelOrders
   private readonly finalLog: FinalLog
   private readonly committer: Committer
   private readonly outbox: BftOutbox
@@ -123,8 +128,12 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
       checkMaker: batchSignatures.check,
+      takesUnasked: new UnpaidBatches(options.memberStatus, ports.clock, () => this.now()).takes,
     })
+    this.clusterHooks = new FuelOrders(this.voterSet, options.verify)
+    this.pacer = new Pacer({ ...options, metrics: ports.metrics, now: () => this.now() })
     this.own = new OwnBatches({
+      pacer: this.pacer,
       selfId: raftId,
       proposals,
       clock: ports.clock,
@@ -313,6 +322,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.states.tick()
     this.evidenceStore.sendTo(this.voterSet.others)
     this.activations.tick()
+    this.pacer.tick()
     this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
     this.outbox.flush()
   }
