@@ -46,8 +46,7 @@ test('the clients of a busy member are slowed, none is refused, and their leases
   nodes = await world.form(...names)
   const [a, b] = nodes
   await a.admin.setFuel(await order(a, 1_000_000))
-  const lease = await a.store.lease({ ttlMs: 1_000 })
-  await a.store.put('leased', 'x', { lease })
+  await using session = await a.session({ ttlMs: 1_000 })
   const admit = vi.spyOn(Billing.prototype, 'admit')
   const startMs = world.time.monotonicMs()
   const puts = Array.from({ length: 900 }, (_, at) => a.store.put('k', `${at}`.padEnd(600), { timeoutMs: 30_000 }))
@@ -58,7 +57,7 @@ test('the clients of a busy member are slowed, none is refused, and their leases
   expect(world.time.monotonicMs() - startMs).toBeLessThan(9_000)
   expect(admit.mock.results.filter(({ value }) => value !== undefined)).toHaveLength(0)
   expect((await b.store.get('k')).text().trim()).toBe('899')
-  expect(await b.store.get('leased')).toBeDefined()
+  expect(session.signal.aborted).toBe(false)
 })
 
 test('signatures begin under load, and each write happens once', async () => {
@@ -67,13 +66,13 @@ test('signatures begin under load, and each write happens once', async () => {
   )
   await nodes[0].streams.append('shop/orders', [{ value: 'a' }])
   const admit = vi.spyOn(Billing.prototype, 'admit')
+  await nodes[3].close()
+  nodes[3] = await world.open('d', { peers: peersOf(names) })
   let isOver = false
   let writes = 0
   const writing = nodes.slice(0, 3).map(async ({ store }) => {
     for (; !isOver; writes++) await store.put('k', 'x')
   })
-  await nodes[3].close()
-  nodes[3] = await world.open('d', { peers: peersOf(names) })
   await world.until(() => admit.mock.calls.length > 100)
   isOver = true
   await Promise.all(writing)
