@@ -73,6 +73,7 @@ export const memberFrames = {
   linkHeartbeat: 31,
   replicaStatus: 48,
   cosign: 49,
+  keyProof: 51,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -130,6 +131,7 @@ export const helloFields = {
   capabilities: 6,
   joinProofs: 7,
   callee: 8,
+  challenge: 9,
 } as const
 
 /** The values of the `role` field of a hello message. */

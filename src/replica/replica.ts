@@ -6,6 +6,7 @@
  * the start; commands and reads fail with `NotBootstrapped` until there is a group.
  */
 import { NitroError, asNitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
+import { signedBatchesFlag } from '../../execution/index.ts'
 import type { Caller } from '../../execution/index.ts'
 import type { Session } from '../../net/index.ts'
 import type { Consistency } from '../api/index.ts'
@@ -25,6 +26,8 @@ import { Group } from './group/group.ts'
 import type { GroupParts } from './data/group-parts.ts'
 import { ReportFile } from './interruptions/report-file.ts'
 import { Handshakes } from './members/handshakes.ts'
+import type { LinkProofs } from './members/handshakes.ts'
+import { KeyProofs } from './members/key-proofs.ts'
 import { Links } from './members/links.ts'
 import { OwnOffer } from './members/offers.ts'
 import { Refusals } from './members/refusals.ts'
@@ -32,7 +35,7 @@ import { fingerprintOf } from './members/signed-change.ts'
 import type { RaftOptions } from './raft/raft-ordering.ts'
 import { resolveOptions } from './ports/options.ts'
 import type { ReplicaOptions, ReplicaSettings } from './ports/options.ts'
-import type { PeerChannel } from './members/links.ts'
+import type { LinkEvents, PeerChannel } from './members/links.ts'
 import type { ReplicaPorts } from './ports/ports.ts'
 import { voteLogLocation } from './data/vote-log-files.ts'
 import { DataDirectory } from './data/data-directory.ts'
@@ -126,7 +129,13 @@ export class Replica {
     this.alarmFile = new AlarmFile(ports, options.dataDir)
     this.refusals = new Refusals(ports.logger)
     this.interruptedCalls = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
+    const signing: Pick<LinkProofs, 'sign' | 'verify'> = {
+      sign: (message) => dataDirectory.keys.pair.sign(message),
+      verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
+    }
+    const keyProofs = options.flags?.includes(signedBatchesFlag) ? new KeyProofs({ ports, ...signing }) : undefined
     this.handshakes = new Handshakes({
+      keyProofs,
       bans: new PeerBans(ports),
       settings: options,
       startId: this.startId,
@@ -135,8 +144,7 @@ export class Replica {
       address: () => this.address,
       keys: () => this.publicKeys(),
       proofs: {
-        sign: (message) => dataDirectory.keys.pair.sign(message),
-        verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
+        ...signing,
         founding: (message) =>
           options.foundingSecret && (ports.secrets ?? nodeSecrets).mac(options.foundingSecret, message),
         mustEncrypt: () => ports.mustEncrypt?.() === true,
@@ -150,20 +158,23 @@ export class Replica {
       },
       logger: ports.logger,
     })
-    this.links = new Links(options, ports, {
+    const events: LinkEvents = {
       hello: (channel, security, peer) => this.handshakes.helloTo(peer, channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
-      isAuthenticRefusal: (refusal, security) => this.handshakes.isAuthenticRefusal(refusal, security),
+      isAuthenticRefusal: (refusal, security, peer) => this.handshakes.isAuthenticRefusal(refusal, security, peer),
       changed: (name, up) => {
         if (up) this.refusals.end(name)
         if (!up) this.handshakes.bootstrap?.forget(name)
         else if (this.handshakes.bootstrap !== undefined) this.broadcastFacts()
+        // This node may have formed the cluster while it waited for the proof of a founder, which has then missed its facts.
+        else if (keyProofs !== undefined && this.links.helloOf(name)?.clusterId.length === 0) this.broadcastFacts()
         this.group?.linkChanged(name, up)
       },
       message: (name, channel, kind, payload) => this.message(name, channel, kind, payload),
       drained: (name, channel) => this.group?.drained(name, channel),
       refused: (name, error) => this.refused(name, error),
-    })
+    }
+    this.links = new Links(options, ports, events, keyProofs)
     this.discovery = options.discovery && new Discovery(this, options.discovery, (error) => this.fatal(error))
   }
 

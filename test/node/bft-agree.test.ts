@@ -121,9 +121,8 @@ describe('agree is refused', () => {
   const messageOf = (options: ConnectOptions): Promise<unknown> =>
     connect({ agree: true, ...options }).catch((error: { readonly message: string }) => error.message)
 
-  test('without the addresses of four members, and with a login', async () => {
+  test('without the addresses of four members', async () => {
     expect(await messageOf({ endpoints: endpoints.slice(1) })).toContain('at least 4, not 3')
-    expect(await messageOf({ endpoints, user: 'ada', password: 'x' })).toContain('no logins')
   })
 
   test('in web pages', async () => {

@@ -3,6 +3,7 @@
  * the fields in which honest members may differ.
  */
 import { equalBytes, isBytes, isNitroError } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
 import {
   decodeCellResult,
   decodeHistoryResult,
@@ -53,6 +54,11 @@ export function comparisonFor(program: string, method: string): Comparison {
  */
 export function areEqualOrBothOk(one: Uint8Array, other: Uint8Array): boolean {
   return equalBytes(one, other) || (one[0] === okStatus && other[0] === okStatus)
+}
+
+/** Returns an error whose code at least `needed` members have given. */
+export function agreedError(errors: readonly NitroError[], needed: number): NitroError | undefined {
+  return errors.find(({ code }) => errors.filter((one) => one.code === code).length >= needed)
 }
 
 function areAlike(one: unknown, other: unknown, name = ''): boolean {

@@ -41,3 +41,12 @@ test('a plain cluster has logins at once, but none with a token that the key in 
   await expect(b.auth.principalOf(forged)).rejects.toMatchObject({ code: 'InvalidAuthToken' })
   expect(b.auth.isMember(ofMember)).toBe(false)
 })
+
+test('learners and invites for machines are refused with their reasons', async () => {
+  await using world = new BftWorld()
+  const [a] = await world.found()
+  const { invite } = await a.trust.invite({ user: 'ada' })
+  await expect(world.open('e', { invite })).rejects.toThrow('has no invites for machines, because')
+  await expect(world.open('e', { join: ['a:1'], learner: true })).rejects.toThrow('has no learners, because')
+  await expect(a.admin.promoteMember('b')).rejects.toThrow('has no learners, because')
+})
