@@ -77,6 +77,7 @@ export class Replica {
   private readonly simplex: SimplexCode | undefined
   private settle!: (error: NitroError | undefined) => void
   private ending: Promise<void> | undefined
+  private beganWithState = false
   private readonly signal = new ChangeSignal()
   private readonly refusals: Refusals
   private readonly alarmFile: AlarmFile
@@ -133,7 +134,11 @@ export class Replica {
       sign: (message) => dataDirectory.keys.pair.sign(message),
       verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
     }
-    const keyProofs = options.flags?.includes(signedBatchesFlag) ? new KeyProofs({ ports, ...signing }) : undefined
+    const knowsFlags = (): boolean =>
+      this.group?.machine !== undefined && (this.beganWithState || this.group.catchUp.wasDone)
+    const keyProofs = options.flags?.includes(signedBatchesFlag)
+      ? new KeyProofs({ ports, knowsFlags, ...signing })
+      : undefined
     this.handshakes = new Handshakes({
       keyProofs,
       bans: new PeerBans(ports),
@@ -271,6 +276,7 @@ export class Replica {
     if (this.ending !== undefined) return
     const { name, incarnation } = this.dataDirectory.identity
     const directory = new AddressBook(name, incarnation, parts.position)
+    this.beganWithState = parts.isFounded === true || (parts.machine?.appliedIndex ?? 0) > 0
     this.group = new Group(parts, {
       selfName: this.options.name,
       startId: this.startId,

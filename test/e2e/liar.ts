@@ -15,6 +15,7 @@ import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterPro
 import { verifyAnswers } from './liar/verify-answers.ts'
 import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
 import { CrashInjector } from './liar/crashes.ts'
+import { falseNames } from './liar/false-names.ts'
 
 const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'
@@ -42,6 +43,7 @@ await main('liar', async ({ directory, only, report }) => {
     const writers = new Writers(await Promise.all(honest.map(() => cluster.client(honest))), counters, pauseMs)
     const { ledger } = writers
     writers.start()
+    await falseNames(report, cluster, liar)
     for (const [at, { way, main: liarsMain }] of ways.entries()) {
       report.section(`one of four ${way}`)
       await ordeal.change(liarsMain)

@@ -10,6 +10,7 @@ import {
   maxEntryCommands,
   readEntryHeader,
 } from '../../execution/index.ts'
+import { clientHello, encodeHello } from '../../net/index.ts'
 import type { Link } from '../../net/index.ts'
 import { simulatedKeys } from '../../src/testing/ports/keys.ts'
 import { ByzantineMember, messagesIn, payloadKinds } from '../../src/testing/byzantine/byzantine-member.ts'
@@ -53,7 +54,7 @@ class Scene {
   /** The sent messages, by receiver. */
   readonly told = new Map<string, Message[]>(peers.map((name) => [name, []]))
   readonly given = new Map<string, Uint8Array[]>(peers.map((name) => [name, []]))
-  private readonly liar: ByzantineMember
+  readonly liar: ByzantineMember
   private readonly links: readonly Link[]
 
   constructor(name: BehaviourName) {
@@ -250,6 +251,17 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
       program: 'system',
       method: 'activate',
     })
+  },
+  impostor(scene) {
+    const plans = []
+    scene.adversary.impersonate = (plan) => plans.push(plan)
+    for (const name of ['n2', 'n3'])
+      scene.liar.onReceive(encodeHello({ ...clientHello(name, new Uint8Array(8)), role: 'peer' }))
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 1) })
+    expect(plans.flatMap(({ to, victim }) => [to, victim.name]).toSorted((a, b) => a.localeCompare(b))).toEqual([
+      'n2',
+      'n3',
+    ])
   },
   'false hashes'(scene) {
     const samples = [{ index: 5, hash: 'h'.repeat(16) }]

@@ -164,8 +164,7 @@ export class Handshakes {
     // The table decides whom this node trusts, so it may come only from a peer that this node trusts already.
     if (isProven || !mustProve) this.adoptTable(directory, theirs)
     const wrong = checkMember(directory.configuration, theirs.name, theirs.incarnation, theirs.keys)
-    if (security === undefined)
-      return wrong ?? this.options.keyProofs?.check(other, this.options.active() !== undefined)
+    if (security === undefined) return wrong ?? this.options.keyProofs?.check(other)
     if (wrong !== undefined || isProven || !mustProve) return wrong
     const why =
       'it lacks the keys that this cluster knows, or somebody stands between the two; compare its address in "nitrostate member list"'

@@ -23,6 +23,8 @@ import { offerOf } from './offers.ts'
 
 export interface KeyProofsOptions {
   readonly ports: Pick<ReplicaPorts, 'logger' | 'random' | 'scheduler'>
+  /** False while this member has no state, or builds one from the beginning of the log. */
+  readonly knowsFlags: () => boolean
   readonly sign: (message: Uint8Array) => Uint8Array
   readonly verify: (publicKeys: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean
 }
@@ -71,10 +73,10 @@ export class KeyProofs {
    * know whether the flag is on, and is about to count who vouches for a state. So it believes that a peer is outdated only after it has
    * asked at that peer's address.
    */
-  check({ hello, hasDialed }: OtherEnd, hasState: boolean): NitroError | undefined {
+  check({ hello, hasDialed }: OtherEnd): NitroError | undefined {
     if (!hasDialed) this.heard(hello)
     if (offersProof(hello)) return hello.keys && hello.challenge ? undefined : unproven(hello)
-    if (this.isOutdated.get(hello.name) ?? hasState) return undefined
+    if (this.isOutdated.get(hello.name) ?? this.options.knowsFlags()) return undefined
     return new NitroError(
       'Unavailable',
       `${hello.name} does not prove its key, and has not yet confirmed at its address that it can't`,

@@ -7,6 +7,8 @@ import { flagNumbers } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { VirtualProcess } from '../runtime/process.ts'
+import { dialAsImpostor } from './impostor.ts'
+import type { ImpostorPlan } from './impostor.ts'
 
 /** For how long after its upgrade a member can't reach one of the others. */
 const unlinkedMs = 3_000
@@ -74,6 +76,10 @@ export class Adversary {
     this.scheduler?.after(delayMs, () => {
       if (this.isActive) run()
     })
+  }
+
+  impersonate(plan: ImpostorPlan): void {
+    if (this.scheduler !== undefined) void dialAsImpostor(this.cluster, this.scheduler, plan)
   }
 
   restart(name: string): void {

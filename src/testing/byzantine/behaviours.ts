@@ -12,6 +12,7 @@ import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
 import { activator, overloader } from './hostile-batches.ts'
+import { impostor } from './impostor.ts'
 import { batchOf, viewsAhead } from './byzantine-member.ts'
 import type { ByzantineBehaviour, ByzantineMember } from './byzantine-member.ts'
 import { timeShifter } from './time-shifter.ts'
@@ -239,4 +240,5 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     overloader,
     activator,
     'false hashes': falseHashes,
+    impostor,
   }

@@ -7,7 +7,8 @@ import type { KeyPair, Keys } from '../../../base/index.ts'
 import { encodeBlock, readMessage, voteText, writeMessage } from '../../../consensus/simplex/index.ts'
 import type { Block, Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
 import { signedBatchesFlag, signedEntry } from '../../../execution/index.ts'
-import type { Link } from '../../../net/index.ts'
+import { decodeHandshake, handshakeFormat, protocolVersions } from '../../../net/index.ts'
+import type { Hello, Link } from '../../../net/index.ts'
 import type { NodeStatus } from '../../api/index.ts'
 import { batchText } from '../../replica/simplex/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
@@ -15,6 +16,7 @@ import { frameKinds } from '../../wire/index.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 import type { FrameInterceptor } from '../runtime/socket.ts'
 import type { Adversary } from './adversary.ts'
+import type { ImpostorPlan } from './impostor.ts'
 import { simulatedKeys } from '../ports/keys.ts'
 
 /** One Byzantine behaviour. Where a hook is omitted, the member behaves honestly. */
@@ -30,6 +32,8 @@ export interface ByzantineBehaviour {
   readonly sendsOtherTo?: (to: string) => boolean
   /** Returns the frames to send in place of a frame of any kind, or undefined to leave the frame to the other hooks. */
   readonly rewriteFrame?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
+  /** A peer has introduced itself. */
+  readonly onHello?: (hello: Hello) => void
   /** A peer has sent a message. */
   readonly onMessage?: (message: Message) => void
   /** A peer has sent a batch. */
@@ -127,6 +131,11 @@ export class ByzantineMember implements FrameInterceptor {
     this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, frameKinds.bft, payloadKinds.batch), batch]))
   }
 
+  impersonate(plan: ImpostorPlan): void {
+    this.options.lied()
+    this.adversary.impersonate(plan)
+  }
+
   /** Asks a peer for batches. */
   request(to: string, ids: readonly string[]): void {
     const writer = new ByteWriter(1024)
@@ -170,6 +179,10 @@ export class ByzantineMember implements FrameInterceptor {
   }
 
   onReceive(frame: Uint8Array): void {
+    if (frame[0] === handshakeFormat && this.behaviour.onHello !== undefined) {
+      const read = decodeHandshake(frame, { protocolMin: protocolVersions.min, protocolMax: protocolVersions.max })
+      if (read.kind === 'hello' && read.hello.role === 'peer') this.behaviour.onHello(read.hello)
+    }
     if (frame[1] !== frameKinds.bft) return
     const payload = frame.subarray(2)
     if (payload[0] === payloadKinds.batch) this.behaviour.onBatch?.(payload.slice(1))

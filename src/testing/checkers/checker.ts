@@ -33,6 +33,7 @@ export const properties = [
   'members sign once',
   'final blocks are durable',
   'members lead in turn',
+  'members count once',
   'blocks are shared',
   'entries keep their limits',
   'answers keep their quota',

@@ -1,6 +1,6 @@
 /** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
 import { drawRows } from './draw-rows.ts'
-import { coverageRows, deviceFaultKinds, runnerFaultKinds, trustFaultKinds } from './rows.ts'
+import { coverageRows, deviceFaultKinds, runnerFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
 /** The rows that only Raft runs reach: events of the Raft core, and features that BFT runs leave out. */
@@ -24,7 +24,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   // Rows that too few BFT runs would reach.
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
-  ...[...trustFaultKinds, ...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
+  ...[...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
 ])
 
 /**

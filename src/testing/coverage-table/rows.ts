@@ -141,6 +141,7 @@ export const behaviourNames = [
   'overloader',
   'activator',
   'false hashes',
+  'impostor',
 ] as const
 
 export type BehaviourName = (typeof behaviourNames)[number]

@@ -277,7 +277,6 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
     nodes,
     liars,
     reconfigure: nodes === 4 && random.chance(0.4),
-    tls: 'off',
     // Damaged and Byzantine members together must not exceed the number of faulty members that the cluster tolerates.
     damage: Object.keys(liars).length < faultyOf(nodes) ? 'minority' : 'none',
     // Each view that a Byzantine member leads can take this long.

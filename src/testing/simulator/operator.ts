@@ -141,7 +141,7 @@ export class Operator {
     this.note(`adds ${name}`)
     if (!this.signs)
       await this.retry((admin) => admin.addMember(name, addressOf(name), { timeoutMs: 2_000 }), 'MemberExists')
-    if (this.cluster.tls === undefined) this.cluster.add(name)
+    if (this.cluster.tls === undefined || this.signs) this.cluster.add(name)
     else this.cluster.add(name, await this.invite())
     this.cluster.start(name)
     if (this.signs) await this.retry(this.signed({ joining: [name] }), 'MemberExists')
@@ -226,7 +226,7 @@ export class Operator {
     // A repeated call does no harm. It only replaces the place that the first call made, which nobody has claimed.
     if (!this.signs)
       await this.takeOut((admin) => admin.replaceMember(name, undefined, { timeoutMs: this.removalMs }), 'none', name)
-    if (this.cluster.tls === undefined) this.cluster.replace(name)
+    if (this.cluster.tls === undefined || this.signs) this.cluster.replace(name)
     else this.cluster.replace(name, await this.invite())
     if (this.signs) await this.retry(this.signed({ joining: [name], leaving: [name] }), 'MemberExists', name)
     await this.promotion(name)

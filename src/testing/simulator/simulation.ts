@@ -114,7 +114,7 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
-  return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
+  return hasActivator(knobs) ? { ...knobs, tls: 'off', streamApps: 0 } : knobs
 }
 
 /** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
@@ -192,7 +192,7 @@ class Run {
       disk: knobs.disk,
       skew: knobs.skew,
       folds: knobs.folds,
-      ...(knobs.tls === 'off' || lacks(older, flagNumbers.trust)
+      ...(knobs.tls === 'off' || lacks(older, knobs.consensus === 'bft' ? flagNumbers.signedBatches : flagNumbers.trust)
         ? {}
         : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),

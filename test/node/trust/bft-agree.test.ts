@@ -35,6 +35,6 @@ test('a password works from before authentication is enabled, and although one m
   for (let round = 0; round < 6; round++)
     expect(await (await world.client(names, login)).store.get('k')).toMatchObject({ version: 2 })
   await expect(world.client(names, { ...login, password: 'wrong' })).rejects.toMatchObject({ code: 'AuthFailed' })
-  await a.auth.userChangePassword('root', { password: 'another' })
+  await a.auth.userChangePassword('root', 'another')
   await expect(early.store.put('k', 'v')).rejects.toMatchObject({ code: 'AuthFailed' })
 })

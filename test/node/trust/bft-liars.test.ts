@@ -90,18 +90,18 @@ test('requiring TLS of a plain cluster shuts out no member that was down, and en
   expect(again.replica.links.helloOf('c')).toBe(linked)
 })
 
-test('revoking a member does nothing to it, and records that could not be read again are refused', async () => {
+test('revoking a member does nothing to it, and it can read the oddest records again', async () => {
   await using world = new BftWorld()
   const [a, , , d] = await world.found(encrypted)
   for (const holder of ['member/a', '\uFEFFmember/a']) await lie(d, 'issued', { holder, basis: 0, endMs: 1 })
   await lie(d, 'revoke', { holder: 'member/a' })
   const invite = { kind: 'user', name: 'eve', hash: bytes(32), uses: 1, role: '', learner: false } as const
-  await expect(lie(d, 'invite', { ...invite, ttlMs: Number.MAX_SAFE_INTEGER })).rejects.toMatchObject({
-    code: 'InvalidArgument',
-  })
+  await lie(d, 'invite', { ...invite, ttlMs: Number.MAX_SAFE_INTEGER })
   const large = { epoch: 1, seals: [{ keys: bytes(5_000), secret: bytes(1) }] }
   await expect(lie(d, 'seal', large)).rejects.toMatchObject({ code: 'LimitExceeded' })
+  await a.store.get('any')
   const again = await world.restart(a)
+  expect(again.replica.group.machine?.trust.invites.size).toBe(1)
   await again.store.put('k', 'v')
   expect(again.replica.group.machine.trust.holders).toEqual(d.replica.group.machine.trust.holders)
 })

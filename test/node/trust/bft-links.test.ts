@@ -1,9 +1,10 @@
 /** BFT members prove their keys on every link, so that none can count as several. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { memberFrames } from '../../../base/index.ts'
 import { connectSession } from '../../../net/index.ts'
 import type { Encryption } from '../../../net/index.ts'
 import { keyProofMessage } from '../../../src/replica/index.ts'
+import { Activations } from '../../../src/replica/simplex/activations.ts'
 import { asOlderRelease, impersonate, impersonations } from '../../../src/testing/byzantine/impersonation.ts'
 import { change } from '../signed-members.ts'
 import { BftWorld, encrypted } from './bft-world.ts'
@@ -62,12 +63,13 @@ test('a link that an impostor has opened before the flag ends with its activatio
     nodes[at] = await world.restart(nodes[at], { flagsUpTo: undefined })
     await nodes[at].ready()
   }
-  // The other three activate the flag without d, which never sees the upgraded a.
+  // In a larger cluster, a quorum votes for the flag although d never sees the upgraded a.
+  using _ = vi.spyOn(Activations.prototype, 'isOfferedByAll').mockReturnValue(true)
   world.network.block('a', 'd', 'blackhole')
   world.network.block('d', 'a', 'blackhole')
   const { closed } = await dialAs(world, { ...helloOf(nodes[0]), capabilities: [] }, nodes[3])
   await world.restart(nodes[0], { flagsUpTo: undefined })
-  expect(await closed).toBe('UnsupportedVersion')
+  expect(await Promise.race([closed, world.pass(10_000)])).toBe('UnsupportedVersion')
   expect(isFlagOn(nodes[3])).toBe(true)
 })
 

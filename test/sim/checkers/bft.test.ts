@@ -98,6 +98,10 @@ const reports: Record<string, (checkers: Checkers, breaks: boolean) => void> = {
   'answers keep their quota'(checkers, breaks) {
     for (const peer of ['n4', breaks ? 'n4' : 'n3']) checkers.acted('n1', { kind: 'served', peer, bytes: 300 })
   },
+  'members count once'(checkers, breaks) {
+    checkers.acted('n1', { kind: 'served', peer: 'n2', bytes: 1 })
+    if (breaks) checkers.acted('n1', { kind: 'misaddressed', peer: 'n2', frame: 24, way: 'own signature' })
+  },
   'honest links stay'(checkers, breaks) {
     checkers.acted('n1', { kind: 'closed', peer: breaks ? 'n2' : 'n4', error: new NitroError('MalformedFrame', 'bad') })
   },

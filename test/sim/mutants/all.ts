@@ -7,6 +7,7 @@ import { elections } from './elections.ts'
 import { gray } from './gray.ts'
 import { holders } from './holders.ts'
 import { bft } from './bft.ts'
+import { keyProofs } from './key-proofs.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
 import { members } from './members.ts'
@@ -41,6 +42,7 @@ export const mutants: readonly Mutant[] = [
   ...locks,
   ...holders,
   ...trust,
+  ...keyProofs,
   ...services,
   ...streams,
   ...documents,

@@ -126,6 +126,9 @@ export const climates = {
   overload: { ...steered, liars: { n4: 'overloader' }, everyMs: 100, faultsMs: 5_000 },
   /** One member is upgraded late, and another one switches its missing flag on. */
   'early flags': { ...steered, liars: { n4: 'activator' } },
+  /** One member dials under the names of others, in plain text or with TLS. */
+  impostor: { ...steered, liars: { n4: 'impostor' }, faultsMs: 5_000 },
+  'encrypted impostor': { ...steered, liars: { n4: 'impostor' }, faultsMs: 5_000, tls: 'on' },
   /** One member sends its blocks to some members only. */
   withheld: { ...steered, liars: { n4: 'withholder' } },
   /** Logs are short and views quick, so members that were down need a state, and one member sends false ones. */

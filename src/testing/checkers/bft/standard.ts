@@ -6,6 +6,7 @@ import { EntryLimits } from './entry-limits.ts'
 import { FinalIsDurable } from './final-is-durable.ts'
 import { HonestLinks } from './honest-links.ts'
 import { LeaderRotation } from './leader-rotation.ts'
+import { OwnNames } from './own-names.ts'
 
 interface BftRun {
   readonly nowMs: () => number
@@ -17,6 +18,7 @@ interface BftRun {
 export function addBftCheckers(checkers: Checkers, { answerBytesPerSecond = Infinity, isHonest, nowMs }: BftRun): void {
   const report = checkers.reportOf.bind(checkers)
   checkers.add(new FinalIsDurable(report('final blocks are durable')))
+  checkers.add(new OwnNames(report('members count once')))
   checkers.add(new LeaderRotation(report('members lead in turn')))
   checkers.add(new BlocksShared(report('blocks are shared')))
   checkers.add(new EntryLimits(report('entries keep their limits')))
