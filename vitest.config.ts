@@ -28,7 +28,7 @@ const long = [
   'test/node/loaded.test.ts',
   'test/node/thread/{lifetime,process}.test.ts',
   'test/cli/dev.test.ts',
-  'test/{cli,sim}/bft-draws.test.ts',
+  'test/cli/bft-draws.test.ts',
   'test/reports/steps.test.ts',
   'test/compat/stored.test.ts',
   'test/draws/large.test.ts',

@@ -47,6 +47,7 @@ class Scene {
   readonly adversary = {
     isActive: true,
     nowMs: 0,
+    draws: { has: () => false, ceremony: { cluster: clusterId, keys: 1, rounds: 1, schedule: { members: [2] } } },
     honestAfter: () => peers,
     favourLiars: () => undefined,
     after: (_delayMs: number, run: () => void) => this.postponed.push(run),
@@ -243,6 +244,11 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
     const given = scene.given.get('n2') ?? []
     expect(given.length).toBeGreaterThan(64)
     expect(readEntryHeader(given[1].subarray(16)).count).toBeGreaterThan(maxEntryCommands)
+  },
+  'draw forger'(scene) {
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
+    const [given] = scene.given.get('n2') ?? []
+    expect(decodeCommand(given.subarray(16 + entryHeaderBytes + 4)).program).toMatch(/draws/)
   },
   activator(scene) {
     scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })

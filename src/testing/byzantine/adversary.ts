@@ -5,6 +5,7 @@
  */
 import { flagNumbers } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
+import type { DrawLog } from '../checkers/draws/log.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import { dialAsImpostor } from './impostor.ts'
@@ -32,6 +33,11 @@ export class Adversary {
 
   get nowMs(): number {
     return this.cluster.time.nowMs
+  }
+
+  /** What the log says about draws. */
+  get draws(): DrawLog {
+    return this.cluster.watched.draws.log
   }
 
   get memberCount(): number {

@@ -8,6 +8,7 @@ import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../.
 import { EntryBuilder } from '../../../execution/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
+import { drawForger } from './draw-forger.ts'
 import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
@@ -238,6 +239,7 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     forger,
     'time shifter': timeShifter,
     overloader,
+    'draw forger': drawForger,
     activator,
     'false hashes': falseHashes,
     impostor,

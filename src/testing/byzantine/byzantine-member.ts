@@ -74,7 +74,12 @@ export class ByzantineMember implements FrameInterceptor {
     this.random = options.random
     this.keys = {
       ...simulatedKeys,
-      pair: (seed) => (this.pair = simulatedKeys.pair(seed)),
+      pair: (seed) => {
+        const pair = simulatedKeys.pair(seed)
+        // Later pairs are those of rounds of key generation.
+        this.pair ??= pair
+        return pair
+      },
     }
     this.behaviour = behaviour(this)
   }
@@ -134,6 +139,11 @@ export class ByzantineMember implements FrameInterceptor {
   impersonate(plan: ImpostorPlan): void {
     this.options.lied()
     this.adversary.impersonate(plan)
+  }
+
+  /** Sends a frame that does not belong to consensus. */
+  sendFrame(to: string, kind: number, payload: Uint8Array): void {
+    this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, kind), payload]))
   }
 
   /** Asks a peer for batches. */

@@ -99,6 +99,8 @@ export const properties = [
   'too few know nothing',
   'old secrets are erased',
   'honest dealers stay',
+  'enough members hold the key',
+  'no member steers the rounds',
   'draws come',
   'the version in force answers',
   'modules count each call once',

@@ -1,5 +1,5 @@
 /** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
-import { drawRows } from './draw-rows.ts'
+import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { coverageRows, deviceFaultKinds, runnerFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
@@ -20,8 +20,8 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   'read: asked by a follower',
   'read: asked again',
   'operator: transfer',
-  ...drawRows,
   // Rows that too few BFT runs would reach.
+  ...drawRows.filter((row) => !/^draw: (new name|old name|key made|key renewed|dealt again)$/.test(row)),
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
   ...[...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
@@ -32,6 +32,7 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
  * which work alike on both protocols.
  */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
-  if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
+  if (consensus === 'raft')
+    return coverageRows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
   return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner|module): /.test(row))
 }

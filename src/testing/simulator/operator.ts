@@ -11,7 +11,7 @@ import type { DamageBudget } from './faults/damage-budget.ts'
 import type { Knobs } from './knobs.ts'
 import { addressOf } from '../cluster/member.ts'
 import type { SeededRandom } from '../runtime/random.ts'
-import { changeMembers } from './signed-membership.ts'
+import { changeMembers, leavesEnoughHolders } from './signed-membership.ts'
 import { inviteFrom } from '../cluster/client-identities.ts'
 
 /** The least and the greatest number of members between changes. */
@@ -171,6 +171,7 @@ export class Operator {
 
   private async remove(): Promise<void> {
     const name = this.random.pick(this.cluster.names)
+    if (this.signs && !leavesEnoughHolders(this.cluster, name)) return
     this.note(`removes ${name}`)
     // The removed node ends by itself, perhaps before the answer arrives.
     this.cluster.release(name)
@@ -195,6 +196,7 @@ export class Operator {
     const name = this.random.pick(this.cluster.names)
     // A disconnected member may know no current peer but the one that is to be replaced.
     if (!(await this.areAllLinked())) return
+    if (this.signs && !leavesEnoughHolders(this.cluster, name)) return
     this.note(`takes ${name} out of service`)
     this.cluster.wipe(name)
     await this.replace(name)

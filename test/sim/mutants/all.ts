@@ -2,6 +2,7 @@
 import { disk } from './disk.ts'
 import { divergence } from './divergence.ts'
 import { documents } from './documents.ts'
+import { bftDraws } from './bft-draws.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
 import { gray } from './gray.ts'
@@ -48,6 +49,7 @@ export const mutants: readonly Mutant[] = [
   ...documents,
   ...runners,
   ...draws,
+  ...bftDraws,
   ...modules,
   ...mesh,
   ...bft,
