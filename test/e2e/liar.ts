@@ -14,6 +14,7 @@ import { Writers } from './failover/writers.ts'
 import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterProgram } from './harness/index.ts'
 import { verifyAnswers } from './liar/verify-answers.ts'
 import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
+import { falseDraws } from './liar/draws.ts'
 import { CrashInjector } from './liar/crashes.ts'
 import { falseNames } from './liar/false-names.ts'
 
@@ -87,4 +88,5 @@ await main('liar', async ({ directory, only, report }) => {
   } finally {
     await cluster.close()
   }
+  await falseDraws(report, join(directory, 'draws'))
 })

@@ -4,6 +4,7 @@
  */
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Ceremony, Machine } from '../../../../execution/index.ts'
+import { decodeConfiguration } from '../../../replica/index.ts'
 import type { ObservedMember } from '../../../replica/index.ts'
 import type { Picture } from '../checker.ts'
 
@@ -56,7 +57,7 @@ export class DrawLog implements Picture {
     return Math.max(0, ...[...this.nodes.values()].map(({ machine }) => machine.revision))
   }
 
-  opened(node: string, { raftId }: Pick<ObservedMember, 'raftId'>): void {
+  opened(node: string, { raftId }: ObservedMember): void {
     this.ids.set(raftId, node)
   }
 
@@ -81,6 +82,9 @@ export class DrawLog implements Picture {
     const before = this.ceremony
     this.ceremony = draws.ceremony
     this.changedAtMs = machine.logTime
+    // Only Raft members report their ids when they open.
+    if (this.ceremony.schedule !== undefined)
+      for (const { id, name } of decodeConfiguration(machine.configuration).members) this.ids.set(id, name)
     for (const listener of this.listeners) listener(before, this.ceremony)
   }
 }

@@ -71,11 +71,7 @@ export class DrawWorkload {
   private chooseCheaters(): void {
     const { cluster, knobs, random } = this
     const { log } = cluster.watched.draws
-    for (const name of cluster.liars) {
-      log.cheaters.add(name)
-      // Byzantine members are not observed. They are founders, whose ids are the numbers in their names.
-      log.opened(name, { raftId: Number(name.slice(1)) })
-    }
+    for (const name of cluster.liars) log.cheaters.add(name)
     if (this.isBft) return
     // While a member is replaced the others share the key, with a threshold that may be lower.
     const fewest = knobs.damage === 'none' && !knobs.reconfigure ? knobs.nodes : knobs.nodes - 1
