@@ -113,8 +113,8 @@ export class DkgParticipant {
     const { own, context } = this
     const isListed = shared?.holders.includes(context.self) === true
     const lost = isListed && own.shareOf(shared.round) === undefined ? shared.round : 0
-    if (lost === 0 && context.isBft && !mayWantRound(ceremony, context.self, context.logTime)) return
-    if (lost === 0 && (isWanted || !(shared === null ? this.isKeyNeeded() : await this.isDue(shared)))) return
+    const mayWant = context.isBft ? mayWantRound(ceremony, context.self, context.logTime) : !isWanted
+    if (lost === 0 && (!mayWant || !(shared === null ? this.isKeyNeeded() : await this.isDue(shared)))) return
     if (context.nowMs < this.requestedAtMs + backoffMinMs) return
     this.requestedAtMs = context.nowMs
     await this.submit('want', { cluster, rounds, lost })
