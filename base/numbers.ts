@@ -149,6 +149,7 @@ export const capabilities = {
   divergence: 8,
   space: 9,
   discovery: 10,
+  requiresTls: 11,
 } as const
 
 /**

@@ -2,14 +2,14 @@
  * A member's background loop for certificates. It creates the cluster's certificate authority when one is needed, gives
  * each member an encrypted copy of the cluster secret, and renews this member's certificate.
  */
-import { concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../../../base/index.ts'
+import { capabilities, concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../../../base/index.ts'
 import type { Certificates, Files, Logger, Scheduler } from '../../../base/index.ts'
 import { trustFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { isLoopback, isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Credentials } from '../../../net/index.ts'
 import { isClaimed } from '../../replica/index.ts'
-import type { Configuration, Replica } from '../../replica/index.ts'
+import type { Configuration, Group, Replica } from '../../replica/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
@@ -99,7 +99,8 @@ export class TrustReconciler {
     if (machine.trust.authority === undefined) {
       const { beginsEncrypted, signsLogins } = encryption
       if (!group.isLeader || !machine.activation.flagOn(trustFlag)) return
-      if (beginsEncrypted) await authority.found({ required: true, permissions: true })
+      if (beginsEncrypted && this.isEncryptionIntended(group))
+        await authority.found({ required: true, permissions: true })
       else if (signsLogins && machine.auth.enabled) await authority.found({ required: false, permissions: false })
       return
     }
@@ -110,6 +111,13 @@ export class TrustReconciler {
     if (secret === undefined) return this.withoutSecret(machine)
     await this.share(secret, machine)
     await this.refreshCredentials(secret, machine)
+  }
+
+  /** On BFT every member proposes. One that was restarted without `insecure` by mistake must not lock all clients out. */
+  private isEncryptionIntended({ configuration: { members }, ordering, peers }: Group): boolean {
+    if (!ordering.isBft) return true
+    const others = members.filter(({ id }) => peers.helloOf(id)?.capabilities?.includes(capabilities.requiresTls))
+    return 2 * (others.length + 1) > members.length
   }
 
   /**

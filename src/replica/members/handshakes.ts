@@ -134,6 +134,7 @@ export class Handshakes {
         capabilities.divergence,
         capabilities.space,
         ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
+        ...(settings.consensus === 'bft' && this.options.proofs.mustEncrypt() ? [capabilities.requiresTls] : []),
       ],
     }
   }

@@ -84,13 +84,13 @@ export class SecureCluster {
 
   private async foundTogether(advertised: NonNullable<SecureClusterOptions['advertised']>): Promise<void> {
     const { cluster } = this
-    const peers = await Promise.all(
-      cluster.founders.map(
-        async (name) => `${name}=${(await advertised[name]?.(cluster)) ?? cluster.at(name).address}`,
-      ),
-    )
+    const addresses = new Map<string, string>()
+    for (const name of cluster.founders)
+      addresses.set(name, (await advertised[name]?.(cluster)) ?? cluster.at(name).address)
+    const peers = [...addresses].map((pair) => pair.join('=')).join(',')
     // The liar goes first, or it would start with the usual list.
-    for (const name of cluster.founders.toReversed()) cluster.start(name, { entry: ['--peers', peers.join(',')] })
+    for (const [name, address] of [...addresses].toReversed())
+      cluster.start(name, { entry: ['--peers', peers, '--advertise', address] })
     await cluster.whole(names)
     await until('the cluster has users', () => this.owner.ok(`user get root ${this.asOwner}`))
   }

@@ -1,6 +1,6 @@
 /** What a Byzantine member's commands of the trust program can do to honest members. */
 import { expect, test } from 'vitest'
-import { concatBytes, emptyBytes, utf8 } from '../../../base/index.ts'
+import { ByteWriter, concatBytes, emptyBytes, utf8 } from '../../../base/index.ts'
 import { ClusterSecret } from '../../../src/node/trust/secret.ts'
 import { signChange } from '../../../src/replica/index.ts'
 import { nodeKeys } from '../../../src/storage/index.ts'
@@ -114,4 +114,14 @@ test('a member whose key for sealing is a point of low order keeps nobody from g
   await a.trust.replaceAuthority()
   await b.store.get('any')
   expect(await b.auth.namespaceKey('shop')).toEqual(await a.auth.namespaceKey('shop'))
+})
+
+test('a password whose hash would take gigabytes is not verified', async () => {
+  await using world = new BftWorld()
+  const [a, , , d] = await world.found(encrypted)
+  const args = new ByteWriter()
+  args.string('eve')
+  args.blob(concatBytes([Uint8Array.of(1, 24, 8, 1), bytes(48)]))
+  await d.engine.command('auth', 'userAdd', args.take())
+  await expect(a.auth.authenticate('eve', 'any')).rejects.toMatchObject({ code: 'UnsupportedFormat' })
 })

@@ -86,3 +86,12 @@ test('a member without a state believes only the address of a peer that the peer
   await e.ready()
   await e.store.put('k', 'v')
 })
+
+test('one member that is restarted with TLS by mistake locks no client out of a plain cluster', async () => {
+  await using world = new BftWorld()
+  const [a] = await world.found()
+  await a.auth.roleAdd('any')
+  await (await world.restart(a, { tls: 'on' })).store.put('k', 'v')
+  await world.pass(1_000)
+  expect((await (await world.client(['b'])).store.get('k')).text()).toBe('v')
+})
