@@ -1,5 +1,5 @@
 /** A Byzantine member that dials honest members under the names of others, with the hellos that it has got from those. */
-import { isNitroError } from '../../../base/index.ts'
+import { fromHex, isNitroError } from '../../../base/index.ts'
 import { signedBatchesFlag } from '../../../execution/index.ts'
 import type { Encryption, Hello, Link } from '../../../net/index.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -54,7 +54,9 @@ export async function dialAsImpostor(
     // Nothing is promised before the flag.
     const hasFlag = cluster.node(to)?.status().active.includes(`flag ${signedBatchesFlag}`) === true
     if (!hasFlag || !cluster.names.includes(to)) return link.close()
-    const outcome = await impersonate({ ...plan, link, scheduler, dialVictim: () => dial(victim.name) })
+    // A hello from the time of the founding names no cluster.
+    const claim = { ...victim, clusterId: fromHex(cluster.node(to)?.status().clusterId ?? '') ?? victim.clusterId }
+    const outcome = await impersonate({ ...plan, victim: claim, link, scheduler, dialVictim: () => dial(victim.name) })
     if (typeof outcome === 'number')
       cluster.checkers.acted(to, { kind: 'misaddressed', peer: victim.name, frame: outcome, way })
   } catch (error) {
