@@ -1,10 +1,13 @@
 /** Tests draws (the random beacon) on BFT with real curve arithmetic, under virtual time. */
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { concatBytes, emptyBytes, utf8 } from '../../base/index.ts'
 import { verifyDraw } from '../../src/draws/index.ts'
+import { DrawsContext } from '../../src/replica/draws/context.ts'
 import { signStatement } from '../../src/replica/draws/statements.ts'
 import { newKeyOrderText } from '../../src/replica/index.ts'
 import { nodeKeys } from '../../src/storage/index.ts'
+import { simulatedSharing } from '../../src/testing/ports/secret-sharing.ts'
+import { pause } from '../../src/waiting/index.ts'
 import { DrawingCluster, failureOf } from './draws/cluster.ts'
 import { change, key as operatorKey, operator } from './signed-members.ts'
 
@@ -72,6 +75,31 @@ test('no honest member signs for a draw with the signature of another name', asy
   expect(await failureOf(cluster.node('d').draws.draw('lottery', { timeoutMs: 500 }))).toMatch(/^Unavailable/)
   expect(cluster.warnings).toContain('a: a member has asked to settle a draw with a false signature d')
   await expectDraw('a', key, 'lottery')
+})
+
+test('draws go on while one member keeps asking slow workers for full batches', async () => {
+  const { scheduler } = cluster.world.clientPorts
+  const quick = simulatedSharing()
+  for (const name of founders) {
+    let last = Promise.resolve()
+    const work = (ms: number): Promise<void> => (last = last.then(() => pause(scheduler, ms)))
+    cluster.habits.set(name, () => ({
+      ...quick,
+      parts: (task) => work(120 * task.names.length).then(() => quick.parts(task)),
+    }))
+  }
+  const send = vi.spyOn(DrawsContext.prototype, 'send')
+  onTestFinished(() => send.mockRestore())
+  await cluster.node('d').draws.draw('bait')
+  const [liar] = send.mock.contexts as DrawsContext[]
+  const names = Array.from({ length: 64 }, () => utf8('bait'))
+  for (let id = 0; id < 300; id++) liar.send(1 + (id % 3), { kind: 'ask', id, round: 1, names })
+  expect(await failureOf(cluster.node('a').draws.draw('lottery', { timeoutMs: 3_000 }))).toBe('none')
+})
+
+test('many names at once all get their true values', async () => {
+  const key = await cluster.node('a').draws.key()
+  await Promise.all(Array.from({ length: 12 }, (_, number) => expectDraw('a', key, `lot/${number}`)))
 })
 
 test("a member's client cannot make statements in its name", async () => {
