@@ -26,10 +26,9 @@ const rows: Readonly<Record<CosignedMethod, CosignedRow>> = {
   settle: { row: drawsTable.commands.settle, version: () => 0 },
 }
 
-/** The revision of a document's latest fold or of its hold. Updates don't change it, since writers go on during a fold. */
+/** Updates don't change this version, since writers go on during a fold. */
 function documentVersion({ documents }: VersionedState, args: ByteReader): number {
-  const head = documents.find(args.latin1())
-  return head === undefined ? 0 : Math.max(documents.open().records.mod(head.base.record), documents.heldAt(head))
+  return documents.versionOf(args.latin1())
 }
 
 /** The version of the part of the state that a command is about. Throws `MalformedFrame`. */

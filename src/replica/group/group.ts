@@ -352,6 +352,7 @@ export class Group implements MemberStatus {
         folding,
         documents,
         timing: folding.timing,
+        bft: this.cosigning && { cosigning: this.cosigning, peers: this.peers },
         voters: () => this.configuration.confState.voters,
         send: (to, channel, payload) => this.peers.send(to, channel, frameKinds.fold, payload),
         propose: (method, args) => this.ordering.proposeOwn('nitro documents', method, args),
