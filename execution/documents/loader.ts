@@ -126,8 +126,7 @@ export class DocumentLoader {
     }
     this.keys = new LoadedKeys()
     state.index.fill(bases)
-    for (const { record } of bases)
-      if (this.opaque.has(record)) this.documents.opaque.add(records.create(record))
+    for (const { record } of bases) if (this.opaque.has(record)) this.documents.opaque.add(records.create(record))
     history.load(events)
     this.documents.resumed(bases)
   }
@@ -144,7 +143,11 @@ export class DocumentLoader {
 
 /** Whether the newest record of a key is live. `base` is the last live base before it in key order. */
 function isEntryLive(records: Records, { key, record }: KeyEntry, base: KeyEntry | undefined): boolean {
-  return isLive(key, headerOf(records, record), base?.key === baseKeyOf(key) ? headerOf(records, base.record) : undefined)
+  return isLive(
+    key,
+    headerOf(records, record),
+    base?.key === baseKeyOf(key) ? headerOf(records, base.record) : undefined,
+  )
 }
 
 function headerOf(records: Records, record: RecordId): StoredHeader {

@@ -87,7 +87,8 @@ export class CosignedFolder {
     const timeoutMs = signing.fixedMs + signing.timesOwn * (clock.monotonicMs() - startedMs)
     if ('reason' in attempt) {
       this.giveUp(found, attempt)
-      if (isHeld) await cosigning.run('fold', encodeFoldArgs({ key, created, upTo: 0, document: emptyBytes }), timeoutMs)
+      if (isHeld)
+        await cosigning.run('fold', encodeFoldArgs({ key, created, upTo: 0, document: emptyBytes }), timeoutMs)
       return
     }
     if (attempt.outcome === 'folded') {
@@ -101,7 +102,10 @@ export class CosignedFolder {
     if (held?.isHeld === true) await this.visit(held)
   }
 
-  private giveUp({ name, created }: UnfoldedDocument, { outcome, reason }: Extract<FoldAttempt, { reason: string }>): void {
+  private giveUp(
+    { name, created }: UnfoldedDocument,
+    { outcome, reason }: Extract<FoldAttempt, { reason: string }>,
+  ): void {
     const { logger, metrics } = this.options.ports
     const document = text(fromLatin1(name))
     this.schedule.postpone(created, outcome === 'differs')

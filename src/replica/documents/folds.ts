@@ -74,7 +74,8 @@ export class Folds {
 
   /** Handles a peer's verification request or response. Throws `MalformedFrame`. */
   message(from: number, payload: Uint8Array): void {
-    if (this.cosigned !== undefined) throw new NitroError('MalformedFrame', 'a fold of a leader, which BFT does not have')
+    if (this.cosigned !== undefined)
+      throw new NitroError('MalformedFrame', 'a fold of a leader, which BFT does not have')
     const frame = decodeFoldFrame(payload)
     if ('answer' in frame) return this.leader.answered(from, frame.answer)
     void this.verifier
