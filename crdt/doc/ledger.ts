@@ -39,6 +39,7 @@ import type { PreparedUpdate } from './receive.ts'
 import { maxBeyondEnd, prepare } from './receive.ts'
 import { DocState, shapesOf } from './state.ts'
 import { firstConcurrentEvent } from './frontier-check.ts'
+import { checkUniqueNames } from './unique-names.ts'
 
 /** The most events that a ledger allows in a document's history. */
 export const ledgerEventsMax: number = 2 ** 24
@@ -158,11 +159,14 @@ export class Ledger {
    * - `HistoryCompacted` for events that have not seen the whole compaction frontier;
    * - `LimitExceeded` if the history would have too many events, or the update has more than {@link ledgerSpansMax}
    *   writers or spans.
+   *
+   * `isStrict` also refuses, with `NotCanonical`, forged updates that a document accepts but could never compact.
    */
-  judge(update: Uint8Array): Judged {
+  judge(update: Uint8Array, isStrict = false): Judged {
     const typed = this.validateTyping(update)
     if (typed !== undefined) return typed
     const prepared = decoding(() => check(update))
+    if (isStrict) checkUniqueNames(prepared)
     const { spans } = prepared.update
     const without = this.isCompacted ? firstConcurrentEvent(spans, this.heads, this.counts) : undefined
     if (without !== undefined)

@@ -18,6 +18,7 @@ import {
 } from '../format/document-codec.ts'
 import type { FoldArgs, MergeArgs } from '../format/document-codec.ts'
 import { baseKey, updateKey } from '../format/document-key.ts'
+import { signedBatchesFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import { okStatus } from '../format/result.ts'
@@ -53,7 +54,7 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   if (head !== undefined && context.meter.isOn)
     context.meter.charge((valueBytes(documents.open().records, head.base) + (head.tail?.bytes ?? 0)) >> 2)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
-  const judged = inspectUpdate(ledger, args.update)
+  const judged = inspectUpdate(ledger, args.update, context.activation.flagOn(signedBatchesFlag))
   if (judged.unknown < args.fresh) throw conflict('replica')
   if (judged.unknown === 0) return answer(head?.changed ?? state.revision, head?.created ?? 0)
   checkMerge(context, args, judged, head)
@@ -74,9 +75,9 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
  * Determines which events of an update are new. Error details are replicated and can never change, so they are reduced
  * to the id of the missing event.
  */
-function inspectUpdate(ledger: Ledger, update: Uint8Array): Judged {
+function inspectUpdate(ledger: Ledger, update: Uint8Array, isStrict: boolean): Judged {
   try {
-    return ledger.judge(update)
+    return ledger.judge(update, isStrict)
   } catch (thrown) {
     if (!isNitroError(thrown)) throw thrown
     const { rid, seq } = thrown.details

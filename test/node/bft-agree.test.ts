@@ -63,6 +63,17 @@ describe('in a cluster of four with a liar', () => {
     world.stop()
   })
 
+  test('documents are read and changed while others write', async () => {
+    await using client = await open()
+    await amidWrites(async () => {
+      const note = await client.store.doc('note')
+      await note.change((doc) => doc.text('body').insert(0, 'truth')).anchored()
+      await client.store.forgetDoc('note', { timeoutMs: 60_000 })
+      await using reader = await open()
+      expect((await reader.store.doc('note')).text('body').toString()).toBe('truth')
+    })
+  })
+
   test('its own client is deceived', async () => {
     const client = await open({ endpoints: ['d:1'], agree: false })
     await client.store.put('k', 'truth')

@@ -47,7 +47,6 @@ describe('in a cluster of four of whom one may lie', () => {
         (error: { code: string }) => error.code,
       )
     expect(await code(client.trust.invite({}))).toBe('ProtocolMismatch')
-    expect(await code(client.store.doc('note'))).toBe('ProtocolMismatch')
     expect(await code(client.admin.transferLeadership())).toBe('InvalidArgument')
   })
 })

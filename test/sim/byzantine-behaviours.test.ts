@@ -14,6 +14,7 @@ import { clientHello, encodeHello } from '../../net/index.ts'
 import type { Link } from '../../net/index.ts'
 import { simulatedKeys } from '../../src/testing/ports/keys.ts'
 import { ByzantineMember, messagesIn, payloadKinds } from '../../src/testing/byzantine/byzantine-member.ts'
+import { encodeCosignFrame } from '../../src/replica/cosigning/frames.ts'
 import { decodeFrame, encodeFrame } from '../../src/replica/divergence/frames.ts'
 import { byzantineBehaviours } from '../../src/testing/byzantine/behaviours.ts'
 import { SeededRandom } from '../../src/testing/runtime/random.ts'
@@ -275,6 +276,25 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
     const told = decodeFrame(scene.given.get('n2')[0])
     expect(told).toMatchObject({ samples: [{ index: 5 }], choice: { member: 'n2' } })
     expect(told.samples).not.toEqual(samples)
+  },
+  'false documents'(scene) {
+    scene.send(Uint8Array.of(payloadKinds.state, 1, 100, 0, 0, 0, 0, 0, 0, 0))
+    expect(new ByteReader(scene.given.get('n2')[0], 1).u64()).toBeLessThan(100)
+  },
+  'false folds'(scene) {
+    Object.assign(scene.adversary, { memberCount: 4 })
+    const command = { method: 'fold', membersVersion: 4, stateVersion: 1, args: Uint8Array.of(1) } as const
+    for (let id = 0; id < 5; id++)
+      scene.send(encodeCosignFrame({ id, appliedIndex: 1, command }), Uint8Array.of(1, frameKinds.cosign))
+    for (const run of scene.postponed) run()
+    expect(
+      decodeCommand(
+        scene.given
+          .get('n2')
+          .at(-1)
+          .subarray(16 + entryHeaderBytes + 4),
+      ).method,
+    ).toBe('cosigned')
   },
   'false snapshots'(scene) {
     const honest = new ByteWriter()

@@ -12,6 +12,7 @@ import {
   decodeTimeToLiveResult,
   okStatus,
 } from '../../../execution/codec.ts'
+import { decodeDocumentState, decodeDocuments } from '../../../execution/format/document-codec.ts'
 
 export type Comparison = (one: Uint8Array, other: Uint8Array) => boolean
 
@@ -26,6 +27,8 @@ type Decode = (payload: Uint8Array) => object
 const timeDependent: Readonly<Record<string, Decode>> = {
   'kv history': decodeHistoryResult,
   'lease timeToLive': decodeTimeToLiveResult,
+  'nitro documents list': decodeDocuments,
+  'nitro documents read': decodeDocumentState,
   'sync cell': decodeCellResult,
   'sync inspect': decodeInspectResult,
   'sync list': decodeSyncListResult,

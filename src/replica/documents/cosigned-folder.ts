@@ -86,10 +86,11 @@ export class CosignedFolder {
     if (documents()?.versionOf(name) !== version || this.options.memberStatus.halted) return
     const timeoutMs = signing.fixedMs + signing.timesOwn * (clock.monotonicMs() - startedMs)
     if ('reason' in attempt) {
-      this.giveUp(found, attempt)
-      if (isHeld)
-        await cosigning.run('fold', encodeFoldArgs({ key, created, upTo: 0, document: emptyBytes }), timeoutMs)
-      return
+      this.report(name, attempt)
+      if (isHeld) {
+        this.schedule.postpone(created, false)
+        return cosigning.run('fold', encodeFoldArgs({ key, created, upTo: 0, document: emptyBytes }), timeoutMs)
+      }
     }
     if (attempt.outcome === 'folded') {
       await cosigning.run('fold', encodeFoldArgs({ key, created, upTo, document: attempt.document }), timeoutMs)
@@ -102,13 +103,11 @@ export class CosignedFolder {
     if (held?.isHeld === true) await this.visit(held)
   }
 
-  private giveUp(
-    { name, created }: UnfoldedDocument,
-    { outcome, reason }: Extract<FoldAttempt, { reason: string }>,
+  private report(
+name: string, { outcome, reason }: Extract<FoldAttempt, { reason: string }>,
   ): void {
     const { logger, metrics } = this.options.ports
     const document = text(fromLatin1(name))
-    this.schedule.postpone(created, outcome === 'differs')
     if (outcome === 'failed') return logger.warn({ document, reason }, 'a document could not be folded')
     metrics.add('nitrostate_documents_folds_refused_total')
     logger.error({ document, difference: reason }, 'a folded document differs; it stays as it was')

@@ -24,9 +24,12 @@ export type FoldAttempt =
   | { readonly outcome: 'large' }
   | { readonly outcome: 'failed' | 'differs'; readonly reason: string }
 
-/** Whether a document without a hold must get one. */
+/**
+ * Whether a document without a hold must get one. A failure counts too: forged updates can refer to the past in ways that
+ * survive no cut within the history, and the document would then fill up and refuse all changes.
+ */
 export function needsHold(attempt: FoldAttempt): boolean {
-  return attempt.outcome === 'large' || (attempt.outcome === 'folded' && attempt.historyBytes >= historyBytesMax)
+  return attempt.outcome !== 'folded' || attempt.historyBytes >= historyBytesMax
 }
 
 export class FoldJudge {

@@ -9,6 +9,8 @@ import { EntryBuilder } from '../../../execution/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
 import { drawForger } from './draw-forger.ts'
+import { falseDocuments } from './false-documents.ts'
+import { falseFolds } from './false-folds.ts'
 import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
@@ -236,6 +238,8 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     flooder,
     usurper,
     'false snapshots': falseSnapshots,
+    'false documents': falseDocuments,
+    'false folds': falseFolds,
     forger,
     'time shifter': timeShifter,
     overloader,

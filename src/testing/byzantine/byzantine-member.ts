@@ -10,6 +10,7 @@ import { signedBatchesFlag, signedEntry } from '../../../execution/index.ts'
 import { decodeHandshake, handshakeFormat, protocolVersions } from '../../../net/index.ts'
 import type { Hello, Link } from '../../../net/index.ts'
 import type { NodeStatus } from '../../api/index.ts'
+import type { Folding } from '../../replica/index.ts'
 import { batchText } from '../../replica/simplex/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
@@ -34,6 +35,8 @@ export interface ByzantineBehaviour {
   readonly rewriteFrame?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
   /** A peer has introduced itself. */
   readonly onHello?: (hello: Hello) => void
+  /** Returns the port by which the member folds documents. */
+  readonly folding?: (honest: Folding) => Folding
   /** A peer has sent a message. */
   readonly onMessage?: (message: Message) => void
   /** A peer has sent a batch. */
@@ -105,6 +108,10 @@ export class ByzantineMember implements FrameInterceptor {
 
   isOwn({ signer }: Vote): boolean {
     return signer === this.member?.id
+  }
+
+  folding(honest: Folding): Folding {
+    return this.behaviour.folding?.(honest) ?? honest
   }
 
   /** A vote as this member would have signed it. */

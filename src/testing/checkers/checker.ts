@@ -88,6 +88,8 @@ export const properties = [
   'deleted documents stay deleted',
   'folds are right',
   'folds keep values',
+  'folds are justified',
+  'states keep updates',
   'single services run once',
   'strangers are left alone',
   'only the leader plans',

@@ -179,6 +179,7 @@ export class Member {
     const byzantine = world.byzantine(this, this.random.split(`lies ${number}`))
     const { sharing, keys, interceptor } = world.draws(this, life, this.random.split(`draws ${number}`))
     const log = { name, trace: time.trace, nowMs: () => time.nowMs }
+    const folding = simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference))
     const { open, flags } = this.release(number)
     open({
       name,
@@ -221,7 +222,7 @@ export class Member {
         memory: this.memory,
         interrupter: this.interrupter,
         observer: world.observer(name),
-        folding: simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference)),
+        folding: byzantine?.folding(folding) ?? folding,
         hooks: (point) => this.passed(point, number),
       },
     }).then(

@@ -1,6 +1,6 @@
 /** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
-import { coverageRows, deviceFaultKinds, runnerFaultKinds } from './rows.ts'
+import { coverageRows, runnerFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
 /** The rows that only Raft runs reach: events of the Raft core, and features that BFT runs leave out. */
@@ -24,15 +24,15 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   ...drawRows.filter((row) => !/^draw: (new name|old name|key made|key renewed|dealt again)$/.test(row)),
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
-  ...[...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
+  ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
 ])
 
 /**
- * The rows that runs of a protocol can reach. Only Raft runs have modules, and service calls, documents and runners,
+ * The rows that runs of a protocol can reach. Only Raft runs have modules, and service calls and runners,
  * which work alike on both protocols.
  */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft')
     return coverageRows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner|module): /.test(row))
+  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|runner|module): /.test(row))
 }

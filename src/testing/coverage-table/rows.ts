@@ -136,6 +136,8 @@ export const behaviourNames = [
   'flooder',
   'usurper',
   'false snapshots',
+  'false documents',
+  'false folds',
   'forger',
   'time shifter',
   'overloader',

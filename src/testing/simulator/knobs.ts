@@ -262,7 +262,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
 }
 
 /**
- * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services, documents and
+ * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services and
  * runners are tested on Raft only.
  */
 export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
@@ -292,7 +292,7 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
       manyCommands: random.pick([1, 2, 64]),
       answerBytesPerSecond: 256 << 10,
     },
-    devices: 0,
+    ...(Object.values(liars).some((lie) => lie === 'false folds' || lie === 'false documents') ? { devices: 2 } : {}),
     instances: 0,
     runners: 0,
     faultsMs: 10_000,

@@ -115,7 +115,7 @@ export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
-  return hasActivator(knobs) ? { ...knobs, tls: 'off', drawers: 0, streamApps: 0 } : knobs
+  return hasActivator(knobs) ? { ...knobs, tls: 'off', drawers: 0, streamApps: 0, devices: 0 } : knobs
 }
 
 /** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */

@@ -1,4 +1,5 @@
 /** Lists all mutants: the deliberate bugs that the simulator's checkers must catch. */
+import { cosigned } from './cosigned.ts'
 import { disk } from './disk.ts'
 import { divergence } from './divergence.ts'
 import { documents } from './documents.ts'
@@ -47,6 +48,7 @@ export const mutants: readonly Mutant[] = [
   ...services,
   ...streams,
   ...documents,
+  ...cosigned,
   ...runners,
   ...draws,
   ...bftDraws,
