@@ -31,6 +31,7 @@ const long = [
   'test/cli/bft-draws.test.ts',
   'test/reports/steps.test.ts',
   'test/compat/stored.test.ts',
+  'test/documents/forged-folds.test.ts',
   'test/draws/large.test.ts',
   'test/wasm/hostile.test.ts',
   'test/guest/clang.test.ts',

@@ -2,9 +2,13 @@
  * Checks that an update gives no two things one name. Characters, elements and comments are named by the event that made
  * them. A document can show two of them with the same name, but can never be compacted then.
  */
+import { ByteReader } from '../../base/index.ts'
 import { notCanonical } from '../codec/errors.ts'
+import { openEnvelope } from './envelope.ts'
 import type { PreparedUpdate, Segment } from './receive.ts'
 import { eventRangesOf } from './sequence.ts'
+import { readSnapshot } from './snapshot.ts'
+import { DocState } from './state.ts'
 
 /** Throws `NotCanonical`. No correct writer makes such an update. */
 export function checkUniqueNames({ parsed, segments }: PreparedUpdate): void {
@@ -22,4 +26,12 @@ export function checkUniqueNames({ parsed, segments }: PreparedUpdate): void {
     if (item.name.rid !== span.rid || item.name.seq !== span.seq + event - first)
       throw notCanonical('a mark with the name of another event')
   }
+}
+
+/** The writers after whose events something in a document's snapshot is named. The document must have a snapshot. */
+export function writersNamedIn(document: Uint8Array): ReadonlySet<number> {
+  const state = new DocState()
+  // The snapshot follows the version and the flags.
+  readSnapshot(new ByteReader(openEnvelope(document, undefined), 2).blob(), state)
+  return new Set(state.graph.ground?.names.rids)
 }

@@ -8,6 +8,7 @@ import type { Judged, Ledger } from '../../crdt/index.ts'
 import { valueBytes } from '../documents/documents.ts'
 import type { DocumentHead, Documents } from '../documents/documents.ts'
 import { ledgerOf } from '../documents/ledger-cache.ts'
+import { baseOf } from '../documents/unfolded.ts'
 import {
   decodeDocumentKey,
   decodeFoldArgs,
@@ -54,7 +55,10 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   if (head !== undefined && context.meter.isOn)
     context.meter.charge((valueBytes(documents.open().records, head.base) + (head.tail?.bytes ?? 0)) >> 2)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
-  const judged = inspectUpdate(ledger, args.update, context.activation.flagOn(signedBatchesFlag))
+  // On BFT a member may forge updates. Raft's logs have accepted such updates, and must replay as they ran.
+  const isStrict = context.activation.flagOn(signedBatchesFlag)
+  const base = isStrict ? () => baseOf(documents, name)?.document ?? emptyBytes : undefined
+  const judged = inspectUpdate(ledger, args.update, base)
   if (judged.unknown < args.fresh) throw conflict('replica')
   if (judged.unknown === 0) return answer(head?.changed ?? state.revision, head?.created ?? 0)
   checkMerge(context, args, judged, head)
@@ -75,9 +79,9 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
  * Determines which events of an update are new. Error details are replicated and can never change, so they are reduced
  * to the id of the missing event.
  */
-function inspectUpdate(ledger: Ledger, update: Uint8Array, isStrict: boolean): Judged {
+function inspectUpdate(ledger: Ledger, update: Uint8Array, base: (() => Uint8Array) | undefined): Judged {
   try {
-    return ledger.judge(update, isStrict)
+    return ledger.judge(update, base)
   } catch (thrown) {
     if (!isNitroError(thrown)) throw thrown
     const { rid, seq } = thrown.details

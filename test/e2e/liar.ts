@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util'
 import { connect } from '../../src/client/index.ts'
 import { Writers } from './failover/writers.ts'
 import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterProgram } from './harness/index.ts'
+import { falseDocuments } from './liar/documents.ts'
 import { verifyAnswers } from './liar/verify-answers.ts'
 import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
 import { falseDraws } from './liar/draws.ts'
@@ -89,4 +90,5 @@ await main('liar', async ({ directory, only, report }) => {
     await cluster.close()
   }
   await falseDraws(report, join(directory, 'draws'))
+  await falseDocuments(report, join(directory, 'documents'))
 })

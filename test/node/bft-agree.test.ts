@@ -68,10 +68,10 @@ describe('in a cluster of four with a liar', () => {
     await amidWrites(async () => {
       const note = await client.store.doc('note')
       await note.change((doc) => doc.text('body').insert(0, 'truth')).anchored()
-      await client.store.forgetDoc('note', { timeoutMs: 60_000 })
       await using reader = await open()
       expect((await reader.store.doc('note')).text('body').toString()).toBe('truth')
     })
+    await client.store.forgetDoc('note', { timeoutMs: 60_000 })
   })
 
   test('its own client is deceived', async () => {

@@ -1,7 +1,13 @@
 /** Co-signed commands: collecting the signatures, the voters' verdict, and what the machine does with them. */
 import { describe, expect, test } from 'vitest'
-import { emptyBytes, utf8 } from '../../base/index.ts'
-import { checkCommand, encodeCosigned, encodeDocumentKey, encodeFoldArgs, membersVersionOf } from '../../execution/index.ts'
+import { emptyBytes, fromHex, utf8 } from '../../base/index.ts'
+import {
+  checkCommand,
+  encodeCosigned,
+  encodeDocumentKey,
+  encodeFoldArgs,
+  membersVersionOf,
+} from '../../execution/index.ts'
 import { Cosigning } from '../../src/replica/cosigning/cosigning.ts'
 import { decodeCosignFrame, encodeCosignFrame } from '../../src/replica/cosigning/frames.ts'
 import { cosignedText } from '../../src/replica/cosigning/signatures.ts'
@@ -14,13 +20,18 @@ import { nodeCrypto as crypto } from '../../src/storage/index.ts'
 import { simulatedFolding } from '../../src/testing/ports/folding.ts'
 import { simulatedKeys } from '../../src/testing/ports/keys.ts'
 import { pause } from '../../src/waiting/index.ts'
-import { DocumentHarness, Writer, hold } from '../execution/documents-harness.ts'
+import { DocumentHarness, Writer, hold, merge } from '../execution/documents-harness.ts'
 import { call, numbered } from '../execution/harness.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 import { activateCommand } from '../support/activation.ts'
 
 const pairOf = (id: number) => simulatedKeys.pair(new Uint8Array(32).fill(id))
-const memberOf = (id: number) => ({ name: `n${id}`, incarnation: new Uint8Array(16).fill(id), address: `n${id}:1`, keys: pairOf(id).publicKeys })
+const memberOf = (id: number) => ({
+  name: `n${id}`,
+  incarnation: new Uint8Array(16).fill(id),
+  address: `n${id}:1`,
+  keys: pairOf(id).publicKeys,
+})
 const verify = (keys, text, signature) => simulatedKeys.verify(keys, text, signature)
 const first = foundingConfiguration(new Uint8Array(32), [1, 2, 3, 4].map(memberOf))
 const second = tableAfter(first, { leaving: ['n4'], joining: [memberOf(5)] })
@@ -109,7 +120,13 @@ describe('the machine', () => {
   })
 
   test('refuses an update in which one event inserts into two sequences, but only on BFT', () => {
-    const update = Uint8Array.fromHex
+    const updates = [
+      '01000106010100040001000d000000080100000100040002',
+      '010001060601000201030006017400000c017400000d00020317021f10000901040e0000026b65001701040a010001000803313a300509400000000000000000',
+    ]
+    const answersOf = (box) => updates.map((update) => box.try(merge('forged', fromHex(update)), 2_000))
+    expect(answersOf(stateWithNote())).toEqual(['ok', 'NotCanonical'])
+    expect(answersOf(new DocumentHarness())).toEqual(['ok', 'ok'])
   })
 })
 
@@ -122,7 +139,10 @@ describe('an asker', () => {
     const cosigning = new Cosigning({
       memberStatus: { selfId: 1, halted: false, machine: box.machine, configuration: first },
       ports: { clock: time, scheduler: time, crypto, random: { u32: () => 7 } },
-      peers: { nameOf: (id) => `n${id}`, send: (to, _channel, _kind, bytes) => sent.push({ to, ...decodeCosignFrame(bytes) }) > 0 },
+      peers: {
+        nameOf: (id) => `n${id}`,
+        send: (to, _channel, _kind, bytes) => sent.push({ to, ...decodeCosignFrame(bytes) }) > 0,
+      },
       sign: (text) => pairOf(1).sign(text),
       verify,
       refusal: () => undefined,
@@ -150,7 +170,7 @@ describe('an asker', () => {
     const outcome = cosigning.run('hold', holding.args, 60_000).catch(String)
     hear(2, { refusal: 'no' })
     cosigning.linkLost(3)
-    await time.advance(3_000)
+    await time.pass(3_000)
     expect(await outcome).toContain('n2: no; n3: its link was lost; n4: no answer')
     expect(submitted).toEqual([])
   })
@@ -161,7 +181,7 @@ describe('an asker', () => {
     hear(3, { appliedIndex: 2 ** 40, command: holding })
     for (let left = 100; left > 0; left--) hear(4, { appliedIndex: 1, command: holding })
     hear(2, { appliedIndex: 1, command: holding })
-    await time.advance(1_000)
+    await time.pass(1_000)
     expect(sent.filter(({ signature }) => signature).map(({ to }) => to)).toEqual([4, 4, 2, 4, 4])
   })
 
@@ -169,7 +189,7 @@ describe('an asker', () => {
     const { box, cosigning, hear, sent, time } = member()
     cosigning.serve('hold', () => Promise.resolve(void box.fold('note')))
     hear(2, { appliedIndex: 1, command: holding })
-    await time.advance(1)
+    await time.pass(1)
     expect(sent).toMatchObject([{ refusal: 'the state has changed' }])
   })
 })
@@ -179,8 +199,13 @@ describe('a signer of folds', () => {
     const time = new VirtualTime()
     const box = stateWithNote()
     const folding = simulatedFolding(time, undefined, () => undefined)
-    const judge = new FoldJudge({ scheduler: time, folding, documents: () => documentsOf(box.machine), differs: () => undefined })
-    const settled = (answer) => time.advance(100).then(() => answer)
+    const judge = new FoldJudge({
+      scheduler: time,
+      folding,
+      documents: () => documentsOf(box.machine),
+      differs: () => undefined,
+    })
+    const settled = (answer) => time.pass(100).then(() => answer)
     const doc = box.open('note')
     const whole = doc.encode()
     doc.settle(doc.version())
@@ -196,9 +221,15 @@ describe('a signer of folds', () => {
 
   test('lets history go only under a hold, and then insists on it', async () => {
     const { box, onFold, whole, withoutHistory } = signer()
-    expect([await onFold(1, whole), await onFold(1, withoutHistory)]).toEqual([undefined, 'its own fold has other bytes'])
+    expect([await onFold(1, whole), await onFold(1, withoutHistory)]).toEqual([
+      undefined,
+      'its own fold has other bytes',
+    ])
     box.run(hold('note'))
-    expect([await onFold(2, whole), await onFold(2, withoutHistory)]).toEqual(['its own fold has other bytes', undefined])
+    expect([await onFold(2, whole), await onFold(2, withoutHistory)]).toEqual([
+      'its own fold has other bytes',
+      undefined,
+    ])
     expect(await onFold(1, withoutHistory)).toContain('ends before')
   })
 

@@ -103,9 +103,7 @@ export class CosignedFolder {
     if (held?.isHeld === true) await this.visit(held)
   }
 
-  private report(
-name: string, { outcome, reason }: Extract<FoldAttempt, { reason: string }>,
-  ): void {
+  private report(name: string, { outcome, reason }: Extract<FoldAttempt, { reason: string }>): void {
     const { logger, metrics } = this.options.ports
     const document = text(fromLatin1(name))
     if (outcome === 'failed') return logger.warn({ document, reason }, 'a document could not be folded')
