@@ -24,7 +24,8 @@ export function withAlteredUpdate(state: readonly KvRecord[]): readonly KvRecord
       kind === 'update' && bases.some((base) => base.name === name && base.record.version >= revision),
   )?.record
   if (victim === undefined) return state
-  victim.bytes = victim.bytes.with(-1, (victim.bytes.at(-1) ?? 0) ^ 1)
+  const last = victim.bytes.length - 1
+  victim.bytes = victim.bytes.with(last, (victim.bytes[last] ?? 0) ^ 1)
   return state.map(([key, value], at) => [key, blocks[at]?.includes(victim) ? blockOf(key, blocks[at]) : value])
 }
 

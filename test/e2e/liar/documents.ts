@@ -12,6 +12,9 @@ const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'
 const names = [...honest, liar]
 
+/** Relative to the patched file of the build. */
+const compiledForger = '../../testing/byzantine/false-documents.js'
+
 const lies: readonly Patch[] = [
   { file: 'src/documents/fold-task.js', find: "all ? 'all' : { keepBytes }", replace: "'all'" },
   { file: 'src/replica/documents/fold-turns.js', find: 'nowMs + rank *', replace: 'nowMs + 0 *' },
@@ -19,17 +22,22 @@ const lies: readonly Patch[] = [
     file: 'src/replica/snapshots/backup.js',
     find: 'new SnapshotSender({ crypto, view, head })',
     replace: `new SnapshotSender({ crypto, head, view: { close: () => view.close(), async *pages() {
-      const { withAlteredUpdate } = await import('../../testing/byzantine/false-documents.js');
+      const { withAlteredUpdate } = await import(${JSON.stringify(compiledForger)});
       const records = [];
       for await (const page of view.pages()) records.push(...page);
       yield withAlteredUpdate(records);
     } } })`,
   },
-  // It takes no pauses, so that its digest is among the first.
-  { file: 'src/replica/simplex/state-digest.js', find: 'workMs = 4', replace: 'workMs = 4_000' },
   // With fewer blocks its state is the smallest, which is requested first.
   { file: 'src/replica/ports/ports.js', find: 'flushIntervalMs: 200', replace: 'flushIntervalMs: 600_000' },
 ]
+
+/** One honest member is slow. Otherwise two honest digests might agree before the liar has answered. */
+const slowDigest: Patch = {
+  file: 'src/replica/simplex/state-digest.js',
+  find: 'const digest = new StateDigest',
+  replace: 'await pause(scheduler, 20_000); const digest = new StateDigest',
+}
 
 export async function falseDocuments(report: Report, directory: string): Promise<void> {
   report.section('one of four forges folds and documents')
@@ -48,8 +56,10 @@ export async function falseDocuments(report: Report, directory: string): Promise
     const { main } = cluster
     cluster.main = patchedBuild(join(directory, 'build'), lies)
     cluster.start(liar)
+    cluster.main = patchedBuild(join(directory, 'slow-build'), [slowDigest])
+    cluster.start('n3')
     cluster.main = main
-    for (const name of honest) cluster.start(name)
+    for (const name of ['n1', 'n2']) cluster.start(name)
     for (const name of names) await cluster.whole([name])
     const client = await cluster.client(['n2', 'n3'])
     const baseOf = async (key: string): Promise<Doc | undefined> => {

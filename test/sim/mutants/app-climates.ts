@@ -71,14 +71,16 @@ export const appClimates = {
   },
   /** Devices change documents on BFT, and one member forges folds. */
   'false folds': { ...devicesOnBft, liars: { n2: 'false folds' } },
-  /** The same while new members join, and one member alters a document in the states that it sends. */
+  /** The same while members crash and fall behind, and one member alters a document in the states that it sends. */
   'false documents': {
     ...devicesOnBft,
     liars: { n2: 'false documents' },
-    reconfigure: true,
-    operatorPauseMs: [500, 2_000],
+    faultsMs: 8_000,
+    documentEveryMs: 100,
+    pauseMs: [500, 2_000],
+    sizes: { flushIntervalMs: 200, logRetainEntries: 4, logRetainBytes: 16 << 10, logSegmentBytes: 2 << 10 },
     delayMs: [0.1, 1],
     disk: { plainMs: [0.01, 0.1], syncMs: [0.1, 0.5], stallRate: 0, stallMs: 0 },
-    weights: only({ 'wall clock jump': 1 }),
+    weights: only({ crash: 1 }),
   },
 } satisfies Record<string, Partial<Knobs>>
