@@ -13,6 +13,7 @@ const long = [
   'test/consensus/simplex/simplex.test.ts',
   'test/replica/watch/guarantees.test.ts',
   'test/{model,execution}/**/*model.test.ts',
+  'test/execution/hostile/*.test.ts',
   'test/storage/{damage,separated,window}.test.ts',
   'test/store/collections/types.test.ts',
   'test/node/bft*.test.ts',
