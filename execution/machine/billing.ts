@@ -14,6 +14,7 @@ import type { CommandHeader } from '../format/command.ts'
 import { errorResult } from '../format/result.ts'
 import { basePrice, mayOverdraw, prices } from '../fuel/prices.ts'
 import type { State } from '../keys/state.ts'
+import type { Trust } from '../trust/trust.ts'
 import type { MachineParts } from './parts.ts'
 
 const noFuel = errorResult(new NitroError('Overloaded', '', { details: { reason: 'fuel' } }))
@@ -29,13 +30,15 @@ export interface Spending {
 export class Billing {
   private readonly parts: MachineParts
   private readonly auth: Auth
+  private readonly trust: Trust
   private readonly spending = new Map<number, Spending>()
   /** What the running command draws on; undefined if it is free. */
   private account: 'used' | 'overdraft' | undefined
 
-  constructor(parts: MachineParts, auth: Auth) {
+  constructor(parts: MachineParts, auth: Auth, trust: Trust) {
     this.parts = parts
     this.auth = auth
+    this.trust = trust
   }
 
   spendingOf(member: number): Spending {
@@ -99,8 +102,10 @@ export class Billing {
   /** Returns the fuel of the writes and of the calls of modules since the last time. */
   private takeWork(): number {
     const { documents, modules, sessions, state } = this.parts
-    const fuel = prices.byte * (this.auth.writtenBytes + sessions.rewrittenBytes) + modules.fuelOfCalls
-    this.auth.writtenBytes = 0
+    const { auth, trust } = this
+    const fuel = prices.byte * (auth.writtenBytes + trust.writtenBytes + sessions.rewrittenBytes) + modules.fuelOfCalls
+    auth.writtenBytes = 0
+    trust.writtenBytes = 0
     sessions.rewrittenBytes = 0
     modules.fuelOfCalls = 0
     return fuel + takeWrites(state) + takeWrites(documents.state)

@@ -160,7 +160,7 @@ export class Machine {
     this.space = parts.space
     this.makers = parts.makers
     this.buckets = parts.buckets
-    this.billing = new Billing(parts, this.auth)
+    this.billing = new Billing(parts, this.auth, this.trust)
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
@@ -331,7 +331,7 @@ export class Machine {
     sync.wallTime = wallTime
     expire(leases, sync, limits)
     expireForSpace(this.parts, previousLogTime, this.logTime)
-    if (this.parts.makers.areRequired) this.guard(() => advanceRounds(this.parts, this.configuration))
+    if (this.makers.areRequired) this.guard(() => advanceRounds(this.parts, this.configuration))
     this.billing.startEntry(maker, this.logTime - previousLogTime)
   }
 

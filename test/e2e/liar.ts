@@ -18,6 +18,7 @@ import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
 import { falseDraws } from './liar/draws.ts'
 import { CrashInjector } from './liar/crashes.ts'
 import { falseNames } from './liar/false-names.ts'
+import { floods } from './liar/floods.ts'
 
 const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'
@@ -91,4 +92,5 @@ await main('liar', async ({ directory, only, report }) => {
   }
   await falseDraws(report, join(directory, 'draws'))
   await falseDocuments(report, join(directory, 'documents'))
+  await floods(report, join(directory, 'floods'))
 })

@@ -55,12 +55,14 @@ class Scene {
   }
   /** The sent messages, by receiver. */
   readonly told = new Map<string, Message[]>(peers.map((name) => [name, []]))
+  readonly active: string[] = []
   readonly given = new Map<string, Uint8Array[]>(peers.map((name) => [name, []]))
   readonly liar: ByzantineMember
   private readonly links: readonly Link[]
 
   constructor(name: BehaviourName) {
-    const status = (): never => ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1, active: [] }) as never
+    const status = (): never =>
+      ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1, active: this.active }) as never
     this.liar = new ByzantineMember(
       { adversary: this.adversary as never, random: new SeededRandom(name), status, lied: () => this.lies++ },
       byzantineBehaviours[name],
@@ -250,6 +252,20 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
     scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
     const [given] = scene.given.get('n2') ?? []
     expect(decodeCommand(given.subarray(16 + entryHeaderBytes + 4)).program).toMatch(/draws/)
+  },
+  spender(scene) {
+    scene.active.push('flag 12')
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
+    expect(readEntryHeader(scene.given.get('n2')[0].subarray(16))).toMatchObject({ count: maxEntryCommands, maker: 1 })
+  },
+  'false maker'(scene) {
+    scene.active.push('flag 12')
+    for (let view = 5; view < 30; view++) {
+      scene.adversary.nowMs += 500
+      scene.hear({ type: 'vote', vote: scene.vote('notarize', view, undefined, 2) })
+    }
+    const makers = scene.given.get('n2').map((given) => readEntryHeader(given.subarray(16)).maker)
+    expect(new Set(makers)).toEqual(new Set([1, 2, 1_000, undefined]))
   },
   activator(scene) {
     scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })

@@ -14,6 +14,7 @@ import { falseFolds } from './false-folds.ts'
 import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
+import { falseMaker, spender } from './free-riders.ts'
 import { activator, overloader } from './hostile-batches.ts'
 import { impostor } from './impostor.ts'
 import { batchOf, viewsAhead } from './byzantine-member.ts'
@@ -244,6 +245,8 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     'time shifter': timeShifter,
     overloader,
     'draw forger': drawForger,
+    spender,
+    'false maker': falseMaker,
     activator,
     'false hashes': falseHashes,
     impostor,

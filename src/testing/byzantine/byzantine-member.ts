@@ -100,6 +100,10 @@ export class ByzantineMember implements FrameInterceptor {
     return this.known
   }
 
+  get clusterId(): Uint8Array {
+    return fromHex(this.member?.clusterId ?? '') ?? new Uint8Array(0)
+  }
+
   /** The id under which this member signs batches; 0 until its state has the flag for that. */
   get maker(): number {
     this.signsBatches ||= this.options.status()?.active.includes(`flag ${signedBatchesFlag}`) === true

@@ -36,6 +36,8 @@ export const properties = [
   'members count once',
   'blocks are shared',
   'entries keep their limits',
+  'makers are true',
+  'members keep to their fuel',
   'answers keep their quota',
   'honest links stay',
   'flags wait for all',

@@ -1,5 +1,6 @@
 /** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
 import { byzantineDrawRows, drawRows } from './draw-rows.ts'
+import { moduleRows } from './module-rows.ts'
 import { coverageRows, runnerFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
@@ -22,17 +23,18 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   'operator: transfer',
   // Rows that too few BFT runs would reach.
   ...drawRows.filter((row) => !/^draw: (new name|old name|key made|key renewed|dealt again)$/.test(row)),
+  ...moduleRows.filter((row) => !/^module: (deployed|call answered|query answered)$/.test(row)),
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
   ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
 ])
 
 /**
- * The rows that runs of a protocol can reach. Only Raft runs have modules, and service calls and runners,
+ * The rows that runs of a protocol can reach. Only Raft runs have service calls and runners,
  * which work alike on both protocols.
  */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
   if (consensus === 'raft')
     return coverageRows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|runner|module): /.test(row))
+  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|runner): /.test(row))
 }

@@ -142,6 +142,8 @@ export const behaviourNames = [
   'time shifter',
   'overloader',
   'draw forger',
+  'spender',
+  'false maker',
   'activator',
   'false hashes',
   'impostor',

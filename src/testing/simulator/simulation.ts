@@ -101,7 +101,6 @@ const progressRequests = 10
 const replacementMs = 30_000
 const formMs = 10_000
 const fewSessions = 100
-const onlyOnRaft = { moduleCallers: 0 }
 /** The fraction of the fault phase during which members can start with an older release. */
 const upgradedAfter = 0.6
 
@@ -111,7 +110,7 @@ const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFault
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
-  if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
+  if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given)
   if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }

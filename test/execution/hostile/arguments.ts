@@ -38,7 +38,12 @@ function kv({ any, machine, revision, lease, value }, ofStreams) {
   const key = () => any.bytes('a', 'b', 'c', 'd/1', 'd/2', 'counter/visits')
   const range = () => ({ start: key(), ...any.pick({}, {}, { end: key() }, { fromKey: true }) })
   const rarely = (...names) => Object.fromEntries(names.map((name) => [name, any.flag(0.15)]))
-  const put = () => ({ key: key(), value: value(), lease: any.pick(0, 0, lease()), ...rarely('prevKv', 'ignoreValue', 'ignoreLease') })
+  const put = () => ({
+    key: key(),
+    value: value(),
+    lease: any.pick(0, 0, lease()),
+    ...rarely('prevKv', 'ignoreValue', 'ignoreLease'),
+  })
   const remove = () => ({ range: range(), ...rarely('prevKv') })
   const request = () => ({
     ...range(),
@@ -50,7 +55,13 @@ function kv({ any, machine, revision, lease, value }, ofStreams) {
   })
   const condition = () => ({
     target: any.pick('value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'),
-    ...{ range: range(), relation: any.pick('=', '!=', '<', '>'), value: value(), number: revision(), exists: any.flag() },
+    ...{
+      range: range(),
+      relation: any.pick('=', '!=', '<', '>'),
+      value: value(),
+      number: revision(),
+      exists: any.flag(),
+    },
     ...{ grant: grantOf(any, machine), document: any.bytes('note'), created: revision(), revision: revision() },
   })
   const operation = () =>
@@ -61,7 +72,11 @@ function kv({ any, machine, revision, lease, value }, ofStreams) {
       () => ({ kind: 'txn', txn: txn() }),
       ...['append', 'move'].map((method) => () => ({ kind: 'stream', method, args: ofStreams[method]() })),
     )()
-  const txn = () => ({ conditions: any.list(2, condition), success: any.list(3, operation), failure: any.list(3, operation) })
+  const txn = () => ({
+    conditions: any.list(2, condition),
+    success: any.list(3, operation),
+    failure: any.list(3, operation),
+  })
   return {
     commands: {
       put: () => codec.encodePutArgs(key(), value()),
@@ -71,7 +86,11 @@ function kv({ any, machine, revision, lease, value }, ofStreams) {
       txn: () => codec.encodeTxnArgs(txn()),
       compact: () => codec.encodeCompactArgs(revision()),
     },
-    queries: { get: key, range: () => codec.encodeRangeArgs(request()), history: () => codec.encodeHistoryArgs({ key: key() }) },
+    queries: {
+      get: key,
+      range: () => codec.encodeRangeArgs(request()),
+      history: () => codec.encodeHistoryArgs({ key: key() }),
+    },
   }
 }
 
@@ -79,7 +98,10 @@ function session({ any, machine }) {
   const id = () => any.filled(16)
   return {
     commands: {
-      open: () => concatBytes([id(), codec.encodeCompactArgs(any.number(machine.sessionUses))]),
+      open: () =>
+        machine.sessionUses === undefined
+          ? id()
+          : concatBytes([id(), codec.encodeCompactArgs(any.number(machine.sessionUses))]),
       close: id,
       cancel: () => concatBytes([id(), codec.encodeCompactArgs(any.number(1, 500))]),
     },
@@ -125,7 +147,12 @@ function sync({ any, machine, lease, revision, value }) {
       release: () => codec.encodeReleaseArgs(grant(), grant().token),
       cancel: () => codec.encodeSyncCancelArgs(grant(), lease(), acquireId()),
       proclaim: () => codec.encodeProclaimArgs(grant(), grant().token, value()),
-      set: () => codec.encodeSetArgs({ ...grant(), ifRevision: any.pick(undefined, revision()), value: any.pick(undefined, value()) }),
+      set: () =>
+        codec.encodeSetArgs({
+          ...grant(),
+          ifRevision: any.pick(undefined, revision()),
+          value: any.pick(undefined, value()),
+        }),
     },
     queries: {
       inspect: () => codec.encodeInspectArgs(grant()),
@@ -150,7 +177,10 @@ function auth({ any, value }) {
   const user = () => any.bytes('root', 'ada')
   const role = () => any.bytes('root', 'staff')
   const [key, end] = [() => any.bytes('a'), () => any.bytes('z')]
-  const of = (...parts) => () => codec.encodeAuthArgs(parts.map((part) => part()))
+  const of =
+    (...parts) =>
+    () =>
+      codec.encodeAuthArgs(parts.map((part) => part()))
   const permission = () => ({ access: any.pick('read', 'write', 'readwrite'), key: key(), rangeEnd: end() })
   return {
     commands: {
@@ -179,7 +209,14 @@ function trust({ any, machine }) {
   const invite = () => any.number(...invites.keys())
   const endMs = () => any.number(0, machine.wallTime + 60_000)
   const fields = {
-    found: () => ({ epoch: any.number(epoch, epoch + 1), certificate: key(), key: key(), seals: seals(), required: any.flag(), signingKey: any.pick(emptyBytes, key()) }),
+    found: () => ({
+      epoch: any.number(epoch, epoch + 1),
+      certificate: key(),
+      key: key(),
+      seals: seals(),
+      required: any.flag(),
+      signingKey: any.pick(emptyBytes, key()),
+    }),
     seal: () => ({ epoch: any.number(epoch), seals: seals() }),
     invite: () => ({
       kind: any.pick('member', 'user', 'service'),
@@ -190,7 +227,13 @@ function trust({ any, machine }) {
       role: any.text('', 'staff'),
       learner: any.flag(),
     }),
-    admit: (number = invite()) => ({ number, hash: invites.get(number)?.hash ?? key(), taker: key(), endMs: endMs(), device: any.pick(emptyBytes, key()) }),
+    admit: (number = invite()) => ({
+      number,
+      hash: invites.get(number)?.hash ?? key(),
+      taker: key(),
+      endMs: endMs(),
+      device: any.pick(emptyBytes, key()),
+    }),
     issued: () => ({ holder: holder(), basis: any.number(0, serial), endMs: endMs() }),
     revoke: () => any.pick({ holder: holder() }, { invite: invite() }),
     require: () => ({ required: any.flag() }),
@@ -200,7 +243,8 @@ function trust({ any, machine }) {
   return { commands: encoded(fields, encodeValue), queries: {} }
 }
 
-const encoded = (fields, encode) => Object.fromEntries(Object.entries(fields).map(([method, make]) => [method, () => encode(make())]))
+const encoded = (fields, encode) =>
+  Object.fromEntries(Object.entries(fields).map(([method, make]) => [method, () => encode(make())]))
 
 /** Opens a document as a client would. That must work whatever the log has accepted. */
 function openDocument(machine, replica) {
@@ -230,14 +274,25 @@ function documents({ any, machine, lease, revision, value }) {
   }
   return {
     commands: {
-      merge: () => codec.encodeMergeArgs({ ...named('note'), fresh: any.number(0), only: revision(), lease: any.pick(0, lease()), update: update() }),
+      merge: () =>
+        codec.encodeMergeArgs({
+          ...named('note'),
+          fresh: any.number(0),
+          only: revision(),
+          lease: any.pick(0, lease()),
+          update: update(),
+        }),
       delete: () => codec.encodeDocumentKey(either()),
       hold: () => codec.encodeDocumentKey(either()),
-      fold: () => codec.encodeFoldArgs({ ...named('note'), upTo: any.pick(0, machine.revision), document: open().encode() }),
+      fold: () =>
+        codec.encodeFoldArgs({ ...named('note'), upTo: any.pick(0, machine.revision), document: open().encode() }),
       append: () => encodeUpdateArgs({ ...named('yjs'), update: value() }),
       replace: () => codec.encodeFoldArgs({ ...named('yjs'), upTo: revision(), document: value() }),
     },
-    queries: { read: () => codec.encodeDocumentRead(either(), revision()), list: () => codec.encodeDocumentList(emptyBytes, emptyBytes, 0) },
+    queries: {
+      read: () => codec.encodeDocumentRead(either(), revision()),
+      list: () => codec.encodeDocumentList(emptyBytes, emptyBytes, 0),
+    },
   }
 }
 
@@ -247,19 +302,42 @@ function streams({ any, machine, value }) {
   const sequence = () => any.number(1, next - 1, next)
   const optional = () => any.pick(undefined, any.bytes('a', 'b'))
   const event = () => ({ key: optional(), id: optional(), value: value() })
-  const group = () => ({ stream: stream(), group: any.bytes('mail'), held: any.flag(0.1) ? grantOf(any, machine) : undefined, number: any.number(0) })
+  const group = () => ({
+    stream: stream(),
+    group: any.bytes('mail'),
+    held: any.flag(0.1) ? grantOf(any, machine) : undefined,
+    number: any.number(0),
+  })
   const move = () => ({ partition: any.number(0, 1), next: sequence(), attempts: any.number(0, 1) })
   const burial = () => ({ sequence: sequence(), attempts: any.number(3), reason: value() })
   return {
     commands: {
-      append: () => encodeAppendArgs(stream(), any.list(4, () => ({ ...event(), trace: optional() }))),
+      append: () =>
+        encodeAppendArgs(
+          stream(),
+          any.list(4, () => ({ ...event(), trace: optional() })),
+        ),
       move: () => encodeMoveArgs({ ...group(), ...any.pick({ begin: sequence() }, { moves: any.list(2, move) }) }),
       bury: () => encodeBuryArgs({ ...group(), event: { ...event(), burial: burial() } }),
-      set: () => encodeStreamSet(stream(), { partitions: any.number(0, 2), retainBytes: any.number(0, 100), retainMs: any.number(0, 1_000) }),
+      set: () =>
+        encodeStreamSet(stream(), {
+          partitions: any.number(0, 2),
+          retainBytes: any.number(0, 100),
+          retainMs: any.number(0, 1_000),
+        }),
       remove: () => encodeStreamRemove(stream(), any.bytes('', 'mail')),
     },
     queries: {
-      read: () => codec.encodeStreamRead({ stream: stream(), number: 0, byTime: any.flag(), from: sequence(), partitions: emptyBytes, maxBytes: 0, waitMs: 0 }),
+      read: () =>
+        codec.encodeStreamRead({
+          stream: stream(),
+          number: 0,
+          byTime: any.flag(),
+          from: sequence(),
+          partitions: emptyBytes,
+          maxBytes: 0,
+          waitMs: 0,
+        }),
       status: () => codec.encodeStreamStatus(stream(), emptyBytes, emptyBytes),
       list: () => codec.encodeStreamList(emptyBytes, emptyBytes, 0),
       storesTraces: none,
@@ -273,7 +351,10 @@ function draws({ any, machine, maker }) {
   const ids = () => [1, 2, 3, 4].filter(() => any.flag(0.95)).map((id) => any.number(id))
   const pieces = () => any.list(4, () => any.filled(32))
   const fields = {
-    want: () => any.flag(0.8) ? { rounds: any.number(rounds), lost: any.number(0, rounds) } : { replaces: any.number(shared?.key ?? 0) },
+    want: () =>
+      any.flag(0.8)
+        ? { rounds: any.number(rounds), lost: any.number(0, rounds) }
+        : { replaces: any.number(shared?.key ?? 0) },
     begin: () => ({ round: any.number(rounds + 1), members: ids(), isNew: any.flag() }),
     speak: () => ({
       keys: any.filled(64),
@@ -286,10 +367,18 @@ function draws({ any, machine, maker }) {
       shares: pieces(),
     }),
     close: () => ({}),
-    settle: () => ({ key: any.number(shared?.key ?? 0), drawn: any.list(3, () => ({ name: name(), signature: any.filled(48) })) }),
+    settle: () => ({
+      key: any.number(shared?.key ?? 0),
+      drawn: any.list(3, () => ({ name: name(), signature: any.filled(48) })),
+    }),
   }
   const statement = (own) => {
-    const common = { by: any.number(maker), cluster: readClusterId(machine.configuration), round: rounds, phase: round?.phase ?? '' }
+    const common = {
+      by: any.number(maker),
+      cluster: readClusterId(machine.configuration),
+      round: rounds,
+      phase: round?.phase ?? '',
+    }
     const bytes = encodeValue({ ...common, ...own })
     return concatBytes([anySignature, any.flag(any.oddness) ? any.mutated(bytes) : bytes])
   }
@@ -305,14 +394,22 @@ function modules({ any }) {
       delayMs: any.number(1),
       warnings: any.list(1, () => any.text('odd')),
     })
-  return { commands: { deploy, rollback: named, remove: named }, queries: { awaits: () => named({ version: 1 }), list: none, check: deploy } }
+  return {
+    commands: { deploy, rollback: named, remove: named },
+    queries: { awaits: () => named({ version: 1 }), list: none, check: deploy },
+  }
 }
 
 function cluster({ any, machine, maker }) {
-  const changes = () => encodeValue({ [any.pick(...codec.settingNames)]: any.pick(null, any.number(5, 2_000, 2_000_000)) })
+  const changes = () =>
+    encodeValue({ [any.pick(...codec.settingNames)]: any.pick(null, any.number(5, 2_000, 2_000_000)) })
   const member = () => any.text(machine.makers.members.find(({ id }) => id === maker)?.name ?? '')
   const shortage = () => any.pick({}, { resource: any.pick('disk', 'memory'), blocksGrowth: any.flag(0.3) })
-  const order = () => ({ clusterId: readClusterId(machine.configuration), number: any.number(machine.buckets.report(0).orders + 1), rate: any.pick(null, null, 0, 10_000_000, 1e12) })
+  const order = () => ({
+    clusterId: readClusterId(machine.configuration),
+    number: any.number(machine.buckets.report(0).orders + 1),
+    rate: any.pick(null, null, 0, 10_000_000, 1e12),
+  })
   return {
     commands: {
       configure: changes,

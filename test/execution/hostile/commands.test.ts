@@ -76,14 +76,19 @@ function applyEntry(both, hostile, trace): void {
   expect(twin.hash()).toBe(one.hash())
 }
 
-test.each(['commands', 'queries'])('all %s of the dispatch tables have a function that makes their arguments', (kind) => {
-  expect(rowsOf(argumentsFor(undefined, new BftHarness().machine, 1), kind).sort()).toEqual(rowsOf(tables, kind).sort())
-})
+test.each(['commands', 'queries'])(
+  'all %s of the dispatch tables have a function that makes their arguments',
+  (kind) => {
+    expect(rowsOf(argumentsFor(undefined, new BftHarness().machine, 1), kind).sort()).toEqual(
+      rowsOf(tables, kind).sort(),
+    )
+  },
+)
 
 test.each(seeds(24))('seed %i: the machines go on, stay equal, and can be flushed, loaded and digested', (seed) => {
   // Some seeds run Raft's rules, for the rows that only a leader sends.
-  const rules = seed % 4 === 0 ? { flags: flagsUpTo(), membersOf: undefined } : {}
-  const both = [undefined, 2 + (seed % 3)].map((capacity) => new BftHarness({ ...rules, capacity, opensOnce: true, leaseGraceMs: 1_500 }))
+  const rules = seed % 4 === 0 ? { flags: flagsUpTo(), membersOf: undefined } : { opensOnce: true, leaseGraceMs: 1_500 }
+  const both = [undefined, 2 + (seed % 3)].map((capacity) => new BftHarness({ ...rules, capacity }))
   const hostile = new HostileCommands(new SeededRandom(seed))
   const trace = []
   for (let entry = 1; entry <= entries; entry++) {

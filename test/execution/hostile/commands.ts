@@ -17,12 +17,19 @@ export function seeds(count: number): number[] {
 /** The call of the module that the rows of `modules` deploy. */
 export const moduleCall = 'counter.add'
 
+export function argsOf(row: string, any: Inputs, machine, maker: number): Uint8Array {
+  if (row === moduleCall) return encodeValue({ key: any.text('visits'), by: any.number(1) })
+  const [program, method] = row.split('.')
+  return argumentsFor(any, machine, maker)[program].commands[method]()
+}
+
 /** Commands that build up state come more often than those that tear it down. */
-const weightOf = (row: string): number => (/speak/.test(row) ? 30 : /delete|remove|revoke|close|found|begin/i.test(row) ? 1 : 3)
+const weightOf = (row: string): number =>
+  /speak/.test(row) ? 30 : /delete|remove|revoke|close|found|begin/i.test(row) ? 1 : 3
 
 export class HostileCommands {
   readonly any: Inputs
-  private readonly rows: readonly string[]
+  readonly rows: readonly string[]
 
   /** Each instance favours two programs, so that it reaches their deeper states. */
   constructor(random, rows = rowsOf(tables, 'commands')) {
@@ -38,10 +45,7 @@ export class HostileCommands {
     const row = any.random.pick(this.rows)
     const [program, method] = row.split('.')
     any.oddness = any.pick(0, 0, 0.1, 0.3)
-    const args =
-      row === moduleCall
-        ? encodeValue({ key: any.text('visits'), by: any.number(1) })
-        : argumentsFor(any, machine, maker)[program].commands[method]()
+    const args = argsOf(row, any, machine, maker)
     // An honest signer has computed the same fold.
     const mayMutate = !['system.cosigned', 'documents.fold'].includes(row)
     const writer = new ByteWriter()
@@ -60,6 +64,11 @@ export class HostileCommands {
     const caller = any.flag(0.7) ? 'owner' : any.pick(user, user, undefined)
     if (any.flag(0.8)) return { caller }
     const seq = Math.max(1, any.number(1 + below(any.random, 1000)))
-    return { caller, session: new Uint8Array(16).fill(any.pick(0, 1, 2, 3)), seq, answeredUpTo: any.flag(0.1) ? seq - 1 : 0 }
+    return {
+      caller,
+      session: new Uint8Array(16).fill(any.pick(0, 1, 2, 3)),
+      seq,
+      answeredUpTo: any.flag(0.1) ? seq - 1 : 0,
+    }
   }
 }

@@ -1,21 +1,58 @@
 /** Random inputs for commands: mostly those that fit a state, sometimes extreme ones, and mutations of encoded arguments. */
-import { ByteWriter, below, concatBytes, decodeValue, encodeValue, isBytes, isNitroError, utf8 } from '../../../base/index.ts'
+import {
+  ByteWriter,
+  below,
+  concatBytes,
+  decodeValue,
+  encodeValue,
+  isBytes,
+  isNitroError,
+  utf8,
+} from '../../../base/index.ts'
 
 const extremeNumbers = [0, 1, 2, 255, 256, 65_536, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 52, 2 ** 53 - 2, 2 ** 53 - 1]
-const extremeTexts = ['', '\0', '\0mhcounter', '\0p/', '/', 'a\0b', 'é€😀', '\ufeffa', '__proto__', 'constructor', 'root', 'user/', 'é/€']
-const extremeLengths = [64, 256, 257, 1024, 4096, 4097, 70_000]
+const oddTexts = [
+  '',
+  '\0',
+  '\0mhcounter',
+  '\0p/',
+  '/',
+  'a\0b',
+  'é€😀',
+  '\ufeffa',
+  '__proto__',
+  'constructor',
+  'root',
+  'user/',
+  'é/€',
+]
+const extremeTexts = [
+  ...oddTexts,
+  'a'.repeat(256),
+  'a'.repeat(1024),
+  'a'.padEnd(4096, '\0'),
+  'a' + '😀'.repeat(40),
+  'a'.repeat(70_000),
+]
+const extremeBytes = [Uint8Array.of(0xff, 0xc0), ...extremeTexts.map((one) => utf8(one))]
 
 export class Inputs {
   readonly random
   /** How often a field gets an extreme value. */
   oddness = 0
+  /** For each field so far, how many extreme values it has. */
+  readonly extremeCounts: number[] = []
+  /** One field that gets one of its extreme values, while all others stay as the seed makes them. */
+  forced: { readonly at: number; readonly extreme: number } | undefined
 
   constructor(random) {
     this.random = random
   }
 
-  private get isOdd(): boolean {
-    return this.random.chance(this.oddness)
+  private field(usual, extremes) {
+    const value = this.random.pick(this.flag(this.oddness) || usual.length === 0 ? extremes : usual)
+    const at = this.extremeCounts.push(extremes.length) - 1
+    return this.forced?.at === at ? extremes[this.forced.extreme] : value
   }
 
   pick(...items) {
@@ -31,22 +68,24 @@ export class Inputs {
   }
 
   number(...usual: number[]): number {
-    return this.random.pick(this.isOdd || usual.length === 0 ? extremeNumbers : usual)
+    return this.field(usual, extremeNumbers)
   }
 
   text(...usual: string[]): string {
-    if (usual.length > 0 && !this.isOdd) return this.pick(...usual)
-    return this.flag(0.6) ? this.pick(...extremeTexts) : 'a'.padEnd(this.pick(...extremeLengths), this.pick('a', '\0', '€'))
+    return this.field(usual, extremeTexts)
   }
 
   bytes(...usual: string[]): Uint8Array {
-    return this.isOdd && this.flag(0.3) ? Uint8Array.of(0xff, 0xc0) : utf8(this.text(...usual))
+    return this.field(
+      usual.map((one) => utf8(one)),
+      extremeBytes,
+    )
   }
 
   /** One of a few ids or keys of this length. */
   filled(length: number): Uint8Array {
-    if (this.isOdd) return new Uint8Array(this.pick(length, length, 0, 5000)).fill(this.pick(0, 255))
-    return new Uint8Array(length).fill(this.pick(1, 2, 3))
+    const [zeros, ...usual] = [0, 1, 2, 3].map((byte) => new Uint8Array(length).fill(byte))
+    return this.field(usual, [zeros, new Uint8Array(), extremeBytes.at(-1)])
   }
 
   /** Changes one part of a canonical value, or else a few bytes. */

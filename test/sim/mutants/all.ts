@@ -6,6 +6,7 @@ import { documents } from './documents.ts'
 import { bftDraws } from './bft-draws.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
+import { fuel } from './fuel.ts'
 import { gray } from './gray.ts'
 import { holders } from './holders.ts'
 import { bft } from './bft.ts'
@@ -54,6 +55,7 @@ export const mutants: readonly Mutant[] = [
   ...bftDraws,
   ...modules,
   ...mesh,
+  ...fuel,
   ...bft,
   ...stateTransfer,
   ...divergence,
