@@ -46,6 +46,7 @@ const surcharges: Readonly<Record<Builtin, readonly [command: number, byte: numb
 }
 const surchargesByCode = byCode((program) => surcharges[program])
 
+/** The fuel of a command of this length that does nothing. */
 export function basePrice(commandBytes: number): number {
   return prices.command + prices.byte * commandBytes
 }

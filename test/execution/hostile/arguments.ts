@@ -14,11 +14,11 @@ import { resource } from '../sync-harness.ts'
 const counter = counterModule()
 const none = () => emptyBytes
 
-/** `any` is an `Inputs`, and `maker` the id of the member that sends the command. */
-export function argumentsFor(any, machine, maker) {
-  const revision = () => any.number(0, machine.revision, Math.max(0, machine.revision - 5))
-  const lease = () => any.number(1, 2, 3)
-  const common = { any, machine, maker, revision, lease, value: () => any.bytes('', 'one', 'two') }
+/** `gen` is an `Inputs`, and `maker` the id of the member that sends the command. */
+export function argumentsFor(gen, machine, maker) {
+  const revision = () => gen.number(0, machine.revision, Math.max(0, machine.revision - 5))
+  const lease = () => gen.number(1, 2, 3)
+  const common = { gen, machine, maker, revision, lease, value: () => gen.bytes('', 'one', 'two') }
   const parts = { streams: streams(common), documents: documents(common), draws: draws(common) }
   return {
     ...parts,
@@ -34,38 +34,38 @@ export function argumentsFor(any, machine, maker) {
   }
 }
 
-function kv({ any, machine, revision, lease, value }, ofStreams) {
-  const key = () => any.bytes('a', 'b', 'c', 'd/1', 'd/2', 'counter/visits')
-  const range = () => ({ start: key(), ...any.pick({}, {}, { end: key() }, { fromKey: true }) })
-  const rarely = (...names) => Object.fromEntries(names.map((name) => [name, any.flag(0.15)]))
+function kv({ gen, machine, revision, lease, value }, ofStreams) {
+  const key = () => gen.bytes('a', 'b', 'c', 'd/1', 'd/2', 'counter/visits')
+  const range = () => ({ start: key(), ...gen.pick({}, {}, { end: key() }, { fromKey: true }) })
+  const rarely = (...names) => Object.fromEntries(names.map((name) => [name, gen.flag(0.15)]))
   const put = () => ({
     key: key(),
     value: value(),
-    lease: any.pick(0, 0, lease()),
+    lease: gen.pick(0, 0, lease()),
     ...rarely('prevKv', 'ignoreValue', 'ignoreLease'),
   })
   const remove = () => ({ range: range(), ...rarely('prevKv') })
   const request = () => ({
     ...range(),
     ...rarely('reverse', 'keysOnly', 'countOnly'),
-    limit: any.number(0, 2),
+    limit: gen.number(0, 2),
     revision: revision(),
-    sort: any.pick('key', 'value', 'mod', 'create', 'version'),
+    sort: gen.pick('key', 'value', 'mod', 'create', 'version'),
     maxModRevision: revision(),
   })
   const condition = () => ({
-    target: any.pick('value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'),
+    target: gen.pick('value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'),
     ...{
       range: range(),
-      relation: any.pick('=', '!=', '<', '>'),
+      relation: gen.pick('=', '!=', '<', '>'),
       value: value(),
       number: revision(),
-      exists: any.flag(),
+      exists: gen.flag(),
     },
-    ...{ grant: grantOf(any, machine), document: any.bytes('note'), created: revision(), revision: revision() },
+    ...{ grant: grantOf(gen, machine), document: gen.bytes('note'), created: revision(), revision: revision() },
   })
   const operation = () =>
-    any.pick(
+    gen.pick(
       () => ({ kind: 'put', ...put() }),
       () => ({ kind: 'delete', ...remove() }),
       () => ({ kind: 'range', request: request() }),
@@ -73,9 +73,9 @@ function kv({ any, machine, revision, lease, value }, ofStreams) {
       ...['append', 'move'].map((method) => () => ({ kind: 'stream', method, args: ofStreams[method]() })),
     )()
   const txn = () => ({
-    conditions: any.list(2, condition),
-    success: any.list(3, operation),
-    failure: any.list(3, operation),
+    conditions: gen.list(2, condition),
+    success: gen.list(3, operation),
+    failure: gen.list(3, operation),
   })
   return {
     commands: {
@@ -94,53 +94,53 @@ function kv({ any, machine, revision, lease, value }, ofStreams) {
   }
 }
 
-function session({ any, machine }) {
-  const id = () => any.filled(16)
+function session({ gen, machine }) {
+  const id = () => gen.filled(16)
   return {
     commands: {
       open: () =>
         machine.sessionUses === undefined
           ? id()
-          : concatBytes([id(), codec.encodeCompactArgs(any.number(machine.sessionUses))]),
+          : concatBytes([id(), codec.encodeCompactArgs(gen.number(machine.sessionUses))]),
       close: id,
-      cancel: () => concatBytes([id(), codec.encodeCompactArgs(any.number(1, 500))]),
+      cancel: () => concatBytes([id(), codec.encodeCompactArgs(gen.number(1, 500))]),
     },
     queries: {},
   }
 }
 
-function leases({ any, lease }) {
+function leases({ gen, lease }) {
   return {
     commands: {
-      grant: () => codec.encodeLeaseGrantArgs(any.number(0, 1, 2, 3), any.number(1_000, 600_000)),
+      grant: () => codec.encodeLeaseGrantArgs(gen.number(0, 1, 2, 3), gen.number(1_000, 600_000)),
       revoke: () => codec.encodeLeaseRevokeArgs(lease()),
-      keepAlive: () => codec.encodeKeepAliveArgs(any.list(3, lease)),
+      keepAlive: () => codec.encodeKeepAliveArgs(gen.list(3, lease)),
     },
     queries: { timeToLive: () => codec.encodeTimeToLiveArgs(lease(), true), list: none },
   }
 }
 
-function grantOf(any, machine) {
-  const at = { ...resource('', any.number(1) % 256), name: any.bytes('door') }
+function grantOf(gen, machine) {
+  const at = { ...resource('', gen.number(1) % 256), name: gen.bytes('door') }
   const answer = codec.decodeResult(machine.query('sync', 'inspect', codec.encodeInspectArgs(at)))
   const [holder] = answer.ok ? codec.decodeInspectResult(answer.payload).holders : []
-  return { ...at, token: any.number(holder?.token ?? 0) }
+  return { ...at, token: gen.number(holder?.token ?? 0) }
 }
 
-function sync({ any, machine, lease, revision, value }) {
-  const grant = () => grantOf(any, machine)
-  const acquireId = () => (any.flag() ? any.filled(16) : any.random.bytes(16))
+function sync({ gen, machine, lease, revision, value }) {
+  const grant = () => grantOf(gen, machine)
+  const acquireId = () => (gen.flag() ? gen.filled(16) : gen.random.bytes(16))
   return {
     commands: {
       acquire: () =>
         codec.encodeAcquireArgs({
           ...grant(),
-          mode: any.pick('exclusive', 'shared'),
-          capacity: any.number(2) >>> 0,
+          mode: gen.pick('exclusive', 'shared'),
+          capacity: gen.number(2) >>> 0,
           lease: lease(),
           acquireId: acquireId(),
-          wait: any.flag(0.8),
-          maxHoldMs: any.number(0, 500),
+          wait: gen.flag(0.8),
+          maxHoldMs: gen.number(0, 500),
           label: value(),
           value: value(),
         }),
@@ -150,8 +150,8 @@ function sync({ any, machine, lease, revision, value }) {
       set: () =>
         codec.encodeSetArgs({
           ...grant(),
-          ifRevision: any.pick(undefined, revision()),
-          value: any.pick(undefined, value()),
+          ifRevision: gen.pick(undefined, revision()),
+          value: gen.pick(undefined, value()),
         }),
     },
     queries: {
@@ -162,29 +162,29 @@ function sync({ any, machine, lease, revision, value }) {
   }
 }
 
-function system({ any, machine }, cosignable) {
+function system({ gen, machine }, cosignable) {
   const cosigned = () => {
-    const method = any.pick('fold', 'hold', 'settle')
+    const method = gen.pick('fold', 'hold', 'settle')
     const args = cosignable[method]()
-    const membersVersion = any.number(codec.membersVersionOf(readMemberIds(machine.configuration)))
-    const stateVersion = any.number(codec.stateVersionOf(machine, method, args))
+    const membersVersion = gen.number(codec.membersVersionOf(readMemberIds(machine.configuration)))
+    const stateVersion = gen.number(codec.stateVersionOf(machine, method, args))
     return codec.encodeCosigned({ method, membersVersion, stateVersion, args, signatures: [] })
   }
   return { commands: { activate: () => encodeOffer(machine.activation.offer), cosigned }, queries: {} }
 }
 
-function auth({ any, value }) {
-  const user = () => any.bytes('root', 'ada')
-  const role = () => any.bytes('root', 'staff')
-  const [key, end] = [() => any.bytes('a'), () => any.bytes('z')]
+function auth({ gen, value }) {
+  const user = () => gen.bytes('root', 'ada')
+  const role = () => gen.bytes('root', 'staff')
+  const [key, end] = [() => gen.bytes('a'), () => gen.bytes('z')]
   const of =
     (...parts) =>
     () =>
       codec.encodeAuthArgs(parts.map((part) => part()))
-  const permission = () => ({ access: any.pick('read', 'write', 'readwrite'), key: key(), rangeEnd: end() })
+  const permission = () => ({ access: gen.pick('read', 'write', 'readwrite'), key: key(), rangeEnd: end() })
   return {
     commands: {
-      enable: of(() => any.filled(32)),
+      enable: of(() => gen.filled(32)),
       disable: none,
       userAdd: of(user, value),
       userDelete: of(user),
@@ -193,52 +193,52 @@ function auth({ any, value }) {
       userRevokeRole: of(user, role),
       roleAdd: of(role),
       roleDelete: of(role),
-      roleGrantPermission: () => codec.encodeGrantPermissionArgs(any.text('staff'), permission()),
+      roleGrantPermission: () => codec.encodeGrantPermissionArgs(gen.text('staff'), permission()),
       roleRevokePermission: of(role, key, end),
     },
     queries: { status: none, userList: none, roleList: none, userGet: of(user), roleGet: of(role) },
   }
 }
 
-function trust({ any, machine }) {
+function trust({ gen, machine }) {
   const { authority, devices, invites, serial } = machine.trust
   const epoch = authority?.epoch ?? 0
-  const key = () => any.filled(32)
-  const seals = () => any.list(3, () => ({ keys: any.filled(64), secret: any.pick(emptyBytes, key()) }))
-  const holder = () => any.text('user/ada', 'user/root', 'member/n1', 'member/a')
-  const invite = () => any.number(...invites.keys())
-  const endMs = () => any.number(0, machine.wallTime + 60_000)
+  const key = () => gen.filled(32)
+  const seals = () => gen.list(3, () => ({ keys: gen.filled(64), secret: gen.pick(emptyBytes, key()) }))
+  const holder = () => gen.text('user/ada', 'user/root', 'member/n1', 'member/a')
+  const invite = () => gen.number(...invites.keys())
+  const endMs = () => gen.number(0, machine.wallTime + 60_000)
   const fields = {
     found: () => ({
-      epoch: any.number(epoch, epoch + 1),
+      epoch: gen.number(epoch, epoch + 1),
       certificate: key(),
       key: key(),
       seals: seals(),
-      required: any.flag(),
-      signingKey: any.pick(emptyBytes, key()),
+      required: gen.flag(),
+      signingKey: gen.pick(emptyBytes, key()),
     }),
-    seal: () => ({ epoch: any.number(epoch), seals: seals() }),
+    seal: () => ({ epoch: gen.number(epoch), seals: seals() }),
     invite: () => ({
-      kind: any.pick('member', 'user', 'service'),
-      name: any.text('ada', 'shop/cart'),
+      kind: gen.pick('member', 'user', 'service'),
+      name: gen.text('ada', 'shop/cart'),
       hash: key(),
-      uses: any.number(0, 1, 3),
-      ttlMs: any.number(0, 60_000),
-      role: any.text('', 'staff'),
-      learner: any.flag(),
+      uses: gen.number(0, 1, 3),
+      ttlMs: gen.number(0, 60_000),
+      role: gen.text('', 'staff'),
+      learner: gen.flag(),
     }),
     admit: (number = invite()) => ({
       number,
       hash: invites.get(number)?.hash ?? key(),
       taker: key(),
       endMs: endMs(),
-      device: any.pick(emptyBytes, key()),
+      device: gen.pick(emptyBytes, key()),
     }),
-    issued: () => ({ holder: holder(), basis: any.number(0, serial), endMs: endMs() }),
-    revoke: () => any.pick({ holder: holder() }, { invite: invite() }),
-    require: () => ({ required: any.flag() }),
-    device: () => ({ id: any.pick(key(), ...[...devices.keys()].map((id) => fromLatin1(id))) }),
-    account: () => ({ user: any.text('ada'), roles: any.list(2, () => any.text('staff')) }),
+    issued: () => ({ holder: holder(), basis: gen.number(0, serial), endMs: endMs() }),
+    revoke: () => gen.pick({ holder: holder() }, { invite: invite() }),
+    require: () => ({ required: gen.flag() }),
+    device: () => ({ id: gen.pick(key(), ...[...devices.keys()].map((id) => fromLatin1(id))) }),
+    account: () => ({ user: gen.text('ada'), roles: gen.list(2, () => gen.text('staff')) }),
   }
   return { commands: encoded(fields, encodeValue), queries: {} }
 }
@@ -257,35 +257,35 @@ function openDocument(machine, replica) {
   return doc
 }
 
-function documents({ any, machine, lease, revision, value }) {
-  const either = () => any.bytes('note', 'yjs')
+function documents({ gen, machine, lease, revision, value }) {
+  const either = () => gen.bytes('note', 'yjs')
   const named = (name) => {
-    const key = any.bytes(name)
-    return { key, created: any.number(machine.documents.find(latin1(key))?.created ?? 0) }
+    const key = gen.bytes(name)
+    return { key, created: gen.number(machine.documents.find(latin1(key))?.created ?? 0) }
   }
-  const open = () => openDocument(machine, 1 + any.random.u32())
+  const open = () => openDocument(machine, 1 + gen.random.u32())
   const update = () => {
     const bytes = open().transact((doc) => {
       doc.text('body').insert(0, 'hello')
-      if (any.flag()) doc.text('body').delete(1, doc.text('body').length >> 1)
-      if (any.flag()) doc.map('facts').set('list', [1, 'two'])
+      if (gen.flag()) doc.text('body').delete(1, doc.text('body').length >> 1)
+      if (gen.flag()) doc.map('facts').set('list', [1, 'two'])
     })
-    return any.flag(2 * any.oddness) ? any.mutated(bytes) : bytes
+    return gen.flag(2 * gen.oddness) ? gen.mutated(bytes) : bytes
   }
   return {
     commands: {
       merge: () =>
         codec.encodeMergeArgs({
           ...named('note'),
-          fresh: any.number(0),
+          fresh: gen.number(0),
           only: revision(),
-          lease: any.pick(0, lease()),
+          lease: gen.pick(0, lease()),
           update: update(),
         }),
       delete: () => codec.encodeDocumentKey(either()),
       hold: () => codec.encodeDocumentKey(either()),
       fold: () =>
-        codec.encodeFoldArgs({ ...named('note'), upTo: any.pick(0, machine.revision), document: open().encode() }),
+        codec.encodeFoldArgs({ ...named('note'), upTo: gen.pick(0, machine.revision), document: open().encode() }),
       append: () => encodeUpdateArgs({ ...named('yjs'), update: value() }),
       replace: () => codec.encodeFoldArgs({ ...named('yjs'), upTo: revision(), document: value() }),
     },
@@ -296,43 +296,43 @@ function documents({ any, machine, lease, revision, value }) {
   }
 }
 
-function streams({ any, machine, value }) {
-  const stream = () => any.bytes('shop/orders', 'shop/orders', 'shop/orders', 'nitro/audit')
+function streams({ gen, machine, value }) {
+  const stream = () => gen.bytes('shop/orders', 'shop/orders', 'shop/orders', 'nitro/audit')
   const next = machine.streams.find('shop/orders')?.next ?? 1
-  const sequence = () => any.number(1, next - 1, next)
-  const optional = () => any.pick(undefined, any.bytes('a', 'b'))
+  const sequence = () => gen.number(1, next - 1, next)
+  const optional = () => gen.pick(undefined, gen.bytes('a', 'b'))
   const event = () => ({ key: optional(), id: optional(), value: value() })
   const group = () => ({
     stream: stream(),
-    group: any.bytes('mail'),
-    held: any.flag(0.1) ? grantOf(any, machine) : undefined,
-    number: any.number(0),
+    group: gen.bytes('mail'),
+    held: gen.flag(0.1) ? grantOf(gen, machine) : undefined,
+    number: gen.number(0),
   })
-  const move = () => ({ partition: any.number(0, 1), next: sequence(), attempts: any.number(0, 1) })
-  const burial = () => ({ sequence: sequence(), attempts: any.number(3), reason: value() })
+  const move = () => ({ partition: gen.number(0, 1), next: sequence(), attempts: gen.number(0, 1) })
+  const burial = () => ({ sequence: sequence(), attempts: gen.number(3), reason: value() })
   return {
     commands: {
       append: () =>
         encodeAppendArgs(
           stream(),
-          any.list(4, () => ({ ...event(), trace: optional() })),
+          gen.list(4, () => ({ ...event(), trace: optional() })),
         ),
-      move: () => encodeMoveArgs({ ...group(), ...any.pick({ begin: sequence() }, { moves: any.list(2, move) }) }),
+      move: () => encodeMoveArgs({ ...group(), ...gen.pick({ begin: sequence() }, { moves: gen.list(2, move) }) }),
       bury: () => encodeBuryArgs({ ...group(), event: { ...event(), burial: burial() } }),
       set: () =>
         encodeStreamSet(stream(), {
-          partitions: any.number(0, 2),
-          retainBytes: any.number(0, 100),
-          retainMs: any.number(0, 1_000),
+          partitions: gen.number(0, 2),
+          retainBytes: gen.number(0, 100),
+          retainMs: gen.number(0, 1_000),
         }),
-      remove: () => encodeStreamRemove(stream(), any.bytes('', 'mail')),
+      remove: () => encodeStreamRemove(stream(), gen.bytes('', 'mail')),
     },
     queries: {
       read: () =>
         codec.encodeStreamRead({
           stream: stream(),
           number: 0,
-          byTime: any.flag(),
+          byTime: gen.flag(),
           from: sequence(),
           partitions: emptyBytes,
           maxBytes: 0,
@@ -345,54 +345,54 @@ function streams({ any, machine, value }) {
   }
 }
 
-function draws({ any, machine, maker }) {
+function draws({ gen, machine, maker }) {
   const { round, rounds, shared } = machine.draws.ceremony
-  const name = () => any.bytes('lot', 'raffle')
-  const ids = () => [1, 2, 3, 4].filter(() => any.flag(0.95)).map((id) => any.number(id))
-  const pieces = () => any.list(4, () => any.filled(32))
+  const name = () => gen.bytes('lot', 'raffle')
+  const ids = () => [1, 2, 3, 4].filter(() => gen.flag(0.95)).map((id) => gen.number(id))
+  const pieces = () => gen.list(4, () => gen.filled(32))
   const fields = {
     want: () =>
-      any.flag(0.8)
-        ? { rounds: any.number(rounds), lost: any.number(0, rounds) }
-        : { replaces: any.number(shared?.key ?? 0) },
-    begin: () => ({ round: any.number(rounds + 1), members: ids(), isNew: any.flag() }),
+      gen.flag(0.8)
+        ? { rounds: gen.number(rounds), lost: gen.number(0, rounds) }
+        : { replaces: gen.number(shared?.key ?? 0) },
+    begin: () => ({ round: gen.number(rounds + 1), members: ids(), isNew: gen.flag() }),
     speak: () => ({
-      keys: any.filled(64),
-      deals: any.flag(0.9),
-      unable: any.text(''),
-      commitments: new Uint8Array(96 * (any.number(round ? codec.thresholdOf(round) : 2) % 20)),
-      proof: any.filled(48),
+      keys: gen.filled(64),
+      deals: gen.flag(0.9),
+      unable: gen.text(''),
+      commitments: new Uint8Array(96 * (gen.number(round ? codec.thresholdOf(round) : 2) % 20)),
+      proof: gen.filled(48),
       sealed: pieces(),
       good: ids(),
       shares: pieces(),
     }),
     close: () => ({}),
     settle: () => ({
-      key: any.number(shared?.key ?? 0),
-      drawn: any.list(3, () => ({ name: name(), signature: any.filled(48) })),
+      key: gen.number(shared?.key ?? 0),
+      drawn: gen.list(3, () => ({ name: name(), signature: gen.filled(48) })),
     }),
   }
   const statement = (own) => {
     const common = {
-      by: any.number(maker),
+      by: gen.number(maker),
       cluster: readClusterId(machine.configuration),
       round: rounds,
       phase: round?.phase ?? '',
     }
     const bytes = encodeValue({ ...common, ...own })
-    return concatBytes([anySignature, any.flag(any.oddness) ? any.mutated(bytes) : bytes])
+    return concatBytes([anySignature, gen.flag(gen.oddness) ? gen.mutated(bytes) : bytes])
   }
   return { commands: { draw: name, ...encoded(fields, statement) }, queries: { key: none, value: name } }
 }
 
-function modules({ any }) {
-  const named = (more = {}) => encodeValue({ name: any.text('counter'), ...more })
+function modules({ gen }) {
+  const named = (more = {}) => encodeValue({ name: gen.text('counter'), ...more })
   const deploy = () =>
     named({
-      module: any.flag(3 * any.oddness) ? any.mutated(counter) : counter,
-      methods: any.list(2, () => any.text('add')),
-      delayMs: any.number(1),
-      warnings: any.list(1, () => any.text('odd')),
+      module: gen.flag(3 * gen.oddness) ? gen.mutated(counter) : counter,
+      methods: gen.list(2, () => gen.text('add')),
+      delayMs: gen.number(1),
+      warnings: gen.list(1, () => gen.text('odd')),
     })
   return {
     commands: { deploy, rollback: named, remove: named },
@@ -400,15 +400,15 @@ function modules({ any }) {
   }
 }
 
-function cluster({ any, machine, maker }) {
+function cluster({ gen, machine, maker }) {
   const changes = () =>
-    encodeValue({ [any.pick(...codec.settingNames)]: any.pick(null, any.number(5, 2_000, 2_000_000)) })
-  const member = () => any.text(machine.makers.members.find(({ id }) => id === maker)?.name ?? '')
-  const shortage = () => any.pick({}, { resource: any.pick('disk', 'memory'), blocksGrowth: any.flag(0.3) })
+    encodeValue({ [gen.pick(...codec.settingNames)]: gen.pick(null, gen.number(5, 2_000, 2_000_000)) })
+  const member = () => gen.text(machine.makers.members.find(({ id }) => id === maker)?.name ?? '')
+  const shortage = () => gen.pick({}, { resource: gen.pick('disk', 'memory'), blocksGrowth: gen.flag(0.3) })
   const order = () => ({
     clusterId: readClusterId(machine.configuration),
-    number: any.number(machine.buckets.report(0).orders + 1),
-    rate: any.pick(null, null, 0, 10_000_000, 1e12),
+    number: gen.number(machine.buckets.report(0).orders + 1),
+    rate: gen.pick(null, null, 0, 10_000_000, 1e12),
   })
   return {
     commands: {

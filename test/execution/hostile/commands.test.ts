@@ -35,9 +35,9 @@ function mayEnterLog({ activation, makers }, { row, command }): boolean {
 }
 
 /** Reads everything, as honest clients and the member itself would. */
-function expectEqualReads([one, twin], any): void {
-  any.oddness = 0.05
-  for (const [program, { queries }] of Object.entries(argumentsFor(any, one.machine, 1))) {
+function expectEqualReads([one, twin], gen): void {
+  gen.oddness = 0.05
+  for (const [program, { queries }] of Object.entries(argumentsFor(gen, one.machine, 1))) {
     for (const [method, make] of Object.entries(queries)) {
       const args = make()
       const [first, second] = [one, twin].map(({ machine }) => machine.query(calledName(program), method, args))
@@ -53,14 +53,14 @@ function expectEqualReads([one, twin], any): void {
 }
 
 function applyEntry(both, hostile, trace): void {
-  const { any } = hostile
+  const { gen } = hostile
   const [one, twin] = both
-  const maker = any.pick(1, 2, 3, 4)
-  const made = any.list(4, () => hostile.next(one.machine, maker))
+  const maker = gen.pick(1, 2, 3, 4)
+  const made = gen.list(4, () => hostile.next(one.machine, maker))
   // A fold is made for the state before the entry.
   const sent = made.filter((next, at) => mayEnterLog(one.machine, next) && (at === 0 || next.row !== 'documents.fold'))
   trace.splice(0, Infinity, ...sent.map(({ row }) => row))
-  const elapsedMs = any.flag(0.002) ? 40 * 86_400_000 : any.pick(0, 1, 20, 300)
+  const elapsedMs = gen.flag(0.002) ? 40 * 86_400_000 : gen.pick(0, 1, 20, 300)
   const [results, ofTwin] = both.map((harness) => {
     harness.nowMs += elapsedMs
     return harness.from(maker, ...sent.map(({ command }) => command))
@@ -69,9 +69,9 @@ function applyEntry(both, hostile, trace): void {
     expect(equalBytes(results[at], ofTwin[at]), `the answer to ${row}`).toBe(true)
     if (codeOf(results[at]) === 'ok') succeeded.add(row)
   }
-  if (any.flag(0.1)) {
+  if (gen.flag(0.1)) {
     twin.flush()
-    if (any.flag()) twin.restart()
+    if (gen.flag()) twin.restart()
   }
   expect(twin.hash()).toBe(one.hash())
 }
@@ -94,11 +94,11 @@ test.each(seeds(24))('seed %i: the machines go on, stay equal, and can be flushe
   for (let entry = 1; entry <= entries; entry++) {
     try {
       applyEntry(both, hostile, trace)
-      if (entry % 25 === 0) expectEqualReads(both, hostile.any)
+      if (entry % 25 === 0) expectEqualReads(both, hostile.gen)
       if (entry % 125 !== 0) continue
       for (const harness of both) harness.flush()
       expect(digestOf(both[1].disk)).toBe(digestOf(both[0].disk))
-      const members = hostile.any.pick(4, 4, 5, 7)
+      const members = hostile.gen.pick(4, 4, 5, 7)
       for (const harness of both) harness.setMembers(members)
     } catch (cause) {
       throw new Error(`at entry ${entry}, with ${trace.join(', ')}`, { cause })

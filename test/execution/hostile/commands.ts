@@ -17,10 +17,10 @@ export function seeds(count: number): number[] {
 /** The call of the module that the rows of `modules` deploy. */
 export const moduleCall = 'counter.add'
 
-export function argsOf(row: string, any: Inputs, machine, maker: number): Uint8Array {
-  if (row === moduleCall) return encodeValue({ key: any.text('visits'), by: any.number(1) })
+export function argsOf(row: string, gen: Inputs, machine, maker: number): Uint8Array {
+  if (row === moduleCall) return encodeValue({ key: gen.text('visits'), by: gen.number(1) })
   const [program, method] = row.split('.')
-  return argumentsFor(any, machine, maker)[program].commands[method]()
+  return argumentsFor(gen, machine, maker)[program].commands[method]()
 }
 
 /** Commands that build up state come more often than those that tear it down. */
@@ -28,12 +28,12 @@ const weightOf = (row: string): number =>
   /speak/.test(row) ? 30 : /delete|remove|revoke|close|found|begin/i.test(row) ? 1 : 3
 
 export class HostileCommands {
-  readonly any: Inputs
+  readonly gen: Inputs
   readonly rows: readonly string[]
 
   /** Each instance favours two programs, so that it reaches their deeper states. */
   constructor(random, rows = rowsOf(tables, 'commands')) {
-    this.any = new Inputs(random)
+    this.gen = new Inputs(random)
     const favoured = [0, 1].map(() => random.pick(Object.keys(tables)))
     this.rows = [...rows, moduleCall].flatMap((row) =>
       Array.from({ length: weightOf(row) * (favoured.includes(row.split('.')[0]) ? 6 : 1) }, () => row),
@@ -41,11 +41,11 @@ export class HostileCommands {
   }
 
   next(machine, maker: number) {
-    const { any } = this
-    const row = any.random.pick(this.rows)
+    const { gen } = this
+    const row = gen.random.pick(this.rows)
     const [program, method] = row.split('.')
-    any.oddness = any.pick(0, 0, 0.1, 0.3)
-    const args = argsOf(row, any, machine, maker)
+    gen.oddness = gen.pick(0, 0, 0.1, 0.3)
+    const args = argsOf(row, gen, machine, maker)
     // An honest signer has computed the same fold.
     const mayMutate = !['system.cosigned', 'documents.fold'].includes(row)
     const writer = new ByteWriter()
@@ -53,22 +53,22 @@ export class HostileCommands {
       ...(program === 'system' ? {} : this.header(machine)),
       program: calledName(program),
       method,
-      args: mayMutate && any.flag(0.2) ? any.mutated(args) : args,
+      args: mayMutate && gen.flag(0.2) ? gen.mutated(args) : args,
     })
-    return { row, command: mayMutate && any.flag(0.03) ? any.mutated(writer.take()) : writer.take() }
+    return { row, command: mayMutate && gen.flag(0.03) ? gen.mutated(writer.take()) : writer.take() }
   }
 
   private header({ auth }) {
-    const { any } = this
-    const user = { user: any.text('root', 'ada').slice(0, 80), authRevision: any.number(auth.revision) }
-    const caller = any.flag(0.7) ? 'owner' : any.pick(user, user, undefined)
-    if (any.flag(0.8)) return { caller }
-    const seq = Math.max(1, any.number(1 + below(any.random, 1000)))
+    const { gen } = this
+    const user = { user: gen.text('root', 'ada').slice(0, 80), authRevision: gen.number(auth.revision) }
+    const caller = gen.flag(0.7) ? 'owner' : gen.pick(user, user, undefined)
+    if (gen.flag(0.8)) return { caller }
+    const seq = Math.max(1, gen.number(1 + below(gen.random, 1000)))
     return {
       caller,
-      session: new Uint8Array(16).fill(any.pick(0, 1, 2, 3)),
+      session: new Uint8Array(16).fill(gen.pick(0, 1, 2, 3)),
       seq,
-      answeredUpTo: any.flag(0.1) ? seq - 1 : 0,
+      answeredUpTo: gen.flag(0.1) ? seq - 1 : 0,
     }
   }
 }

@@ -21,15 +21,15 @@ const onBft = rowsOf(tables, 'commands').filter((row) => {
 
 /** Applies the command that a seed makes for a row. */
 function attempt(harness, row, seed, forced?) {
-  const any = Object.assign(new Inputs(new SeededRandom(seed)), { forced })
-  const maker = any.pick(1, 2, 3, 4)
+  const gen = Object.assign(new Inputs(new SeededRandom(seed)), { forced })
+  const maker = gen.pick(1, 2, 3, 4)
   const [program, method] = row.split('.')
   harness.nowMs += 50
   const [result] = harness.from(
     maker,
-    command('owner', calledName(program), method, argsOf(row, any, harness.machine, maker)),
+    command('owner', calledName(program), method, argsOf(row, gen, harness.machine, maker)),
   )
-  return { isOk: codeOf(result) === 'ok', extremeCounts: any.extremeCounts }
+  return { isOk: codeOf(result) === 'ok', extremeCounts: gen.extremeCounts }
 }
 
 function expectSurvivesRestart(harness): void {
