@@ -126,7 +126,8 @@ export class Handshakes {
       ...(keys === undefined ? {} : { keys }),
       capabilities: [
         capabilities.ownerLogin,
-        settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms,
+        ...(settings.consensus === 'bft' ? [capabilities.bft] : []),
+        capabilities.rooms,
         capabilities.errorMessages,
         capabilities.healthReports,
         capabilities.linkHeartbeats,
