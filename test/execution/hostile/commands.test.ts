@@ -89,7 +89,8 @@ test.each(seeds(24))('seed %i: the machines go on, stay equal, and can be flushe
   // Some seeds run Raft's rules, for the rows that only a leader sends.
   const rules = seed % 4 === 0 ? { flags: flagsUpTo(), membersOf: undefined } : { opensOnce: true, leaseGraceMs: 1_500 }
   const both = [undefined, 2 + (seed % 3)].map((capacity) => new BftHarness({ ...rules, capacity }))
-  const hostile = new HostileCommands(new SeededRandom(seed))
+  // A leader's `settle` succeeds only after a whole round of dealing.
+  const hostile = new HostileCommands(new SeededRandom(seed), undefined, seed % 4 === 0 ? ['draws'] : [])
   const trace = []
   for (let entry = 1; entry <= entries; entry++) {
     try {

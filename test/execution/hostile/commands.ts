@@ -31,10 +31,10 @@ export class HostileCommands {
   readonly gen: Inputs
   readonly rows: readonly string[]
 
-  /** Each instance favours two programs, so that it reaches their deeper states. */
-  constructor(random, rows = rowsOf(tables, 'commands')) {
+  /** Each instance favours two programs and those of `also`, so that it reaches their deeper states. */
+  constructor(random, rows = rowsOf(tables, 'commands'), also: readonly string[] = []) {
     this.gen = new Inputs(random)
-    const favoured = [0, 1].map(() => random.pick(Object.keys(tables)))
+    const favoured = [0, 1].map(() => random.pick(Object.keys(tables))).concat(also)
     this.rows = [...rows, moduleCall].flatMap((row) =>
       Array.from({ length: weightOf(row) * (favoured.includes(row.split('.')[0]) ? 6 : 1) }, () => row),
     )

@@ -5,12 +5,12 @@
 import { expect, test } from 'vitest'
 import { encodeValue } from '../../../base/index.ts'
 import { tables } from '../../../execution/dispatch/all.ts'
-import { calledName, flagsUpTo } from '../../../execution/index.ts'
+import { calledName, encodeCancelArgs, flagsUpTo } from '../../../execution/index.ts'
 import { SeededRandom } from '../../../src/testing/runtime/random.ts'
 import { command } from '../auth/harness.ts'
 import { BftHarness } from '../bft-harness.ts'
 import { digestOf } from '../digest-of.ts'
-import { codeOf, open } from '../harness.ts'
+import { call, codeOf, numbered, open, sessionId } from '../harness.ts'
 import { HostileCommands, argsOf, moduleCall, rowsOf, seeds } from './commands.ts'
 import { Inputs } from './inputs.ts'
 
@@ -108,4 +108,10 @@ test('on Raft, a session whose id is all zeros survives a restart, and a restore
   harness.apply([])
   expectSurvivesRestart(harness)
   expect(harness.machine.sessionCount).toBe(0)
+})
+
+test('a command that cancels its own number leaves a session that loads', () => {
+  const harness = new BftHarness()
+  harness.from(1, open(1), call('session', 'cancel', encodeCancelArgs(sessionId(1), 1), numbered(1, 1)))
+  expectSurvivesRestart(harness)
 })
