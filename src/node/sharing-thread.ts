@@ -40,7 +40,6 @@ export function threadSharing(options: ThreadOptions): Sharing {
     join: (task) => run('join', task),
     parts: (task) => run('parts', task),
     combine: (task) => run('combine', task),
-    verify: (task) => run('verify', task),
     close: () => thread.close(),
   }
 }
