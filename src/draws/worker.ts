@@ -9,13 +9,16 @@ import { inThreadSharing } from './in-thread.ts'
 
 /** At this nice level, the thread gets about a tenth of a contended core. */
 const niceness = 10
+const dealingSteps: readonly string[] = ['deal', 'judge', 'join']
+let hasLowPriority = false
 
 /**
  * Lowers this thread's priority, so that draws do not slow down writes. Only Linux has per-thread priorities; elsewhere
  * the whole process would be affected.
  */
 function lowerPriority(): void {
-  if (platform() !== 'linux') return
+  if (hasLowPriority || platform() !== 'linux') return
+  hasLowPriority = true
   try {
     setPriority(Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW))
   } catch {
@@ -24,8 +27,8 @@ function lowerPriority(): void {
 }
 
 const sharing = inThreadSharing()
-lowerPriority()
 parentPort?.on('message', ([step, task]: [Exclude<keyof Sharing, 'open' | 'close'>, never]) => {
+  if (!dealingSteps.includes(step)) lowerPriority()
   void sharing[step](task).then((outcome) => parentPort?.postMessage(outcome))
 })
 parentPort?.postMessage('ready')

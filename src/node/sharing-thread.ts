@@ -1,6 +1,8 @@
 /**
- * Runs the threshold cryptography of draws (the random beacon) in a worker thread. Only that thread loads
- * `@noble/curves`.
+ * Runs the threshold cryptography of draws (the random beacon) in worker threads. Only they load `@noble/curves`.
+ *
+ * Signing has a low priority. Dealing the key must not wait for it or for a busy application, because the old holders
+ * may be about to stop. A thread cannot raise its priority again, so dealing has a short-lived thread of its own.
  */
 import { NitroError, isBytes, messageOf } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'
@@ -11,7 +13,7 @@ const work: ThreadSpec = {
   name: 'nitrostate draws',
   does: 'computes draws',
   path: 'draws/worker',
-  // A task needs less than a second of CPU, but the thread has a low priority.
+  // A task needs less than a second of CPU, but the thread may have a low priority.
   taskMs: 60_000,
   mayUseTsx: true,
   // Few objects are long-lived here. Without a limit, the young generation alone would take most of the thread's memory
@@ -19,10 +21,11 @@ const work: ThreadSpec = {
   resourceLimits: { maxYoungGenerationSizeMb: 6, maxOldGenerationSizeMb: 48 },
 }
 
-/** The thread starts at the first use. After `close`, all methods reject with `Closed`. */
+/** Each thread starts at its first use. After `close`, all methods reject with `Closed`. */
 export function threadSharing(options: ThreadOptions): Sharing {
-  const thread = new TaskThread(work, options)
-  async function run<Answer>(step: keyof Sharing, task: object): Promise<Answer> {
+  const signing = new TaskThread(work, options)
+  const dealing = new TaskThread({ ...work, idleMs: 10_000 }, options)
+  async function run<Answer>(thread: TaskThread, step: keyof Sharing, task: object): Promise<Answer> {
     const own = copyOf(task)
     try {
       return await thread.run(() => [[step, own]])
@@ -34,13 +37,16 @@ export function threadSharing(options: ThreadOptions): Sharing {
     }
   }
   return {
-    open: () => thread.open().then(() => undefined, reasonOf),
-    deal: (task) => run('deal', task),
-    judge: (task) => run('judge', task),
-    join: (task) => run('join', task),
-    parts: (task) => run('parts', task),
-    combine: (task) => run('combine', task),
-    close: () => thread.close(),
+    open: () => signing.open().then(() => undefined, reasonOf),
+    deal: (task) => run(dealing, 'deal', task),
+    judge: (task) => run(dealing, 'judge', task),
+    join: (task) => run(dealing, 'join', task),
+    parts: (task) => run(signing, 'parts', task),
+    combine: (task) => run(signing, 'combine', task),
+    close() {
+      signing.close()
+      dealing.close()
+    },
   }
 }
 

@@ -25,6 +25,8 @@ export interface ThreadSpec extends Required<Pick<WorkerOptions, 'name' | 'resou
   readonly path: string
   /** A task that takes longer ends the thread. */
   readonly taskMs: number
+  /** The thread ends after this long without a task, which frees its memory. Default: it stays. */
+  readonly idleMs?: number
   /**
    * Whether to load TypeScript sources through tsx if Node cannot run them. That is slow, so it is only for work that
    * has no fallback.
@@ -107,7 +109,8 @@ export class TaskThread {
   private next(): void {
     const { worker } = this
     const [first] = this.waiting
-    if (first === undefined) worker?.unref()
+    this.timer?.cancel()
+    if (first === undefined) this.idle()
     else if (worker === undefined) this.start().catch((error: unknown) => this.ended(undefined, messageOf(error)))
     else if (first.post === undefined) this.done(undefined)
     else {
@@ -116,6 +119,12 @@ export class TaskThread {
       worker.ref()
       worker.postMessage(...first.post())
     }
+  }
+
+  private idle(): void {
+    const { idleMs } = this.work
+    this.worker?.unref()
+    if (idleMs !== undefined) this.timer = this.options.scheduler.after(idleMs, () => this.stop())
   }
 
   private async start(): Promise<void> {
@@ -139,7 +148,6 @@ export class TaskThread {
   }
 
   private done(answer: unknown): void {
-    this.timer?.cancel()
     this.waiting.shift()?.resolve(answer)
     this.next()
   }

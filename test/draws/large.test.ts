@@ -65,7 +65,7 @@ test('any 16 of 31 holders sign as one did, and can hand the key to three', asyn
   }
 })
 
-test('a process waits for its task and then ends by itself; on Linux one thread has given way, and no other', async () => {
+test('a process waits for its task and then ends by itself; on Linux signing has a low priority, and dealing has not', async () => {
   const program = `import { readdirSync } from 'node:fs'
     import { getPriority } from 'node:os'
     import { silentLogger } from './base/index.ts'
@@ -73,16 +73,22 @@ test('a process waits for its task and then ends by itself; on Linux one thread 
     const scheduler = { after: () => ({ cancel() {} }) }
     const sharing = threadSharing({ scheduler, logger: silentLogger, file: new URL('./worker.mjs', import.meta.url) })
     const before = getPriority()
+    const threads = () => (process.platform === 'linux' ? readdirSync('/proc/self/task') : [0])
+    const lowered = () => threads().map((id) => getPriority(Number(id))).filter((priority) => priority !== before)
     await sharing.open()
-    const parts = await sharing.parts({ share: new Uint8Array(32).fill(1), count: 1, names: [Uint8Array.of(1)] })
-    const threads = process.platform === 'linux' ? readdirSync('/proc/self/task') : [0]
-    const changed = threads.map((id) => getPriority(Number(id))).filter((priority) => priority !== before)
-    console.log(JSON.stringify({ bytes: parts.length, before, changed }))`
+    await sharing.deal({ seed: new Uint8Array(32).fill(1), threshold: 1, count: 1, context: Uint8Array.of(1) })
+    const dealing = lowered()
+    const sign = () => sharing.parts({ share: new Uint8Array(32).fill(1), count: 1, names: [Uint8Array.of(1)] })
+    const [parts] = await Promise.all([sign(), sign()])
+    console.log(JSON.stringify({ bytes: parts.length, before, dealing, changed: lowered() }))`
   const common = { absWorkingDir: root, bundle: true, platform: 'node', format: 'esm', logLevel: 'silent' } as const
   await build({ ...common, entryPoints: ['src/draws/worker.ts'], outfile: join(folder, 'worker.mjs') })
   await build({ ...common, stdin: { contents: program, resolveDir: root }, outfile: join(folder, 'main.mjs') })
-  const { bytes, before, changed } = JSON.parse((await run(process.execPath, [join(folder, 'main.mjs')])).stdout)
+  const { bytes, before, dealing, changed } = JSON.parse(
+    (await run(process.execPath, [join(folder, 'main.mjs')])).stdout,
+  )
   expect(bytes).toBe(96)
+  expect(dealing).toEqual([])
   expect(changed).toEqual(process.platform === 'linux' && before < 19 ? [Math.min(before + 10, 19)] : [])
 })
 

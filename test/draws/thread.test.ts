@@ -17,11 +17,11 @@ beforeAll(async () => {
 afterEach(() => opened.splice(0).forEach((sharing) => sharing.close()))
 afterAll(() => rm(folder, { recursive: true }))
 
-function thread(name?: string) {
+function thread(name?: string, scheduler = systemScheduler) {
   const warnings: unknown[] = []
   const logger = { ...silentLogger, warn: (fields: unknown) => void warnings.push(fields) }
   const file = name === undefined ? undefined : pathToFileURL(join(folder, name))
-  const sharing = threadSharing({ scheduler: systemScheduler, logger, file })
+  const sharing = threadSharing({ scheduler, logger, file })
   opened.push(sharing)
   return { sharing, warnings }
 }
@@ -63,6 +63,27 @@ test('a thread that dies fails only its task, and the log says so', async () => 
 test('of a view only its own bytes reach the thread', async () => {
   const { sharing } = await measuring()
   expect(await sharing.parts({ ...task, share: Buffer.alloc(100_000).subarray(8, 40) })).toBe(32)
+})
+
+test('dealing does not wait for signing, and its thread ends when it is idle', async () => {
+  const program = `import { parentPort, threadId } from 'node:worker_threads'
+    parentPort.on('message', ([step]) => step === 'parts' || parentPort.postMessage(threadId))
+    parentPort.postMessage('ready')`
+  await writeFile(join(folder, 'stuck.mjs'), program)
+  const timers = new Set<() => void>()
+  const after = (_: number, run: () => void) => {
+    timers.add(run)
+    return { cancel: () => void timers.delete(run) }
+  }
+  const { sharing } = thread('stuck.mjs', { ...systemScheduler, after })
+  const deal = () => sharing.deal({ seed: task.share, share: undefined, threshold: 1, count: 1, context: utf8('a') })
+  const first = await deal()
+  expect(await deal()).toBe(first)
+  for (const run of timers) run()
+  const signed = sharing.parts(task).catch((error) => error.code)
+  expect(await deal()).not.toBe(first)
+  sharing.close()
+  expect([await signed, timers.size]).toEqual(['Closed', 0])
 })
 
 test('closing gives up what waits, and what comes later', async () => {
