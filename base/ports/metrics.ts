@@ -125,6 +125,11 @@ export const metricTable = {
     'histogram',
     'Time from making a batch until it is final, for batches of this node.',
   ],
+  nitrostate_bft_fuel_left_ratio: [
+    'gauge',
+    "The part of this member's fuel that is left. Below 0.5 its commands wait.",
+  ],
+  nitrostate_bft_fuel_refusals_total: ['counter', 'Commands of this member that were refused for lack of fuel.'],
   nitrostate_bft_members_accused: ['gauge', 'Members that are proven to be Byzantine.'],
   nitrostate_bft_peers_cut_off_total: ['counter', 'How often a peer was disconnected for an invalid signature.'],
   nitrostate_trust_certificate_expiry_seconds: [

@@ -3,7 +3,7 @@
  * a client may be older or newer than the node.
  */
 import { NitroError, isBytes } from '../../base/index.ts'
-import { addMemberRules, chooseStateRules } from '../api/codec.ts'
+import { addMemberRules, chooseStateRules, newDrawKeyRules } from '../api/codec.ts'
 import type {
   Admin,
   Engine,
@@ -78,7 +78,9 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       return leader
     },
     async newDrawKey(options) {
-      await calls.change('newDrawKey', {}, options)
+      newDrawKeyRules.check(options, 'newDrawKey')
+      const { signed, ...request } = options ?? {}
+      await calls.change('newDrawKey', signed === undefined ? {} : { signed }, request)
     },
     async chooseState(name, options) {
       chooseStateRules.check(options, 'chooseState')

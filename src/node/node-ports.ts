@@ -15,6 +15,7 @@ import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
+import { noLearners, noMachineInvites } from './bft-refusals.ts'
 import { threadFolding } from './folding/thread.ts'
 import { processInterrupter } from './interrupter/process-interrupter.ts'
 import type { NodeOptions } from './options.ts'
@@ -33,13 +34,9 @@ export function encryptionOf(options: NodeOptions, operator?: OperatorCertificat
   const wallMs = (): number => clock.wallMs()
   const isInvited = invite !== undefined
   const certificates = ports?.certificates ?? nodeCertificates
-  const encryption = new NodeEncryption({ mode, listen, insecure, isInvited, wallMs, certificates, operator })
-  if (options.consensus === 'bft' && (encryption.beginsEncrypted || mode === 'both')) {
-    const message =
-      'a cluster that runs BFT has no encryption: listen on 127.0.0.1, or give "insecure" if the network is trusted'
-    throw new NitroError('InvalidArgument', message)
-  }
-  return encryption
+  const isBft = options.consensus === 'bft'
+  const canEncrypt = ports?.transport === undefined || ports.transport.encrypted !== undefined
+  return new NodeEncryption({ mode, listen, insecure, isInvited, isBft, canEncrypt, wallMs, certificates, operator })
 }
 
 /** Returns the certificates that the operator supplies as files, or undefined if none are configured. */
@@ -88,6 +85,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     metrics,
     memory: given.memory ?? (scheduler === systemScheduler ? processMemory() : undefined),
     mustEncrypt: () => encryption.accepts() === 'never',
+    plainRefused: () => encryption.plainRefused(),
     hooks: given.hooks,
     observer: given.observer,
     secrets: given.secrets,
@@ -114,7 +112,7 @@ function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions
  * missing or cannot reserve address space for a memory.
  */
 export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: ReplicaPorts): readonly number[] {
-  const flags = flagsUpTo(options.flagsUpTo)
+  const flags = flagsUpTo(options.flagsUpTo, options.consensus)
   if (!flags.includes(wasmFlag) || (wasm !== undefined && proven.has(wasm))) return flags
   try {
     if (wasm === undefined) throw new Error('this process has no WebAssembly')
@@ -136,7 +134,7 @@ const proven = new WeakSet<object>()
  * Throws `InvalidArgument`. Does not apply if the data directory already belongs to a member.
  */
 export async function checkFounding(
-  { peers = {}, foundingSecret, dataDir }: NodeOptions,
+  { consensus, peers = {}, foundingSecret, dataDir }: NodeOptions,
   encryption: NodeEncryption,
   files: ReplicaPorts['files'],
 ): Promise<void> {
@@ -144,8 +142,18 @@ export async function checkFounding(
   if (dataDir !== undefined && (await isFounded(files, dataDir))) return
   const message =
     'members that found a cluster together over TLS need the same foundingSecret (--founding-secret FILE); or start one ' +
-    'member alone and let the others in with invites'
+    `member alone and let the others in with ${consensus === 'bft' ? "the operator's key" : 'invites'}`
   throw new NitroError('InvalidArgument', message)
+}
+
+/** Throws `ProtocolMismatch` if a new node asks to join a BFT cluster in a way that only Raft has. */
+export async function checkJoiningBft(
+  { dataDir, invite, join, learner }: NodeOptions,
+  files: ReplicaPorts['files'],
+): Promise<void> {
+  if (invite !== undefined) throw noMachineInvites()
+  if (learner !== true || join === undefined) return
+  if (dataDir === undefined || !(await isFounded(files, dataDir))) throw noLearners()
 }
 
 /**

@@ -61,7 +61,7 @@ import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './method-guard.ts'
-import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
+import { checkFounding, checkJoiningBft, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
 import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
@@ -159,6 +159,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
   await checkFounding(options, encryption, ports.files)
+  if (options.consensus === 'bft') await checkJoiningBft(options, ports.files)
   await operator?.read()
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options
@@ -291,6 +292,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     this.admin = createNodeAdmin(
       this.service,
+      this.draws,
       createDeployments(engine, timing),
       createSettingsAdmin(engine),
       this.auditRecorder.ofProcess,
@@ -319,7 +321,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         tokenTtlMs,
         crypto: ports.crypto,
         signatures: nodeSignatures,
-        trustOf: (certificate) => nodeCertificates.trustOf(certificate),
+        needsAuthority: options.consensus === 'bft',
+        trustOf: (certificate) => (ports.certificates ?? nodeCertificates).trustOf(certificate),
         secret: () => this.nodeTrust.authority.secret(),
       }),
       oidc: options.companyLogins && new OidcVerifier(options.companyLogins, () => clock.wallMs()),

@@ -43,6 +43,7 @@ export function threadSharing(options: ThreadOptions): Sharing {
     join: (task) => run(dealing, 'join', task),
     parts: (task) => run(signing, 'parts', task),
     combine: (task) => run(signing, 'combine', task),
+    verify: (task) => run(signing, 'verify', task),
     close() {
       signing.close()
       dealing.close()

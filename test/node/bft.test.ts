@@ -46,9 +46,7 @@ describe('in a cluster of four of whom one may lie', () => {
         () => 'ok',
         (error: { code: string }) => error.code,
       )
-    expect(await code(client.auth.userAdd('ada', { password: 'x' }))).toBe('ProtocolMismatch')
-    expect(await client.auth.status()).toMatchObject({ enabled: false })
-    expect(await code(client.store.doc('note'))).toBe('ProtocolMismatch')
+    expect(await code(client.trust.invite({}))).toBe('ProtocolMismatch')
     expect(await code(client.admin.transferLeadership())).toBe('InvalidArgument')
   })
 })

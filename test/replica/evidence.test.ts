@@ -20,6 +20,7 @@ async function open(files = new MemoryFiles()) {
   const away = new Set<number>()
   const epochs = {
     newest: 0,
+    isMember: () => true,
     nameOf: (member: number) => `n${member}`,
     hasSigned: ({ signature }: Vote) => signature[0] !== 1,
   }

@@ -12,6 +12,7 @@ import {
   findBuiltinQuery,
   noFlag,
   notOnBftMessage,
+  signedBatchesFlag,
   streamsFlag,
 } from '../../../execution/index.ts'
 import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
@@ -147,6 +148,8 @@ export class Intake {
   /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */
   requireAvailable({ bft, flag, program }: BuiltinMethod): void {
     if (this.options.isBft && !bft) throw notWithBft(program)
+    if (!this.options.isBft && flag === signedBatchesFlag)
+      throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT has this command')
     if (flag !== noFlag) this.requireFlag(flag, program)
   }
 

@@ -7,7 +7,8 @@
  *
  * A change names the epoch that it ends, so it can't be replayed.
  */
-import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError, hex } from '../../../base/index.ts'
+import type { Crypto } from '../../../base/index.ts'
 import { isMemberName } from '../ports/options.ts'
 import { memberByName, wasRemoved } from './configuration.ts'
 import type { Configuration, Founder, Member } from './configuration.ts'
@@ -157,4 +158,9 @@ export function isRefusal(error: unknown): boolean {
       'ProtocolMismatch',
     ].includes(error.code)
   )
+}
+
+/** The short form of a node's public keys, by which the operator recognizes the node before signing for it. */
+export function fingerprintOf(crypto: Crypto, keys: Uint8Array): string {
+  return hex(crypto.sha256(keys).subarray(0, 16))
 }

@@ -19,7 +19,7 @@ const deferredMax = 16
 export interface EvidenceOptions {
   readonly ports: Pick<ReplicaPorts, 'files' | 'logger' | 'metrics'>
   readonly dataDir: string
-  readonly epochs: () => Pick<Epochs, 'hasSigned' | 'nameOf' | 'newest'>
+  readonly epochs: () => Pick<Epochs, 'hasSigned' | 'isMember' | 'nameOf' | 'newest'>
   /** Sends a proof to a member; false if that is not possible now. */
   readonly send: (to: MemberId, proof: Uint8Array) => boolean
   /** A member has sent a wrong signature. */
@@ -137,7 +137,9 @@ export class Evidence {
 
   get found(): readonly ProvenLie[] {
     return [...this.proofs.values()].map(([one, other]) => {
-      return { member: this.options.epochs().nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
+      const epochs = this.options.epochs()
+      const lie: ProvenLie = { member: epochs.nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
+      return epochs.isMember(one.signer) ? lie : { ...lie, removed: true }
     })
   }
 

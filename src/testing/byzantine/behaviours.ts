@@ -8,10 +8,15 @@ import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../.
 import { EntryBuilder } from '../../../execution/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
+import { drawForger } from './draw-forger.ts'
+import { falseDocuments } from './false-documents.ts'
+import { falseFolds } from './false-folds.ts'
 import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
+import { falseMaker, spender } from './free-riders.ts'
 import { activator, overloader } from './hostile-batches.ts'
+import { impostor } from './impostor.ts'
 import { batchOf, viewsAhead } from './byzantine-member.ts'
 import type { ByzantineBehaviour, ByzantineMember } from './byzantine-member.ts'
 import { timeShifter } from './time-shifter.ts'
@@ -234,9 +239,15 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     flooder,
     usurper,
     'false snapshots': falseSnapshots,
+    'false documents': falseDocuments,
+    'false folds': falseFolds,
     forger,
     'time shifter': timeShifter,
     overloader,
+    'draw forger': drawForger,
+    spender,
+    'false maker': falseMaker,
     activator,
     'false hashes': falseHashes,
+    impostor,
   }

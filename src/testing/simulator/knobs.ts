@@ -262,7 +262,7 @@ export function pickKnobs(random: SeededRandom): Knobs {
 }
 
 /**
- * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services, documents and
+ * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services and
  * runners are tested on Raft only.
  */
 export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
@@ -277,7 +277,6 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
     nodes,
     liars,
     reconfigure: nodes === 4 && random.chance(0.4),
-    tls: 'off',
     // Damaged and Byzantine members together must not exceed the number of faulty members that the cluster tolerates.
     damage: Object.keys(liars).length < faultyOf(nodes) ? 'minority' : 'none',
     // Each view that a Byzantine member leads can take this long.
@@ -293,7 +292,7 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
       manyCommands: random.pick([1, 2, 64]),
       answerBytesPerSecond: 256 << 10,
     },
-    devices: 0,
+    ...(Object.values(liars).some((lie) => lie === 'false folds' || lie === 'false documents') ? { devices: 2 } : {}),
     instances: 0,
     runners: 0,
     faultsMs: 10_000,

@@ -1,0 +1,18 @@
+/** The ways of changing members that only Raft has, each with the reason why BFT refuses it. */
+import { NitroError } from '../../base/index.ts'
+import type { ErrorCode } from '../../base/index.ts'
+
+export function noMachineInvites(): NitroError {
+  return new NitroError(
+    'ProtocolMismatch',
+    'a cluster that runs BFT has no invites for machines, because a Byzantine member could invite its accomplices: ' +
+      'start the node with --join and --operator, and run "nitrostate member add NAME ADDRESS --operator-key FILE"',
+  )
+}
+
+export function noLearners(code: ErrorCode = 'ProtocolMismatch'): NitroError {
+  return new NitroError(
+    code,
+    'a cluster that runs BFT has no learners, because the operator signs a list of members that all vote: add the node as a voter',
+  )
+}
