@@ -8,6 +8,7 @@ import type { ByteReader } from '../../base/index.ts'
 
 /** The methods that can be co-signed. The position is the number in the log. */
 const cosignedMethods = ['fold', 'hold', 'settle'] as const
+/** The name of a method that can be co-signed. */
 export type CosignedMethod = (typeof cosignedMethods)[number]
 
 const signatureBytes = 64
@@ -23,10 +24,12 @@ export interface CosignedCommand {
   readonly args: Uint8Array
 }
 
+/** A command with the signatures of members, who are named by their ids. */
 export interface Cosigned extends CosignedCommand {
   readonly signatures: readonly { readonly signer: number; readonly signature: Uint8Array }[]
 }
 
+/** Encodes the arguments of `system.cosigned`. */
 export function encodeCosigned({ method, membersVersion, stateVersion, args, signatures }: Cosigned): Uint8Array {
   const writer = new ByteWriter(args.length + 512)
   writer.u8(cosignedMethods.indexOf(method))

@@ -17,7 +17,10 @@ export function clipped(value: string, lengthMax: number): string {
   return value.length > lengthMax ? `${value.slice(0, lengthMax)}…` : value
 }
 
-const number: Reader = (value, field) => typeof value === 'number' && !Number.isNaN(value) ? Math.max(0, Math.min(value, Number.MAX_SAFE_INTEGER)) : malformed(field)
+const number: Reader = (value, field) =>
+  typeof value === 'number' && !Number.isNaN(value)
+    ? Math.max(0, Math.min(value, Number.MAX_SAFE_INTEGER))
+    : malformed(field)
 const boolean: Reader = (value, field) => (typeof value === 'boolean' ? value : malformed(field))
 const bytes: Reader = (value, field) => (isBytes(value) ? value.subarray(0, 512) : malformed(field))
 const word: Reader = (value, field) =>
