@@ -1,6 +1,7 @@
 /** The ways of changing members that only Raft has, each with the reason why BFT refuses it. */
 import { NitroError } from '../../base/index.ts'
-import type { ErrorCode } from '../../base/index.ts'
+import type { ErrorCode, Logger } from '../../base/index.ts'
+import type { NodeOptions } from './options.ts'
 
 export function noMachineInvites(): NitroError {
   return new NitroError(
@@ -15,4 +16,10 @@ export function noLearners(code: ErrorCode = 'ProtocolMismatch'): NitroError {
     code,
     'a cluster that runs BFT has no learners, because the operator signs a list of members that all vote: add the node as a voter',
   )
+}
+
+/** Throws `ProtocolMismatch` for an invite. Release 0.2.0 accepted `learner` and ignored it, so that only warns. */
+export function checkJoiningBft({ invite, learner }: NodeOptions, logger: Logger): void {
+  if (invite !== undefined) throw noMachineInvites()
+  if (learner === true) logger.warn({ reason: noLearners().message }, 'this node will vote, despite the option learner')
 }

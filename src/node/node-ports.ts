@@ -15,7 +15,6 @@ import { resolveHost, wsTransport } from '../../net/node.ts'
 import { nodeCertificates } from '../identity/index.ts'
 import type { CodeLoaders, ReplicaPorts } from '../replica/index.ts'
 import { MemoryFiles, MemoryKvFactory, levelFactory, nodeCrypto, nodeFiles, readIdentity } from '../storage/index.ts'
-import { noLearners, noMachineInvites } from './bft-refusals.ts'
 import { threadFolding } from './folding/thread.ts'
 import { processInterrupter } from './interrupter/process-interrupter.ts'
 import type { NodeOptions } from './options.ts'
@@ -144,16 +143,6 @@ export async function checkFounding(
     'members that found a cluster together over TLS need the same foundingSecret (--founding-secret FILE); or start one ' +
     `member alone and let the others in with ${consensus === 'bft' ? "the operator's key" : 'invites'}`
   throw new NitroError('InvalidArgument', message)
-}
-
-/** Throws `ProtocolMismatch` if a new node asks to join a BFT cluster in a way that only Raft has. */
-export async function checkJoiningBft(
-  { dataDir, invite, join, learner }: NodeOptions,
-  files: ReplicaPorts['files'],
-): Promise<void> {
-  if (invite !== undefined) throw noMachineInvites()
-  if (learner !== true || join === undefined) return
-  if (dataDir === undefined || !(await isFounded(files, dataDir))) throw noLearners()
 }
 
 /**

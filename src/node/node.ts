@@ -56,12 +56,13 @@ import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
+import { checkJoiningBft } from './bft-refusals.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './method-guard.ts'
-import { checkFounding, checkJoiningBft, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
+import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
 import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
@@ -159,7 +160,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
   await checkFounding(options, encryption, ports.files)
-  if (options.consensus === 'bft') await checkJoiningBft(options, ports.files)
+  if (options.consensus === 'bft') checkJoiningBft(options, ports.logger)
   await operator?.read()
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options

@@ -46,6 +46,7 @@ class Scene {
   lies = 0
   readonly postponed: (() => void)[] = []
   readonly adversary = {
+    members: new Map(),
     isActive: true,
     nowMs: 0,
     draws: { has: () => false, ceremony: { cluster: clusterId, keys: 1, rounds: 1, schedule: { members: [2] } } },

@@ -101,7 +101,9 @@ export class Evidence {
   }
 
   private count(): void {
-    this.options.ports.metrics.set('nitrostate_bft_members_accused', this.proofs.size)
+    const { epochs, ports } = this.options
+    const accused = [...this.proofs.keys()].filter((member) => epochs().isMember(member))
+    ports.metrics.set('nitrostate_bft_members_accused', accused.length)
   }
 
   private encode(): Uint8Array {
@@ -118,6 +120,8 @@ export class Evidence {
   sendTo(members: readonly MemberId[]): void {
     for (const { from, proof } of this.deferred.splice(0)) this.verifyOrDefer(from, proof)
     if (this.proofs.size === 0) return
+    // The removal of an accused member ends the alert.
+    this.count()
     const proofs = [...this.proofs.values()]
     for (const member of members) {
       let sent = this.sent.get(member) ?? 0

@@ -8,6 +8,7 @@ import type { Scheduler } from '../../../base/index.ts'
 import type { DrawLog } from '../checkers/draws/log.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { VirtualProcess } from '../runtime/process.ts'
+import type { ByzantineMember } from './byzantine-member.ts'
 import { dialAsImpostor } from './impostor.ts'
 import type { ImpostorPlan } from './impostor.ts'
 
@@ -17,6 +18,8 @@ const unlinkedMs = 3_000
 export class Adversary {
   /** The members' shortest wait for a proposal. */
   readonly timeoutMs: number
+  /** The Byzantine members by name. They know each other's keys. */
+  readonly members: Map<string, ByzantineMember> = new Map()
   private readonly cluster: Cluster
   private scheduler: Scheduler | undefined
   /** The member that is not upgraded yet. */

@@ -43,6 +43,11 @@ const withholder = ({ random }: ByzantineMember): ByzantineBehaviour => ({
   sendsBatchTo: () => random.chance(0.5),
 })
 
+function voteFor({ vote }: Proposal, voter: ByzantineMember, to: string): void {
+  for (const kind of ['notarize', 'finalize'] as const)
+    voter.send(to, { type: 'vote', vote: voter.signed({ ...vote, kind }) })
+}
+
 /** Equivocates: sends a different block, and votes for that block, to some of the peers (by default half). */
 function equivocate(
   byzantine: ByzantineMember,
@@ -62,7 +67,9 @@ function equivocate(
         if (proposal !== undefined) others.set(view, { honest: message.proposal.vote.hash, proposal, fooled })
       }
       const twin = others.get(view)
-      return twin?.fooled.has(to) === true ? [{ type: 'proposal', proposal: twin.proposal }] : [message]
+      if (twin?.fooled.has(to) !== true) return [message]
+      for (const accomplice of byzantine.accomplices) voteFor(twin.proposal, accomplice, to)
+      return [{ type: 'proposal', proposal: twin.proposal }]
     }
     if (message.type !== 'vote' || !byzantine.isOwn(message.vote)) return [message]
     const { vote } = message

@@ -92,6 +92,11 @@ export class ByzantineMember implements FrameInterceptor {
     return [...this.links.keys()]
   }
 
+  /** The other Byzantine members, which sign whatever this one asks for. */
+  get accomplices(): readonly ByzantineMember[] {
+    return [...this.adversary.members.values()].filter((one) => one !== this && one.member !== undefined)
+  }
+
   /** This member's cluster id and member id, once it has joined. */
   private get member(): Pick<NodeStatus, 'clusterId' | 'id'> | undefined {
     if (this.known !== undefined) return this.known

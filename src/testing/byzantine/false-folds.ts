@@ -43,12 +43,16 @@ export function falseFolds(byzantine: ByzantineMember): ByzantineBehaviour {
   }
 }
 
-/** A command with only this member's signature: once, repeated, or under the names of others. */
+/** A command that only the Byzantine members have signed: once each, repeatedly, or also under the names of others. */
 function forged(byzantine: ByzantineMember, command: CosignedCommand): Uint8Array {
-  const { adversary, maker, random } = byzantine
-  const signature = byzantine.signatureOf((clusterId) => cosignedText(nodeCrypto, clusterId, command))
+  const { accomplices, adversary, maker, random } = byzantine
+  const text = (clusterId: Uint8Array): Uint8Array => cosignedText(nodeCrypto, clusterId, command)
+  const own = [maker, ...accomplices.map((one) => one.maker)]
   const needed = Array.from({ length: faultyOf(adversary.memberCount) + 1 }, (_, at) => at + 1)
-  const signatures = random.pick([[maker], needed.map(() => maker), needed]).map((signer) => ({ signer, signature }))
+  const signatures = random.pick([own, needed.map((_, at) => own[at] ?? maker), needed]).map((signer) => {
+    const holder = accomplices.find((one) => one.maker === signer) ?? byzantine
+    return { signer, signature: holder.signatureOf(text) }
+  })
   const writer = new ByteWriter()
   encodeCommand(writer, { program: 'system', method: 'cosigned', args: encodeCosigned({ ...command, signatures }) })
   return writer.take()

@@ -35,8 +35,11 @@ export async function members(report: Report, parent: string): Promise<void> {
     })
     await report.check('learners, invited machines and transfers are refused', async () => {
       const server = `server --consensus bft --name n4 --data-dir ${join(directory, 'refused')} --listen ${cluster.at('n4').address}`
-      const learner = `${server} --join ${cluster.at('n1').address} --learner`
-      await expectRefusal(laptop.run(learner), 'ProtocolMismatch', /no learners, because/)
+      await expectRefusal(
+        (await cluster.only('n1')).admin.promoteMember('n2'),
+        'PermissionDenied',
+        /no learners, because/,
+      )
       await expectRefusal(
         laptop.run(`${server} --invite ${await invite()}`),
         'ProtocolMismatch',

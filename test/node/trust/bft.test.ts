@@ -1,5 +1,6 @@
 /** Encryption, users and certificates in a BFT cluster. */
 import { expect, test } from 'vitest'
+import { silentLogger } from '../../../base/index.ts'
 import { signToken } from '../../../src/node/auth/tokens.ts'
 import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
 import { change } from '../signed-members.ts'
@@ -47,6 +48,9 @@ test('learners and invites for machines are refused with their reasons', async (
   const [a] = await world.found()
   const { invite } = await a.trust.invite({ user: 'ada' })
   await expect(world.open('e', { invite })).rejects.toThrow('has no invites for machines, because')
-  await expect(world.open('e', { join: ['a:1'], learner: true })).rejects.toThrow('has no learners, because')
+  const warnings: unknown[] = []
+  const logger = { ...silentLogger, warn: (fields: unknown) => void warnings.push(fields) }
+  await world.open('e', { join: ['a:1'], learner: true, logger })
+  expect(warnings).toContainEqual({ reason: expect.stringContaining('has no learners, because') })
   await expect(a.admin.promoteMember('b')).rejects.toThrow('has no learners, because')
 })

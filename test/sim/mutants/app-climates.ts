@@ -71,6 +71,7 @@ export const appClimates = {
   },
   /** Devices change documents on BFT, and one member forges folds. */
   'false folds': { ...devicesOnBft, liars: { n2: 'false folds' } },
+  'false folds of seven': { ...devicesOnBft, nodes: 7, liars: { n2: 'false folds', n5: 'false folds' } },
   /** The same while members crash and fall behind, and one member alters a document in the states that it sends. */
   'false documents': {
     ...devicesOnBft,

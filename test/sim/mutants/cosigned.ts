@@ -33,6 +33,13 @@ export const cosigned: readonly Mutant[] = [
     breaks: ['folds are justified'],
   },
   {
+    name: 'two-signers-suffice',
+    why: 'two liars among seven members co-sign for each other',
+    climate: 'false folds of seven',
+    patches: [{ file: verdict, find: 'signers.size !== signersNeeded(table)', replace: 'signers.size < 2' }],
+    breaks: ['folds are justified'],
+  },
+  {
     name: 'signer-counted-twice',
     why: 'a liar repeats its own signature',
     climate: 'false folds',
