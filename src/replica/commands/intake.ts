@@ -9,6 +9,7 @@ import {
   checkCommand,
   datedOpen,
   featureName,
+  documentsFlag,
   findBuiltinQuery,
   noFlag,
   notOnBftMessage,
@@ -175,6 +176,12 @@ export class Intake {
     if (!machine.activation.flagOn(flag)) throw this.flagOffError(flag, program)
   }
 
+  /** A new BFT cluster is ready a moment before its flags are on, so a read of documents must be retried there. */
+  private checksFlagOfQuery(flag: number): boolean {
+    if (flag >= firstExplainedFlag) return true
+    return flag === documentsFlag && this.options.isBft && !this.options.isLacking(flag)
+  }
+
   /** Returns the error for a flag that is off. It is retryable unless a member is known to lack the flag. */
   private flagOffError(flag: number, program: string): NitroError {
     const needs = `${featureName(program)} need flag ${flag}`
@@ -224,7 +231,7 @@ export class Intake {
     const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
-      if (row.flag >= firstExplainedFlag && machine?.activation.flagOn(row.flag) === false) {
+      if (row.flag !== noFlag && machine?.activation.flagOn(row.flag) === false && this.checksFlagOfQuery(row.flag)) {
         return owner.failed(tag, this.flagOffError(row.flag, row.program))
       }
       if (this.options.hooks[row.program]?.takeQuery?.(method, args, caller, owner, tag) === true) return

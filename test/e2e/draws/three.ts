@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, expect, isBft, nitrostate } from '../harness/index.ts'
+import { Cluster, expect, isBft, nitrostate, until } from '../harness/index.ts'
 import type { Report, ScenarioContext } from '../harness/index.ts'
 import { waitForHolders, expectUnavailable, commandOutput, firstKey, sameOnAll, runCommand } from './assertions.ts'
 import type { PrintedDraw } from './assertions.ts'
@@ -57,7 +57,7 @@ async function firstDraw(report: Report, cluster: Cluster): Promise<PrintedDraw>
   })
   await report.check('then each has one thread, and a file shares of mode 0600', async () => {
     await waitForHolders(cluster, cluster.founders)
-    expect(threads() === '1,1,1', `threads: ${threads()}`)
+    await until('the threads that dealt the key have ended', () => threads() === '1,1,1', { why: threads })
     const modes = founders.map((name) => (statSync(sharesOf(cluster, name)).mode & 0o777).toString(8)).join()
     expect(modes === '600,600,600', `modes: ${modes}`)
   })
@@ -135,7 +135,9 @@ async function restored(report: Report, directory: string, backup: string, first
       const verified = await nitrostate(['snapshot', 'verify', backup])
       expect(verified.code === 0, verified.err)
       for (const name of cluster.founders) {
-        const { code, err } = await nitrostate(['snapshot', 'restore', backup, ...cluster.command(name)])
+        const { address, dataDir } = cluster.at(name)
+        const place = ['--name', name, '--data-dir', dataDir, '--listen', address, '--peers', cluster.peers]
+        const { code, err } = await nitrostate(['snapshot', 'restore', backup, ...place])
         expect(code === 0 && !readdirSync(cluster.at(name).dataDir).includes('shares'), err)
       }
       await cluster.startWhole(founders)

@@ -53,10 +53,11 @@ export async function checkForgedDraws(report: Report, cluster: Cluster, liar: s
         .stderr.split('\n')
         .some((line) => line.includes(warning) && line.includes(liar)),
     )
-  const drawOnAll = async (nameFor: (member: string) => string): Promise<void> => {
+  const drawOnAll = async (nextName: () => string): Promise<void> => {
     for (const member of honest) {
-      const draw = await (await cluster.only(member)).draws.draw(nameFor(member))
-      expect(verifyDraw(key, nameFor(member), draw), `${member} has a false value for ${nameFor(member)}`)
+      const name = nextName()
+      const draw = await (await cluster.only(member)).draws.draw(name)
+      expect(verifyDraw(key, name, draw), `${member} has a false value for ${name}`)
     }
   }
   await report.check('its wrong shares are found, and the key forms', async () => {
@@ -71,10 +72,10 @@ export async function checkForgedDraws(report: Report, cluster: Cluster, liar: s
   })
   await report.check('its false partial signatures stop no draw', async () => {
     let count = 0
-    await until('the holder is named', async () => {
-      await drawOnAll(() => `lottery/${++count}`)
-      return isLogged('has sent a false part')
-    })
+    // Members ask the holders in turn. `until` would repeat a draw whose value is false.
+    do await drawOnAll(() => `lottery/${++count}`)
+    while (count < 300 && !isLogged('has sent a false part'))
+    expect(isLogged('has sent a false part'), 'the holder is not named')
   })
   await report.check('its vote and its forged order make no new key', async () => {
     await expectRefusal(admin.newDrawKey({ signed: new Uint8Array(64) }), 'Unavailable', /not made/)
