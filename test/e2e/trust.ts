@@ -33,7 +33,9 @@ const sharedClusterParts: Readonly<Record<string, SharedClusterPart>> = {
   restored,
   logins: async (report, { closed: { cluster, directory } }) => {
     const { address, dataDir } = cluster.at('n1')
-    await report.check('companies, devices and pages log in', () => logins(address, dataDir, directory))
+    await report.check('companies, devices and pages log in', () =>
+      logins(address, dataDir, directory, isBft() ? cluster : undefined),
+    )
   },
 }
 /** Parts that start their own clusters. */

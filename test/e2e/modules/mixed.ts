@@ -74,7 +74,7 @@ export function versions({ report, directory }: ScenarioContext, isShort: boolea
       )
       await cluster.hashesAgree(founders)
       const hashes = (await commandOutput(cluster, 'hash -o value')).split('\n')
-      expect(hashes.length === cluster.founders.length && new Set(hashes).size === 1, hashes.join('\n'))
+      expect(hashes.length === founders.length && new Set(hashes).size === 1, hashes.join('\n'))
       return `Node ${(await Promise.all(founders.map((name) => nodeOf(cluster, name)))).join(', ')}; answers ${told}`
     })
   })
