@@ -2,7 +2,7 @@
  * Runs the threshold cryptography of draws (the random beacon) in worker threads. Only they load `@noble/curves`.
  *
  * Signing has a low priority. Dealing the key must not wait for it or for a busy application, because the old holders
- * may be about to stop. A thread cannot raise its priority again, so dealing has a short-lived thread of its own.
+ * may be about to stop. A thread cannot raise its priority again, so after signing, dealing gets a short-lived second one.
  */
 import { NitroError, isBytes, messageOf } from '../../base/index.ts'
 import type { Sharing } from '../../base/index.ts'
@@ -23,8 +23,14 @@ const work: ThreadSpec = {
 
 /** Each thread starts at its first use. After `close`, all methods reject with `Closed`. */
 export function threadSharing(options: ThreadOptions): Sharing {
-  const signing = new TaskThread(work, options)
-  const dealing = new TaskThread({ ...work, idleMs: 10_000 }, options)
+  const first = new TaskThread(work, options)
+  const second = new TaskThread({ ...work, idleMs: 30_000 }, options)
+  let hasSigned = false
+  const forDealing = (): TaskThread => (hasSigned ? second : first)
+  const forSigning = (): TaskThread => {
+    hasSigned = true
+    return first
+  }
   async function run<Answer>(thread: TaskThread, step: keyof Sharing, task: object): Promise<Answer> {
     const own = copyOf(task)
     try {
@@ -37,16 +43,16 @@ export function threadSharing(options: ThreadOptions): Sharing {
     }
   }
   return {
-    open: () => signing.open().then(() => undefined, reasonOf),
-    deal: (task) => run(dealing, 'deal', task),
-    judge: (task) => run(dealing, 'judge', task),
-    join: (task) => run(dealing, 'join', task),
-    parts: (task) => run(signing, 'parts', task),
-    combine: (task) => run(signing, 'combine', task),
-    verify: (task) => run(signing, 'verify', task),
+    open: () => first.open().then(() => undefined, reasonOf),
+    deal: (task) => run(forDealing(), 'deal', task),
+    judge: (task) => run(forDealing(), 'judge', task),
+    join: (task) => run(forDealing(), 'join', task),
+    parts: (task) => run(forSigning(), 'parts', task),
+    combine: (task) => run(forSigning(), 'combine', task),
+    verify: (task) => run(forSigning(), 'verify', task),
     close() {
-      signing.close()
-      dealing.close()
+      first.close()
+      second.close()
     },
   }
 }

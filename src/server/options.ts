@@ -100,7 +100,7 @@ export interface ServerOptionSources {
 
 const defaultAddress = '127.0.0.1:7401'
 /** Longer than the handover of a replica's vote and of its share of the key of draws. */
-const replicaGraceMs = 30_000
+const replicaGraceMs = 120_000
 
 /**
  * Merges the sources and checks the result.

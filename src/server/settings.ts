@@ -299,7 +299,7 @@ export const settings = {
     'milliseconds',
     '--shutdown-grace-ms <ms>',
     'NITROSTATE_SHUTDOWN_GRACE_MS',
-    'how long a stop may take, in milliseconds, before the process ends anyway (default: 10000; with --discover, 30000)',
+    'how long a stop may take, in milliseconds, before the process ends anyway (default: 10000; with --discover, 120000)',
   ),
   exitWithParent: setting(
     'boolean',

@@ -77,7 +77,10 @@ test('dealing does not wait for signing, and its thread ends when it is idle', a
   }
   const { sharing } = thread('stuck.mjs', { ...systemScheduler, after })
   const deal = () => sharing.deal({ seed: task.share, share: undefined, threshold: 1, count: 1, context: utf8('a') })
+  const only = await deal()
+  await sharing.combine({ commitments: task.share, count: 1, names: [], parts: [] })
   const first = await deal()
+  expect(first).not.toBe(only)
   expect(await deal()).toBe(first)
   for (const run of timers) run()
   const signed = sharing.parts(task).catch((error) => error.code)

@@ -86,7 +86,7 @@ test.each([
 })
 
 test('a replica has time for its handover, unless the operator says otherwise', async () => {
-  expect((await optionsOf({}, withSecret)).shutdownGraceMs).toBe(30_000)
+  expect((await optionsOf({}, withSecret)).shutdownGraceMs).toBe(120_000)
   expect((await optionsOf({ shutdownGraceMs: 500 }, withSecret)).shutdownGraceMs).toBe(500)
 })
 

@@ -169,6 +169,13 @@ export class DrawsRuntime {
     return shared.members.join() !== members.join() || able.some((id) => !shared.holders.includes(id))
   }
 
+  isAtStake(isLeaving: (member: number) => boolean): boolean {
+    const { context } = this
+    const shared = context.ceremony?.shared ?? null
+    if (shared === null || !this.isDealing || !context.reachesThreshold(shared)) return false
+    return !context.reachesThreshold({ ...shared, holders: shared.holders.filter((id) => !isLeaving(id)) })
+  }
+
   holdsShare(member: number): boolean {
     return this.context.ceremony?.shared?.holders.includes(member) === true
   }

@@ -72,6 +72,11 @@ export class MemberDraws implements BuiltinHooks {
     return this.runtime?.isDealing ?? (this.isBegun && !this.hasLoadFailed)
   }
 
+  /** Whether a dealing is under way that can succeed only with holders that are about to stop. */
+  isAtStake(isLeaving: (member: number) => boolean): boolean {
+    return this.runtime?.isAtStake(isLeaving) === true
+  }
+
   /** Whether a member holds a share of the key. While this member cannot tell, every member may. */
   mayHoldShare(member: number): boolean {
     return this.runtime?.holdsShare(member) ?? this.isBegun

@@ -12,11 +12,11 @@ import type { LeaderStatus, ReplicaStatus } from './status-frame.ts'
 
 /** Leaves time to flush within the ten seconds that Docker allows by default. */
 const leaveMsMax = 7_000
-/**
- * The key of draws may be lost with its holders, which is worse than being killed, and dealing it is slow on a busy
- * machine. So a holder uses most of the 30 seconds that Kubernetes and the server allow by default.
- */
+/** Dealing the key of draws is slow on a busy machine, so a holder uses most of the 30 seconds that Kubernetes allows by default. */
 const holderLeaveMsMax = 25_000
+/** Losing that key is worse than being killed, so a holder on which it depends stays for as long as its platform is likely to let it. */
+const lastHolderLeaveMsMax = 110_000
+const keyAtStake = 'the key of draws depends on this replica: keep its data directory, and start it again'
 const leavePollMs = 10
 const logWaitingEveryMs = 5_000
 /** The status of a leader that leaves membership to the operator. */
@@ -145,15 +145,17 @@ export class Autopilot implements AutopilotStatus {
   async leave(): Promise<boolean> {
     const { clock, logger, scheduler } = this.options.ports
     const isHolder = this.member.draws.mayHoldShare(this.member.selfId)
-    const deadlineMs = clock.monotonicMs() + (isHolder ? holderLeaveMsMax : leaveMsMax)
+    const usualMs = isHolder ? holderLeaveMsMax : leaveMsMax
+    const startedMs = clock.monotonicMs()
     this.isLeaving = true
     this.tick()
     while (!this.member.halted && this.canHandOver) {
-      if (this.leaderStatus?.released.includes(this.member.selfId) === true) return true
+      const isNeeded = isHolder && this.isKeyAtStake
+      if (!isNeeded && this.leaderStatus?.released.includes(this.member.selfId) === true) return true
       if (!this.isActive || this.leaderStatus?.configuredIndex === manualOperation.configuredIndex) return false
-      if (clock.monotonicMs() >= deadlineMs) {
+      if (clock.monotonicMs() - startedMs >= (isNeeded ? lastHolderLeaveMsMax : usualMs)) {
         logger.warn(
-          { reason: this.obstacle() || 'the leader has not confirmed it' },
+          { reason: isNeeded ? keyAtStake : this.obstacle() || 'the leader has not confirmed it' },
           'stopping before the handover is complete',
         )
         return false
@@ -161,6 +163,11 @@ export class Autopilot implements AutopilotStatus {
       await pause(scheduler, leavePollMs)
     }
     return true
+  }
+
+  private get isKeyAtStake(): boolean {
+    const { draws, selfId } = this.member
+    return draws.isAtStake((id) => id === selfId || this.exchange.statusOf(id)?.isLeaving === true)
   }
 
   /** Whether some member stays, and enough voters are connected to change anything. */

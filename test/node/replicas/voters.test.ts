@@ -117,6 +117,25 @@ describe('stopping in order', () => {
     await expectKey(world, key)
   })
 
+  test('the last holders stay beyond their usual deadline while every phase of the dealing is slow', async () => {
+    const world = await fleet()
+    const key = await world.at('a').draws.key()
+    const quick = simulatedSharing()
+    let stepMs = 0
+    const late = <T>(run: () => Promise<T>) => world.pass(stepMs).then(run)
+    const slow: typeof quick = {
+      ...quick,
+      open: () => late(() => quick.open()),
+      join: (task) => late(() => quick.join(task)),
+    }
+    for (const host of ['d', 'e', 'f']) await world.start(host, { ports: { sharing: async () => slow } })
+    await world.ready('d', 'e', 'f')
+    stepMs = 15_000
+    void world.pass(40_000).then(() => (stepMs = 0))
+    expect(await world.close('a', 'b', 'c')).toBeGreaterThan(40_000)
+    await expectKey(world, key)
+  })
+
   test('a dealing waits for a slow successor, so that the key survives the next crash', async () => {
     const world = await fleet()
     const key = await world.at('a').draws.key()
