@@ -269,6 +269,8 @@ export interface NodeCard {
   readonly clusterId: Uint8Array
   /** The number of signed membership changes so far. */
   readonly epoch: number
+  /** 32 bytes: the public key that the node was started with as `operator`, if any. */
+  readonly operator?: Uint8Array
 }
 
 /** Cluster administration. Any node accepts a change and forwards it to the leader. */

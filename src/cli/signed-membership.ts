@@ -3,7 +3,7 @@
  * authorizes them. The private key never leaves this machine.
  */
 import { Option } from 'commander'
-import { NitroError, isNitroError } from '../../base/index.ts'
+import { NitroError, hex, isNitroError } from '../../base/index.ts'
 import { isLoopback, parseAddress } from '../../net/index.ts'
 import type { Encryption } from '../../net/index.ts'
 import type { NodeCard } from '../api/index.ts'
@@ -14,6 +14,7 @@ import { homePath } from '../server/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
 import type { CliContext } from './context.ts'
 import { requireHolders } from './draw-holders.ts'
+import { withHint } from './failure.ts'
 import { withNode, type SharedOptions } from './shared-options.ts'
 
 export interface NewMember {
@@ -58,6 +59,7 @@ export async function changeMembers(
   const { timeoutMs } = shared
   const key = await readOperatorKey(homePath(keyFile))
   const cards = await Promise.all(joining.map((one) => cardOf(context, shared, one)))
+  for (const card of cards) checkOperator(card, key.publicKey)
   for (const card of cards)
     await checkFingerprint(card, fingerprints, async () => (await trust.status({ timeoutMs })).isRequired)
   const { clusterId, epoch } = await admin.card({ timeoutMs })
@@ -83,6 +85,16 @@ export async function signedChoice(
   return signChoice(clusterId, { member, timeMs: Math.floor(clock.wallMs()) }, (text) => key.sign(text))
 }
 
+/** A node that expects another operator would count as a member without ever joining. Release 0.2.0 names none. */
+function checkOperator({ name, operator }: NodeCard, publicKey: string): void {
+  if (operator === undefined || hex(operator) === publicKey) return
+  const message = `${name} was started with --operator ${hex(operator)}, but the public half of this key is ${publicKey}`
+  throw withHint(
+    new NitroError('PermissionDenied', message),
+    'give --operator-key another file, or correct "nitrostate server --operator" of that node',
+  )
+}
+
 /** Throws unless the operator can be sure whose keys these are. An impostor at the address would get a vote and the cluster secret. */
 export async function checkFingerprint(
   { address, keys, name }: Pick<NodeCard, 'keys'> & NewMember,
@@ -96,7 +108,10 @@ export async function checkFingerprint(
   }
   if (fingerprints.includes(fingerprintOf(nodeCrypto, keys))) return
   const message = `the node at ${address} has another fingerprint: compare address and fingerprint with the log of ${name}`
-  throw new NitroError('CertificateInvalid', message)
+  throw withHint(
+    new NitroError('CertificateInvalid', message),
+    '"nitrostate server" logs the fingerprint while it waits for the operator',
+  )
 }
 
 /** Signs the order for a new key of draws, with the same key as {@link signedChoice}. Raft needs no signature. */
@@ -121,7 +136,7 @@ async function cardOf(
   ).catch((cause: unknown) => {
     if (isNitroError(cause, 'UserEmpty'))
       throw new NitroError('MemberExists', `the node at ${address} is a member of a cluster already`)
-    const message = `${name} does not answer at ${address}; start it with --join and --operator, then run this again`
+    const message = `${name} does not answer at ${address}; start it with --consensus bft, --join and --operator, then run this again`
     throw new NitroError('Unavailable', message, { cause })
   })
   if (card.name === name) return { ...card, address }

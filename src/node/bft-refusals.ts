@@ -18,6 +18,14 @@ export function noLearners(code: ErrorCode = 'ProtocolMismatch'): NitroError {
   )
 }
 
+export function noAddressChanges(): NitroError {
+  return new NitroError(
+    'PermissionDenied',
+    'BFT members keep their addresses, because the operator signs them: start the member at the new address on an empty directory, ' +
+      'and run "nitrostate member replace NAME ADDRESS --operator-key FILE"',
+  )
+}
+
 /** Throws `ProtocolMismatch` for an invite. Release 0.2.0 accepted `learner` and ignored it, so that only warns. */
 export function checkJoiningBft({ invite, learner }: NodeOptions, logger: Logger): void {
   if (invite !== undefined) throw noMachineInvites()

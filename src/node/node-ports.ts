@@ -141,7 +141,8 @@ export async function checkFounding(
   if (dataDir !== undefined && (await isFounded(files, dataDir))) return
   const message =
     'members that found a cluster together over TLS need the same foundingSecret (--founding-secret FILE); or start one ' +
-    `member alone and let the others in with ${consensus === 'bft' ? "the operator's key" : 'invites'}`
+    `member alone and let the others in with ${consensus === 'bft' ? "the operator's key" : 'invites'}. ` +
+    'A member that has lost its directory is replaced instead, and starts without peers (--peers)'
   throw new NitroError('InvalidArgument', message)
 }
 

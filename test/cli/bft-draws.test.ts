@@ -82,3 +82,14 @@ test("a new key needs the operator's key", async () => {
   expect(renewed.code).toBe(0)
   expect(renewed.out).not.toBe(old)
 })
+
+test('a mistake about the operator changes nothing, and its hint names the way forward', async () => {
+  const other = await makeOperatorKey(join(directory, 'other.key'))
+  cluster.nodes.set('f', await cluster.world.open('f', { join: ['a:1'], operator: other.publicKey }))
+  expect((await signed('member add f f:1')).err).toContain(`f was started with --operator ${other.publicKey}`)
+  expect((await run('member remove d', '--operator-key', join(directory, 'other.key'))).err).toMatch(
+    /^hint: give --operator-key/m,
+  )
+  expect((await run('member update d d:2')).err).toMatch(/^hint: .*member replace/m)
+  expect((await run('member list -o value')).out).toBe('a\nb\nc\nd\n')
+})

@@ -212,7 +212,10 @@ function removeCommand(context: CliContext): Command {
         if (stolen !== true) return undefined
         if (operatorKey !== undefined && !(await hasAuthority(trust, options))) return undefined
         await trust.replaceAuthority(options)
-        return `The cluster has a new authority. Everybody but the members must be invited anew: ${context.invocation} invite`
+        return (
+          `The cluster has a new authority. Everybody but the members must be invited anew: ${context.invocation} invite --user NAME --data-dir DIR\n` +
+          `Restart runners and gateways with new invites, and then each service: ${context.invocation} service update NAME --restart`
+        )
       }),
     )
 }

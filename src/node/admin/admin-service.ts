@@ -35,7 +35,7 @@ import {
 import type { Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { noLearners } from '../bft-refusals.ts'
+import { noAddressChanges, noLearners } from '../bft-refusals.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from './params.ts'
@@ -221,6 +221,7 @@ export class AdminService {
         await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
         return null
       case 'updateMember':
+        if (ordering.operator !== undefined) throw noAddressChanges()
         await ordering.change((view) => planUpdate(view, text(params, 'name'), newAddress(params)))
         return null
       case 'promoteMember':
@@ -281,7 +282,15 @@ export class AdminService {
     const { group, dataDirectory } = this.replica
     const { clusterId = emptyBytes, incarnation, name } = dataDirectory.identity
     const epoch = group?.ordering.signed?.epoch ?? 0
-    return { name, incarnation, clusterId, epoch, keys: dataDirectory.keys.pair.publicKeys }
+    const { operator } = this.replica.options
+    return {
+      name,
+      incarnation,
+      clusterId,
+      epoch,
+      keys: dataDirectory.keys.pair.publicKeys,
+      ...(operator && { operator }),
+    }
   }
 
   /** Facts of this node that are very cheap to get. */

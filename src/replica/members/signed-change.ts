@@ -62,6 +62,7 @@ export function readChange(
     throw new NitroError(
       'PermissionDenied',
       "this change of members is not signed with the key of the cluster's operator",
+      { details: { reason: 'operator' } },
     )
   const reader = new ByteReader(text)
   if (reader.string() !== domain) throw new NitroError('MalformedFrame', 'this is no change of members')
@@ -134,7 +135,7 @@ function checkNew(before: Configuration, members: readonly Member[], one: Member
 function checkSize(before: number, staying: number, after: number): void {
   const why =
     after === 0 || after === 2 || after === 3
-      ? `${after} members can't tolerate a Byzantine member: BFT needs four, or one for trying. Add others first, or in the same change`
+      ? `${after} members can't tolerate a Byzantine member: BFT needs four, or one for trying. Add others first, several in one change if need be`
       : after > membersMax
         ? `${after} members are more than ${membersMax}`
         : staying <= 2 * Math.floor((before - 1) / 3)

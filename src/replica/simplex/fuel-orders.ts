@@ -27,7 +27,9 @@ export class FuelOrders implements BuiltinHooks {
     const { clusterId, signature, text } = readFuelOrder(args)
     if (this.verified.has(latin1(args))) return
     if (!equalBytes(clusterId, configuration.clusterId) || !this.verify(operator, text, signature))
-      throw new NitroError('PermissionDenied', "this order is not signed for this cluster with its operator's key")
+      throw new NitroError('PermissionDenied', "this order is not signed for this cluster with its operator's key", {
+        details: { reason: 'operator' },
+      })
     this.verified.add(latin1(args))
   }
 }
