@@ -154,7 +154,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   readonly engine: Engine
   readonly identity: ClientIdentity | undefined
   private readonly settings: ClientSettings
-  private readonly connector: Connector
+  protected readonly connector: Connector
   private readonly commands: CommandSession
   private readonly queries: QueryRetrier
   private readonly watches: WatchSession

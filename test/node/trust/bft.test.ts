@@ -4,7 +4,7 @@ import { silentLogger } from '../../../base/index.ts'
 import { signToken } from '../../../src/node/auth/tokens.ts'
 import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
 import { change } from '../signed-members.ts'
-import { BftWorld, encrypted } from './bft-world.ts'
+import { BftWorld, encrypted, names } from './bft-world.ts'
 
 test('an encrypted cluster has one authority, whose users a new member knows and revokes', async () => {
   await using world = new BftWorld()
@@ -53,4 +53,20 @@ test('learners and invites for machines are refused with their reasons', async (
   await world.open('e', { join: ['a:1'], learner: true, logger })
   expect(warnings).toContainEqual({ reason: expect.stringContaining('has no learners, because') })
   await expect(a.admin.promoteMember('b')).rejects.toThrow('has no learners, because')
+})
+
+test('a client stays with the members that were chosen for it, and one that has them all learns of new ones', async () => {
+  await using world = new BftWorld()
+  const [a, b, c, d] = await world.found(encrypted)
+  const identity = await world.identity(a, { user: 'ada', role: 'root' })
+  const [choosy, easy] = await Promise.all([world.client(['a'], { identity }), world.client(names, { identity })])
+  const e = await world.open('e', { join: ['a:1'] })
+  await change(a, { joining: [e], leaving: [] })
+  await e.ready()
+  await world.pass(10_000)
+  await a.close()
+  await expect(choosy.store.get('k', { timeoutMs: 3_000 })).rejects.toMatchObject({ code: 'Timeout' })
+  for (const node of [b, c, d]) await node.close()
+  await expect(easy.store.get('k', { timeoutMs: 3_000 })).rejects.toThrow()
+  expect(easy.endpoint).toBe('e:1')
 })
