@@ -67,6 +67,6 @@ test('a client stays with the members that were chosen for it, and one that has 
   await a.close()
   await expect(choosy.store.get('k', { timeoutMs: 3_000 })).rejects.toMatchObject({ code: 'Timeout' })
   for (const node of [b, c, d]) await node.close()
-  await expect(easy.store.get('k', { timeoutMs: 3_000 })).rejects.toThrow()
+  await expect(easy.store.get('k', { timeoutMs: 3_000 })).rejects.toThrow(/deadline|quorum|leader/)
   expect(easy.endpoint).toBe('e:1')
 })
