@@ -186,8 +186,7 @@ function readInvite(fields: Fields): Invite {
     hash: fields.bytes('hash'),
     uses: fields.count('uses'),
     takers: fields.list('takers', (one) => new Fields({ one }, 'an invite').bytes('one')),
-    // The sum of log time and a very long lifetime is no safe integer.
-    endMs: fields.number('endMs'),
+    endMs: fields.count('endMs'),
     learner: fields.isTrue('learner'),
     isRevoked: fields.isTrue('isRevoked'),
   }

@@ -56,7 +56,6 @@ import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
-import { checkJoiningBft } from './bft-refusals.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
@@ -160,7 +159,6 @@ export async function openLocalNode<const List extends readonly Program[] = read
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
   await checkFounding(options, encryption, ports.files)
-  if (options.consensus === 'bft') checkJoiningBft(options, ports.logger)
   await operator?.read()
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options
@@ -293,7 +291,6 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     this.admin = createNodeAdmin(
       this.service,
-      this.draws,
       createDeployments(engine, timing),
       createSettingsAdmin(engine),
       this.auditRecorder.ofProcess,
@@ -322,8 +319,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         tokenTtlMs,
         crypto: ports.crypto,
         signatures: nodeSignatures,
-        needsAuthority: options.consensus === 'bft',
-        trustOf: (certificate) => (ports.certificates ?? nodeCertificates).trustOf(certificate),
+        trustOf: (certificate) => nodeCertificates.trustOf(certificate),
         secret: () => this.nodeTrust.authority.secret(),
       }),
       oidc: options.companyLogins && new OidcVerifier(options.companyLogins, () => clock.wallMs()),

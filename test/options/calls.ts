@@ -154,13 +154,7 @@ function operatorCalls({ admin, auth, trust }): Calls {
       removeProgram: ['p'],
       listPrograms: [],
     }),
-    ...methods('SettingsAdmin', admin, {
-      settings: [],
-      configure: [{}],
-      usage: [],
-      fuel: [],
-      setFuel: [new Uint8Array()],
-    }),
+    ...methods('SettingsAdmin', admin, { settings: [], configure: [{}], usage: [] }),
     ...methods('UserManagement', auth, {
       enable: [],
       disable: [],

@@ -168,9 +168,7 @@ export class DataDirectory {
       print: this.ports.print,
       readBlock,
       lendsAnswers: true,
-      ...(consensus === 'bft'
-        ? { leaseGraceMs, opensOnce: true, membersOf: (bytes) => decodeConfiguration(bytes).members }
-        : {}),
+      ...(consensus === 'bft' ? { leaseGraceMs, opensOnce: true } : {}),
     })
   }
 

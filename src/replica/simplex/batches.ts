@@ -7,19 +7,12 @@
  *
  *   batch   u64 last view, u32 salt, u32 kind, an entry without timestamps        its id is the SHA-256 of these bytes
  *
- * Kind 1 is a checkpoint mark (`checkpoint-marks.ts`), kind 0 anything else. The entry may be signed (`batch-signatures.ts`).
+ * Kind 1 is a checkpoint mark (`checkpoint-marks.ts`), kind 0 anything else.
  */
-import { ByteReader, ByteWriter, NitroError, concatBytes, isNitroError, latin1 } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
 import type { Block, Content, Validity } from '../../../consensus/simplex/index.ts'
-import {
-  EntryBuilder,
-  bodyOf,
-  entryHeaderBytes,
-  forEachCommandOf,
-  isWithinEntryLimits,
-  readEntryHeader,
-} from '../../../execution/index.ts'
+import { EntryBuilder, forEachCommandOf, isWithinEntryLimits, readEntryHeader } from '../../../execution/index.ts'
 import { Marks } from './checkpoint-marks.ts'
 import type { MarkTiming } from './checkpoint-marks.ts'
 
@@ -58,22 +51,13 @@ export interface Batch {
   readonly commands: number
   readonly lastView: number
   readonly isMark: boolean
-  /** The member that sent it here. */
+  /** The member that made it. */
   readonly from: number
-  /** The member that signed it. */
-  readonly maker: number | undefined
   /** Whether honest voters may refuse it. Then it is checked again before it is proposed. */
   readonly isConditional?: boolean
 }
 
-export interface BatchRules extends MarkTiming {
-  /** Judges the signature of a batch. */
-  readonly checkMaker?: (batch: Batch) => Verdict
-  /** Whether to take a batch that no block has named. */
-  readonly takesUnasked?: (batch: Batch) => boolean
-}
-
-export const headBytes = 16
+const headBytes = 16
 /**
  * A sentinel among the recently ordered ids. Its view is the last one whose ordered batches this member does not know.
  */
@@ -86,14 +70,13 @@ export function makeBatch(
   salt: number,
   from: number,
   crypto: Crypto,
-  signed = (_head: Uint8Array, unsigned: Uint8Array): Uint8Array => unsigned,
 ): Batch {
-  const writer = new ByteWriter(headBytes)
+  const writer = new ByteWriter(headBytes + (entry?.length ?? 0))
   writer.u64(lastView)
   writer.u32(salt)
   writer.u32(entry === undefined ? 1 : 0)
-  const head = writer.take()
-  return readBatch(concatBytes([head, signed(head, entry ?? new EntryBuilder().finish(0, 0))]), from, crypto)
+  writer.raw(entry ?? new EntryBuilder().finish(0, 0))
+  return readBatch(writer.take(), from, crypto)
 }
 
 /** Reads a batch. Throws `MalformedFrame`, and what a damaged entry throws. */
@@ -103,10 +86,10 @@ export function readBatch(bytes: Uint8Array, from: number, crypto: Crypto): Batc
   reader.pass(4)
   const kind = reader.u32()
   const entry = bytes.subarray(headBytes)
-  const { count, logTime, wallTime, maker } = readEntryHeader(entry)
+  const { count, logTime, wallTime } = readEntryHeader(entry)
   if (logTime !== 0 || wallTime !== 0) throw new NitroError('MalformedFrame', 'a batch has a timestamp')
   if (kind > 1 || (kind === 1 && count > 0)) throw new NitroError('MalformedFrame', 'a batch of an unknown kind')
-  return { id: latin1(crypto.sha256(bytes)), bytes, entry, commands: count, lastView, isMark: kind === 1, from, maker }
+  return { id: latin1(crypto.sha256(bytes)), bytes, entry, commands: count, lastView, isMark: kind === 1, from }
 }
 
 export class Batches implements Omit<Content, 'change'> {
@@ -119,9 +102,8 @@ export class Batches implements Omit<Content, 'change'> {
   /** Batches that are missing here. */
   readonly missing = new Map<string, Stage>()
   private readonly crypto: Crypto
-  private readonly admit: (command: Uint8Array, isAlone: boolean) => Verdict
+  private readonly admit: (command: Uint8Array) => Verdict
   private readonly marks: Marks
-  private readonly rules: BatchRules
   /** The limit on the total size of a block's batches. */
   private readonly blockBytes: number
   private readonly held: typeof defaultPeerQuota
@@ -129,15 +111,14 @@ export class Batches implements Omit<Content, 'change'> {
   /** `admit` validates each command, because one that the machine cannot decode would halt all members. */
   constructor(
     crypto: Crypto,
-    admit: (command: Uint8Array, isAlone: boolean) => Verdict,
-    rules: BatchRules,
+    admit: (command: Uint8Array) => Verdict,
+    timing: MarkTiming,
     blockBytes = 4 << 20,
     held = defaultPeerQuota,
   ) {
     this.held = held
     this.blockBytes = blockBytes
-    this.marks = new Marks(rules)
-    this.rules = rules
+    this.marks = new Marks(timing)
     this.crypto = crypto
     this.admit = admit
   }
@@ -182,10 +163,8 @@ export class Batches implements Omit<Content, 'change'> {
     // asked.
     if (!this.hasRoom(batch, stage === undefined ? 1 : 2)) return false
     if (stage === undefined && batch.isMark && !this.marks.isDue) return false
-    if (stage === undefined && this.rules.takesUnasked?.(batch) === false) return false
     const verdict = this.verdictOn(batch)
-    if (verdict === 'never')
-      throw new NitroError('MalformedFrame', 'a batch has a wrong signature, or a command that may not be in the log')
+    if (verdict === 'never') throw new NitroError('MalformedFrame', 'a batch has a command that may not be in the log')
     // A dropped batch is fetched again while a block needs it. Once a quorum has approved it, refusing it would block all later blocks.
     if (verdict === 'wait' && stage !== 'certified') return false
     this.missing.delete(id)
@@ -193,16 +172,13 @@ export class Batches implements Omit<Content, 'change'> {
     return true
   }
 
-  /** The worst verdict on the signature and the commands of a batch. */
-  private verdictOn(batch: Batch): Verdict {
-    const { commands, entry } = batch
+  /** The worst verdict on any command of a batch. */
+  private verdictOn({ commands, entry }: Batch): Verdict {
     // This is no reason to end a link: honest members of release 0.2.0 pass such batches on.
-    if (!isWithinEntryLimits(commands, entryHeaderBytes + bodyOf(entry).length)) return 'wait'
-    let worst = this.rules.checkMaker?.(batch) ?? 'yes'
+    if (!isWithinEntryLimits(commands, entry.length)) return 'wait'
+    let worst: Verdict = 'yes'
     forEachCommandOf(entry, (command) => {
-      // A check may verify a signature, so a batch must not make a voter fail many of them.
-      if (worst === 'never') return
-      const verdict = this.admit(command, commands === 1)
+      const verdict = this.admit(command)
       if (verdict !== worst && verdictsBestFirst.indexOf(verdict) > verdictsBestFirst.indexOf(worst)) worst = verdict
     })
     return worst
@@ -387,10 +363,8 @@ export class Batches implements Omit<Content, 'change'> {
 function interleaveBySender(batches: readonly Batch[]): readonly Batch[] {
   const counts = new Map<number, number>()
   const ranked = batches.map((batch) => {
-    // A signed batch counts for its maker, or a member could delay it by relaying it behind its own.
-    const sender = batch.maker ?? batch.from
-    const rank = counts.get(sender) ?? 0
-    counts.set(sender, rank + 1)
+    const rank = counts.get(batch.from) ?? 0
+    counts.set(batch.from, rank + 1)
     return { batch, rank }
   })
   return ranked.sort((a, b) => a.rank - b.rank).map(({ batch }) => batch)

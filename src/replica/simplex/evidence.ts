@@ -19,7 +19,7 @@ const deferredMax = 16
 export interface EvidenceOptions {
   readonly ports: Pick<ReplicaPorts, 'files' | 'logger' | 'metrics'>
   readonly dataDir: string
-  readonly epochs: () => Pick<Epochs, 'hasSigned' | 'isMember' | 'nameOf' | 'newest'>
+  readonly epochs: () => Pick<Epochs, 'hasSigned' | 'nameOf' | 'newest'>
   /** Sends a proof to a member; false if that is not possible now. */
   readonly send: (to: MemberId, proof: Uint8Array) => boolean
   /** A member has sent a wrong signature. */
@@ -101,9 +101,7 @@ export class Evidence {
   }
 
   private count(): void {
-    const { epochs, ports } = this.options
-    const accused = [...this.proofs.keys()].filter((member) => epochs().isMember(member))
-    ports.metrics.set('nitrostate_bft_members_accused', accused.length)
+    this.options.ports.metrics.set('nitrostate_bft_members_accused', this.proofs.size)
   }
 
   private encode(): Uint8Array {
@@ -120,8 +118,6 @@ export class Evidence {
   sendTo(members: readonly MemberId[]): void {
     for (const { from, proof } of this.deferred.splice(0)) this.verifyOrDefer(from, proof)
     if (this.proofs.size === 0) return
-    // The removal of an accused member ends the alert.
-    this.count()
     const proofs = [...this.proofs.values()]
     for (const member of members) {
       let sent = this.sent.get(member) ?? 0
@@ -141,9 +137,7 @@ export class Evidence {
 
   get found(): readonly ProvenLie[] {
     return [...this.proofs.values()].map(([one, other]) => {
-      const epochs = this.options.epochs()
-      const lie: ProvenLie = { member: epochs.nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
-      return epochs.isMember(one.signer) ? lie : { ...lie, removed: true }
+      return { member: this.options.epochs().nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
     })
   }
 

@@ -6,10 +6,7 @@
 /** The ways in which a member can misbehave in draws. `ports/draw-ports.ts` implements them. */
 const misbehaviours = ['false dealer', 'false accuser', 'false parts', 'curious member', 'no package'] as const
 
-/** The further ways of Byzantine members, which Raft does not withstand. Two of them vouch for each other's lies. */
-export const byzantineMisbehaviours = ['false signatures', 'accomplice', 'no share held'] as const
-
-export type DrawMisbehaviour = (typeof misbehaviours | typeof byzantineMisbehaviours)[number]
+export type DrawMisbehaviour = (typeof misbehaviours)[number]
 
 /** The ways in which a dealer cheats. */
 export const falseDealings = [
@@ -44,5 +41,3 @@ export const drawRows = [
   ...[...seen, ...misbehaviours, ...falseDealings].map((row) => `draw: ${row}` as const),
   ...drawFaultKinds.map((kind) => `fault: ${kind}` as const),
 ] as const
-
-export const byzantineDrawRows = byzantineMisbehaviours.map((row) => `draw: ${row}` as const)

@@ -17,7 +17,7 @@ export interface FoldSizes {
 }
 
 /** The size of the history that members keep by default. */
-export const usualBytes: number = 256 << 10
+const usualBytes = 256 << 10
 
 /** `differs` is called when a member finds that a fold is wrong. */
 export function simulatedFolding(

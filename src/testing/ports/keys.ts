@@ -11,7 +11,8 @@ function signatureOf(publicKeys: Uint8Array, message: Uint8Array): Uint8Array {
   return concatBytes([half, half])
 }
 
-export const simulatedSignatures: Pick<Keys, 'pair' | 'verify'> = {
+export const simulatedKeys: Keys = {
+  ...nodeKeys,
   pair(seed) {
     const real = nodeKeys.pair(seed)
     const { publicKeys } = real
@@ -19,8 +20,6 @@ export const simulatedSignatures: Pick<Keys, 'pair' | 'verify'> = {
   },
   verify: (publicKeys, message, signature) => equalBytes(signature, signatureOf(publicKeys, message)),
 }
-
-export const simulatedKeys: Keys = { ...nodeKeys, ...simulatedSignatures }
 
 /** Nothing is sealed for an operator, so there is no second key. */
 const ofOperator = new Uint8Array(64).fill(7, 0, 32)

@@ -101,8 +101,7 @@ export class Load {
   private readonly clients: readonly Client[]
   private readonly stopping = new AbortController()
   private writers: Promise<void>[] = []
-  /** The errors of the requests that have failed. */
-  readonly failures: string[] = []
+  private failures = 0
 
   constructor(clients: readonly Client[], promises: ExpectedState) {
     this.clients = clients
@@ -121,7 +120,7 @@ export class Load {
         else await this.promises.count(client, `count/${writer}`)
       } catch (error) {
         if (!isNitroError(error)) throw error
-        this.failures.push(`${error.code}: ${error.message}`)
+        this.failures++
       }
       await sleep(pauseMs)
     }
@@ -147,6 +146,6 @@ export class Load {
   async stop(): Promise<string> {
     this.stopping.abort()
     await Promise.all(this.writers)
-    return `${this.acknowledged} acknowledged, ${this.failures.length} failed`
+    return `${this.acknowledged} acknowledged, ${this.failures} failed`
   }
 }

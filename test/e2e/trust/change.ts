@@ -28,10 +28,10 @@ export async function change(report: Report, directory: string, isShort: boolean
   })
   const restart = async (mode: string): Promise<void> => {
     args.splice(0, args.length, '--tls', mode)
-    for (const name of cluster.founders) {
+    for (const name of names) {
       await cluster.server(name).stop()
       cluster.start(name)
-      await cluster.whole(cluster.founders)
+      await cluster.whole(names)
     }
   }
   const plainLeft = async (): Promise<number> => {
