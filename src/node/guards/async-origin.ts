@@ -4,7 +4,7 @@
  *
  * Tracking slows down all promises of the process. So it ends after each batch of calls, unless a call has left work behind.
  */
-import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { AsyncLocalStorage, AsyncResource, createHook } from 'node:async_hooks'
 // Deno lacks `promiseHooks`, so it could not load a named import of it.
 import * as v8 from 'node:v8'
 
@@ -29,7 +29,7 @@ export class AsyncOrigins {
   enter(origin: Origin): void {
     if (this.stopPromiseHook === undefined) {
       void Promise.resolve().then(this.stopUnlessNeeded)
-      this.stopPromiseHook = v8.promiseHooks.onInit(this.record) as () => void
+      this.stopPromiseHook = onNewPromise(this.record)
     }
     this.promisesOfCall = 0
     this.asyncIdAtEntry = nextAsyncId()
@@ -83,6 +83,20 @@ export class AsyncOrigins {
     this.stopPromiseHook = undefined
     if (!this.hasLeftWork) this.context.disable()
   }
+}
+
+/**
+ * Returns the function that ends the calls. With two promise hooks, Node exits when an async function overflows the stack.
+ * Before Node 24 the async context has one already, which all async hooks share.
+ */
+function onNewPromise(made: (promise: Promise<unknown>) => void): () => void {
+  if (Number.parseInt(process.versions.node, 10) >= 24) return v8.promiseHooks.onInit(made) as () => void
+  const hook = createHook({
+    init(_id, type, _trigger, resource) {
+      if (type === 'PROMISE') made(resource as Promise<unknown>)
+    },
+  }).enable()
+  return () => void hook.disable()
 }
 
 /** Every timer, tick, socket and I/O request takes the next number of this sequence. */
