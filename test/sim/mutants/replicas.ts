@@ -92,7 +92,10 @@ export const replicas: readonly Mutant[] = [
     name: 'close-ignores-the-dealing',
     why: 'the holders of the key of draws exit before the new voters have their shares',
     climate: 'replicas: voters leave',
-    patches: [{ file: planner, find: 'if (cluster.isDealing) return undefined', replace: '' }],
+    patches: [
+      { file: planner, find: 'if (cluster.isDealing) return undefined', replace: '' },
+      { file: 'src/replica/voters/autopilot.ts', find: 'isHolder && this.isKeyAtStake', replace: 'false' },
+    ],
     breaks: ['rollouts keep quorum and key'],
   },
   {
