@@ -12,7 +12,8 @@ import { checkVerification } from './verifying.ts'
 
 const founders = ['n1', 'n2', 'n3']
 const threadLine = 'a thread was started'
-const logThreads = `process.on('worker', () => console.error('${threadLine}'))`
+const exitLine = 'a thread has ended'
+const logThreads = `process.on('worker', (worker) => { console.error('${threadLine}'); worker.on('exit', () => console.error('${exitLine}')) })`
 
 const sharesOf = (cluster: Cluster, name: string): string => join(cluster.at(name).dataDir, 'shares')
 
@@ -38,7 +39,8 @@ async function firstDraw(report: Report, cluster: Cluster): Promise<PrintedDraw>
   const environment = { NODE_OPTIONS: `--import="data:text/javascript,${encodeURIComponent(logThreads)}"` }
   for (const name of founders) cluster.start(name, { environment })
   await cluster.whole(founders)
-  const threads = (): string => founders.map((name) => cluster.server(name).stderr.split(threadLine).length - 1).join()
+  const count = (name: string, line: string): number => cluster.server(name).stderr.split(line).length - 1
+  const threads = (): string => founders.map((name) => count(name, threadLine) - count(name, exitLine)).join()
 
   await report.check('before the first draw there is no thread, no file, and no word in status', async () => {
     await commandOutput(cluster, 'put greeting hello')
