@@ -40,6 +40,11 @@ function read(packet: Uint8Array): void {
 }
 
 describe('messages of the DNS', () => {
+  test('refuse a line break in a name', () => {
+    const questions = [{ name: ['a\u2028', 'b'], type: 'PTR' }] as const
+    expect(() => encodeDns({ id: 0, isResponse: false, questions, records: [] })).toThrow('line break')
+  })
+
   test('are read as they were written', () => {
     const isFitting = (one: DnsMessage): boolean => {
       try {

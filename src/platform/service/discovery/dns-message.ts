@@ -96,6 +96,9 @@ function answerOf(record: DnsRecord): Answer {
 }
 
 function joinName(name: DnsName): string {
+  // The library drops a dot beside a line break, which would merge two labels.
+  if (name.some((label) => /[\n\r\u2028\u2029]/.test(label)))
+    throw new NitroError('InvalidArgument', 'a name with a line break does not fit into DNS')
   return checkLength(name.map((label) => checkLength(label, 1, labelBytesMax)).join('.'), 0, nameBytesMax) || '.'
 }
 
