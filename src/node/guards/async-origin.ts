@@ -86,7 +86,7 @@ export class AsyncOrigins {
 }
 
 /**
- * Returns the function that ends the calls. With two promise hooks, Node exits when an async function overflows the stack.
+ * Returns a function that removes the hook. With two promise hooks, Node exits when an async function overflows the stack.
  * Before Node 24 the async context has one already, which all async hooks share.
  */
 function onNewPromise(made: (promise: Promise<unknown>) => void): () => void {
