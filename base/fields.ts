@@ -34,6 +34,11 @@ export class Fields {
     return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : this.refuse(name)
   }
 
+  number(name: string): number {
+    const value = this.map[name]
+    return typeof value === 'number' ? value : this.refuse(name)
+  }
+
   isTrue(name: string): boolean {
     const value = this.map[name]
     return typeof value === 'boolean' ? value : this.refuse(name)

@@ -16,6 +16,7 @@ export const flagNumbers = {
   programOptions: 9,
   settings: 10,
   programs: 11,
+  signedBatches: 12,
 } as const
 
 /** The numbers by which commands refer to the built-in programs. */
@@ -71,6 +72,8 @@ export const memberFrames = {
   space: 30,
   linkHeartbeat: 31,
   replicaStatus: 48,
+  cosign: 49,
+  keyProof: 51,
 } as const
 
 /** Kinds of messages between a client and a node. */
@@ -128,6 +131,7 @@ export const helloFields = {
   capabilities: 6,
   joinProofs: 7,
   callee: 8,
+  challenge: 9,
 } as const
 
 /** The values of the `role` field of a hello message. */
@@ -145,6 +149,7 @@ export const capabilities = {
   divergence: 8,
   space: 9,
   discovery: 10,
+  requiresTls: 11,
 } as const
 
 /**

@@ -7,6 +7,7 @@
  *   npm run bench -- cluster --only leases --leases 10000 --lease-ttl 10000
  *   npm run bench -- cluster --tls --loads 1/1,1000/100 --rounds 10 --idle 1000
  *   npm run bench -- cluster --consensus bft --rounds 5
+ *   npm run bench -- cluster --consensus bft --tls --loads 1000/100 --rounds 5
  *   npm run bench -- cluster --no-etcd --server OTHER/main.js --node-args=--single-threaded-gc
  *
  * The last form is for comparing builds and Node settings. A load is clients/connections. All requests go to the
@@ -81,10 +82,18 @@ await withDirectory(async (directory) => {
       mainPath: values.server,
       nodeArgs: words(values['node-args']),
     })
-  if (values.tls) return compareEncrypted(start)
   if (values.consensus === 'bft') {
-    return compareProtocols({ start, prepare, shapes: paired, times, rounds: Number(values.rounds), print })
+    return compareProtocols({
+      start,
+      prepare,
+      shapes: paired,
+      times,
+      rounds: Number(values.rounds),
+      print,
+      isEncrypted: values.tls,
+    })
   }
+  if (values.tls) return compareEncrypted(start)
   if (sections.includes('loads')) {
     const ours = await measure(await start('loads'))
     const theirs = values['no-etcd'] ? [] : await measureEtcd(join(directory, 'etcd'))

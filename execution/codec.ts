@@ -173,3 +173,5 @@ export type { Admitted, InviteArgs, InviteKind, SealedSecret } from './format/tr
 export { RangePage, RecordCursor } from './format/range-page.ts'
 export { checkedChanges, decodeSettings, decodeUsage, settingNames, settingRanges } from './format/cluster-codec.ts'
 export type { CheckedChanges, ClusterSettings, SettingChanges, Shortage, Usage } from './format/cluster-codec.ts'
+export { decodeFuelReport } from './format/fuel-codec.ts'
+export type { FuelReport } from './format/fuel-codec.ts'

@@ -15,11 +15,12 @@ export type { LedgerType } from './documents/ledger-cache.ts'
 export type { BlockReader } from './keys/block-store.ts'
 export { baseOf, unfoldedDocument, unfoldedDocuments, updatesOf } from './documents/unfolded.ts'
 export type { ReadBase, ReadUpdates, UnfoldedDocument } from './documents/unfolded.ts'
-export { awaitedIn, ceremonyOf, keyOf, receiversOf, thresholdOf } from './draws/ceremony.ts'
-export type { Ceremony, Round, Shared } from './draws/ceremony.ts'
+export { awaitedIn, ceremonyOf, holdersNeeded, keyOf, receiversOf, thresholdOf } from './draws/ceremony.ts'
+export type { Ceremony, Committee, Round, Shared } from './draws/ceremony.ts'
 export { holdsDrawKey } from './draws/draws.ts'
 export { endPhase as withPhaseClosed } from './draws/rounds.ts'
-export { drawLimits, statementFields, statementSignatureBytes } from './format/draw-codec.ts'
+export { mayWantRound } from './draws/schedule.ts'
+export { drawLimits, statementFields, statementSignatureBytes, statements } from './format/draw-codec.ts'
 export type { SealedDealing } from './format/draw-codec.ts'
 export { blockKey } from './keys/flush.ts'
 export { authLimits } from './format/auth-limits.ts'
@@ -32,15 +33,22 @@ export {
   drawMethods,
   flagOfProgram,
   moduleMethods,
+  systemMethods,
 } from './format/command.ts'
+export { stateVersionOf } from './dispatch/cosigned.ts'
+export { decodeCosigned, encodeCosigned } from './format/cosigned-codec.ts'
+export type { Cosigned, CosignedCommand, CosignedMethod } from './format/cosigned-codec.ts'
+export { membersVersionOf } from './format/member-table.ts'
 export {
   authFlag,
   documentsFlag,
   drawsFlag,
+  flagsNeedingSignatures,
   flagsUpTo,
   knownFlags,
   programsFlag,
   settingsFlag,
+  signedBatchesFlag,
   streamsFlag,
   trustFlag,
   wasmFlag,
@@ -49,6 +57,9 @@ export type { Flag } from './format/flags.ts'
 export { moduleFields } from './format/module-args.ts'
 export { deployedName, moduleLimits } from './format/module-codec.ts'
 export type { ModuleWatcher } from './modules/modules.ts'
+export { crashes } from './modules/modules.ts'
+export { readFuelOrder, signFuelOrder } from './format/fuel-codec.ts'
+export { basePrice, mayOverdraw } from './fuel/prices.ts'
 export { inCode } from './programs/modules.ts'
 export { Machine } from './machine/machine.ts'
 export { StoredPrograms } from './machine/stored-programs.ts'
@@ -107,4 +118,4 @@ export { encodeShortageReport, shortageTtlMs } from './format/cluster-codec.ts'
 export type { CallObserver, CallOutcome, MethodCall, RunOutcome } from './user-programs/call-observer.ts'
 export { Thrown } from './user-programs/thrown.ts'
 export type { CallControl } from './user-programs/call-control.ts'
-export { callsUserProgram } from './format/entry.ts'
+export { bodyOf, callsUserProgram, signatureOfEntry, signedEntry } from './format/entry.ts'

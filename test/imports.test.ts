@@ -127,9 +127,9 @@ const furtherEntries = new Set([
 const subfolderOrder: Readonly<Record<string, string>> = {
   net: 'link session memory web sockets',
   execution:
-    'format keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
+    'format fuel keys leases sessions sync documents streams space draws auth trust user-programs modules wasm programs dispatch machine',
   'src/replica':
-    'ports members replay data commands health snapshots divergence interruptions raft simplex watch documents draws methods modules space voters group discovery',
+    'ports members replay data commands health snapshots divergence interruptions cosigning raft simplex watch documents draws methods modules space voters group discovery',
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',
   'src/platform/gateway/http': 'catalog sites dashboard',

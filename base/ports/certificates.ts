@@ -50,6 +50,8 @@ export interface Certificates {
   read(certificate: Uint8Array): CertificateInfo
   /** Whether the authority issued the certificate. Does not check the validity period. */
   isIssuedBy(certificate: Uint8Array, authority: Uint8Array): boolean
+  /** Whether untrusted bytes are an authority with its key, which can issue certificates that TLS accepts. Default: all are. */
+  isAuthority?(authority: CertificateWithKey): boolean
   /** Returns the fingerprint of an authority's key: 32 hexadecimal digits. */
   trustOf(authority: Uint8Array): string
   /** The PEM form of a certificate or private key. */

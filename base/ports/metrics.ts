@@ -100,8 +100,14 @@ export const metricTable = {
   nitrostate_store_documents: ['gauge', 'Documents in the store.'],
   nitrostate_documents_updates: ['gauge', 'Document updates not yet folded (compacted), excluding Yjs.'],
   nitrostate_documents_updates_bytes: ['gauge', 'Total size of the unfolded document updates, excluding Yjs.'],
-  nitrostate_documents_folds_total: ['counter', 'Documents that this node folded as the leader.'],
-  nitrostate_documents_folds_refused_total: ['counter', 'Folds that failed verification and did not enter the log.'],
+  nitrostate_documents_folds_total: [
+    'counter',
+    'Documents that this node folded as the leader, or on BFT in its turn.',
+  ],
+  nitrostate_documents_folds_refused_total: [
+    'counter',
+    'Folds that failed verification and did not enter the log. On BFT, those of other members count too.',
+  ],
   nitrostate_documents_fold_duration_seconds: ['histogram', 'Time from reading a document to its new base in the log.'],
   nitrostate_watch_watchers: ['gauge', 'Open watches.'],
   nitrostate_watch_left_behind: ['gauge', 'Watches paused for a slow reader.'],
@@ -125,6 +131,11 @@ export const metricTable = {
     'histogram',
     'Time from making a batch until it is final, for batches of this node.',
   ],
+  nitrostate_bft_fuel_left_ratio: [
+    'gauge',
+    "The part of this member's fuel that is left. Below 0.5 its commands wait.",
+  ],
+  nitrostate_bft_fuel_refusals_total: ['counter', 'Commands of this member that were refused for lack of fuel.'],
   nitrostate_bft_members_accused: ['gauge', 'Members that are proven to be Byzantine.'],
   nitrostate_bft_peers_cut_off_total: ['counter', 'How often a peer was disconnected for an invalid signature.'],
   nitrostate_trust_certificate_expiry_seconds: [

@@ -90,6 +90,12 @@ export interface CombineTask {
  */
 export type CombineResult = { readonly signatures: readonly Uint8Array[] } | { readonly wrong: readonly number[] }
 
+export interface VerifySignaturesTask {
+  /** The public key of a sharing. */
+  readonly key: Uint8Array
+  readonly drawn: readonly { readonly name: Uint8Array; readonly signature: Uint8Array }[]
+}
+
 export interface Sharing {
   /**
    * Initializes the implementation. Resolves with undefined, or with the reason why it is unavailable in this process.
@@ -106,6 +112,8 @@ export interface Sharing {
   /** Computes one holder's partial signatures of these names. */
   parts(task: PartsTask): Promise<Uint8Array>
   combine(task: CombineTask): Promise<CombineResult>
+  /** Whether each signature is the one valid signature of its name. Only members of BFT clusters need it. */
+  verify?(task: VerifySignaturesTask): Promise<boolean>
   /** Aborts the pending computations. */
   close(): void
 }

@@ -16,6 +16,8 @@ export interface ProtocolsOptions {
   readonly shapes: readonly LoadShape[]
   readonly times: LoadTimes
   readonly rounds: number
+  /** Whether all clusters use TLS, and so have users. */
+  readonly isEncrypted: boolean
   readonly print: (text: string) => void
 }
 
@@ -29,11 +31,12 @@ export async function compareProtocols({
   shapes,
   times,
   rounds,
+  isEncrypted,
   print,
 }: ProtocolsOptions): Promise<void> {
   const started: NitrostateTarget[] = []
   const filled = async (name: string, consensus: 'raft' | 'bft'): Promise<NitrostateTarget> => {
-    const target = await start(name, { consensus })
+    const target = await start(name, { consensus, isEncrypted })
     started.push(target)
     await prepare(target)
     return target
@@ -45,7 +48,7 @@ export async function compareProtocols({
     const pairs: Pairs[] = []
     for (const shape of shapes) pairs.push(await runPairs(both, shape, times, rounds))
     memory.push(memoryRow('after the loads', both))
-    print(`\n### BFT over Raft, ${ofPairs}\n\n${pairsTable(pairs, () => '')}`)
+    print(`\n### BFT over Raft, ${isEncrypted ? 'both with TLS, ' : ''}${ofPairs}\n\n${pairsTable(pairs, () => '')}`)
     print(`\n### BFT by itself\n\n${markdownTable(['load', 'requests/s', 'p50 ms', 'goal'], pairs.map(ownRow))}`)
     const heads = ['when', 'Raft MB', 'BFT MB', 'more', 'goal']
     print(`\n### Resident memory of the largest member\n\n${markdownTable(heads, memory)}`)

@@ -39,9 +39,13 @@ import type { PreparedUpdate } from './receive.ts'
 import { maxBeyondEnd, prepare } from './receive.ts'
 import { DocState, shapesOf } from './state.ts'
 import { firstConcurrentEvent } from './frontier-check.ts'
+import { checkUniqueNames, writersNamedIn } from './unique-names.ts'
 
 /** The most events that a ledger allows in a document's history. */
 export const ledgerEventsMax: number = 2 ** 24
+
+/** A document with fewer writers has forgotten none, however many bytes their ids and counts take. */
+const writersAlwaysKept = 800
 
 const nothing: VersionVector = new Map()
 
@@ -100,6 +104,8 @@ export class Ledger {
   /** How many bytes the document and all updates have. */
   private bytes = 0
   private held = 0
+  /** A writer among these whose count is forgotten would give the same names again. */
+  private namedWriters: ReadonlySet<number> | undefined
 
   /**
    * The ledger of a document that {@link Doc.encode} wrote without compression. Only its events are read. Throws `NotCanonical` or
@@ -147,7 +153,7 @@ export class Ledger {
 
   /** Roughly how much memory this takes, in bytes. */
   get sizeBytes(): number {
-    return 200 + this.counts.sizeBytes + 64 * this.heads.length
+    return 200 + this.counts.sizeBytes + 64 * this.heads.length + 32 * (this.namedWriters?.size ?? 0)
   }
 
   /**
@@ -158,8 +164,11 @@ export class Ledger {
    * - `HistoryCompacted` for events that have not seen the whole compaction frontier;
    * - `LimitExceeded` if the history would have too many events, or the update has more than {@link ledgerSpansMax}
    *   writers or spans.
+   *
+   * With `document`, it also refuses forged updates that a document accepts but could never compact. That function returns
+   * the bytes that this ledger began with, and is called at most once.
    */
-  judge(update: Uint8Array): Judged {
+  judge(update: Uint8Array, document?: () => Uint8Array): Judged {
     const typed = this.validateTyping(update)
     if (typed !== undefined) return typed
     const prepared = decoding(() => check(update))
@@ -175,8 +184,20 @@ export class Ledger {
       throw notCanonical('a deletion of more than there can be')
     if (verdict.unknown > ledgerEventsMax - this.held)
       throw new NitroError('LimitExceeded', `more than ${ledgerEventsMax} changes since the history was last cut off`)
+    if (document !== undefined) this.checkNames(prepared, document)
     typing.remember(prepared.places, prepared.update)
     return verdict
+  }
+
+  private checkNames(prepared: PreparedUpdate, document: () => Uint8Array): void {
+    checkUniqueNames(prepared)
+    if (!this.forgets || this.counts.length < writersAlwaysKept) return
+    for (const { rid, seq } of prepared.update.spans) {
+      if (this.counts.nextSeq(rid) > 0) continue
+      this.namedWriters ??= writersNamedIn(document())
+      if (this.namedWriters.has(rid))
+        throw compactedEventError({ rid, seq }, 'is of a writer that is forgotten: write on under a new replica id')
+    }
   }
 
   /** Fast path for a single text edit. Returns undefined if the full check is needed. */

@@ -20,7 +20,7 @@ import { RowPast } from './causal-past.ts'
 import type { Patcher } from './patches.ts'
 import type { DocState, Place } from './state.ts'
 import type { SequenceContent } from './sequence.ts'
-import { isSequence } from './sequence.ts'
+import { eventRangesOf, isSequence } from './sequence.ts'
 
 /** By how many units a deletion may reach beyond all that was ever inserted. */
 export const maxBeyondEnd = 2 ** 22
@@ -158,6 +158,8 @@ export function receive(
     applyRows(state, update.rows, addresses, segments, patcher)
   }
   for (const { place, epoch, operations } of parsed) {
+    // Known events are skipped, so an epoch that only they raised would be lost when the document is encoded.
+    if (epoch > place.epoch && !hasNewEvent(operations, segments)) continue
     if (epoch > place.epoch) state.raise(place, epoch)
     if (epoch < place.epoch || !isSequence(place.content)) continue
     patcher?.noteEdits(place, place.content)
@@ -165,6 +167,14 @@ export function receive(
     touched.set(place, place.content)
   }
   return true
+}
+
+function hasNewEvent(operations: ParsedSection['operations'], segments: readonly Segment[]): boolean {
+  return eventRangesOf(operations).some(([start, end]) => {
+    let event = start
+    while (event < end && lvOf(segments, event) < 0) event -= lvOf(segments, event)
+    return event < end
+  })
 }
 
 /**

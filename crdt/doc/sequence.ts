@@ -9,14 +9,32 @@ import type { ErasureCheck } from '../text/erasure.ts'
 import type { LvOf } from '../text/exchange.ts'
 import type { DocCore, LocalEdit } from './core.ts'
 import type { Place } from './state.ts'
-import type { MarkedSpan } from '../text/marks.ts'
+import type { MarkBody, MarkedSpan } from '../text/marks.ts'
 import type { OpLog } from '../text/op-log.ts'
 import type { Reversal } from '../text/reversal.ts'
 import type { RunColumns } from '../text/run-codec.ts'
 import type { SequencePatch } from '../text/sequence.ts'
+import type { SideOperation } from '../text/side-log.ts'
 
 /** An edit of a text or list. */
 export type Edit = SequencePatch<unknown>
+
+/** The operations of one sequence in an update. Only texts have marks, and only movable lists have sets. */
+export interface SectionOperations {
+  readonly runs: RunColumns
+  readonly marks?: readonly SideOperation<MarkBody>[]
+  readonly sets?: readonly SideOperation<unknown>[]
+}
+
+/** The events of the operations, as ranges `[start, end)` of their numbers in the update. */
+export function eventRangesOf({ runs, marks = [], sets = [] }: SectionOperations): (readonly [number, number])[] {
+  const ranges = [...marks, ...sets].map(({ event }) => [event, event + 1] as const)
+  for (let run = 0; run < runs.runs; run++) {
+    const start = runs.events[run] as number
+    ranges.push([start, start + (runs.lengths[run] as number)])
+  }
+  return ranges
+}
 
 /** A sequence in a place of a document. */
 export interface SequenceContent extends Content {
@@ -45,7 +63,7 @@ export interface SequenceContent extends Content {
    * document. `events` is the number of events; `forgotten` checks the events without content. Throws `NotCanonical` or `MalformedFrame`,
    * and what `forgotten` throws.
    */
-  readOperations(reader: ByteReader, events: number, forgotten: ErasureCheck): { readonly runs: RunColumns }
+  readOperations(reader: ByteReader, events: number, forgotten: ErasureCheck): SectionOperations
   /**
    * By how many units a deletion in these operations reaches beyond all units ever inserted; 0 when none does. If the sequence is not
    * `known`, only units that the operations themselves insert count. `spanEnds` gives the ends of the spans of their events.

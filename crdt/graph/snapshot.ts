@@ -15,7 +15,7 @@ export class IdTable {
   private readonly starts = new IntColumn()
   private readonly lengths = new IntColumn()
   private readonly seqs = new IntColumn()
-  private readonly rids: number[] = []
+  readonly rids: number[] = []
   /** The runs sorted by replica and sequence number; built on the first lookup by id. */
   private order: Int32Array | undefined
 

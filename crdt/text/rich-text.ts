@@ -189,12 +189,12 @@ export class RichText extends TextSequence implements MarkedText {
 
   /**
    * The ends of a mark. A removal by name repeats the original anchors, whose text may have been compacted away here.
-   * The anchors of the removed mark itself are then used, since the snapshot has kept them valid.
+   * So the anchors of the removed mark itself are used, which the snapshot has kept valid. That also keeps a forged
+   * removal from cutting a mark into pieces with one name.
    */
   private rangeOf(mark: Mark): Pick<Mark, 'start' | 'end'> {
     if (mark.name === undefined || mark.value !== null) return mark
-    const isHere = this.positionOf(mark.start) !== undefined && this.positionOf(mark.end) !== undefined
-    return isHere ? mark : (this.named(mark.name) ?? mark)
+    return this.named(mark.name) ?? mark
   }
 
   /**

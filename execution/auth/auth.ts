@@ -41,6 +41,8 @@ export class Auth {
   /** Rises with every change of users, roles and permissions. */
   revision = 1
   signingKey: Uint8Array = emptyBytes
+  /** What has been written since billing last reset this. */
+  writtenBytes = 0
   readonly users = new Map<string, StoredUser>()
   readonly roles = new Map<string, StoredRole>()
   private readonly records = new HashedRecords('users and roles')
@@ -242,8 +244,10 @@ export class Auth {
 
   private store(kind: AuthRecord['kind'], name: string, record: AuthRecord | undefined): void {
     const key = authRecordKey(kind, name)
-    if (record === undefined) this.records.delete(key)
-    else this.records.put(key, encodeAuthRecord(record))
+    if (record === undefined) return this.records.delete(key)
+    const content = encodeAuthRecord(record)
+    this.writtenBytes += content.length
+    this.records.put(key, content)
   }
 }
 

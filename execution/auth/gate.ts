@@ -6,6 +6,8 @@
  * The errors and their order are etcd's: no user, an old revision, an unknown user or a missing permission.
  */
 import { NitroError, fromLatin1, prefixEnd } from '../../base/index.ts'
+import type { Meter } from '../fuel/meter.ts'
+import { prices } from '../fuel/prices.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { State } from '../keys/state.ts'
 import { displayName } from './auth.ts'
@@ -27,10 +29,12 @@ export type AccessMode = 'read' | 'write'
 /** Checks permissions against the state of one machine. */
 export class Gate {
   readonly auth: Auth
+  protected readonly meter: Meter
   private readonly state: State
   private readonly leases: Leases
 
-  constructor(auth: Auth, state: State, leases: Leases) {
+  constructor(auth: Auth, state: State, leases: Leases, meter: Meter) {
+    this.meter = meter
     this.auth = auth
     this.state = state
     this.leases = leases
@@ -60,6 +64,7 @@ export class Gate {
   lease(caller: NormalizedCaller, mode: AccessMode, id: number): void {
     if (id === 0 || this.leases.find(id) === undefined) return
     if (this.isRoot(caller)) return
+    this.meter.reserve(prices.sort * this.state.leaseKeys.count(id))
     for (const key of this.state.leaseKeys.sorted(id)) {
       // Marks (`format/sync-key.ts`) are internal keys that the sync program attaches to a lease. They need no
       // permission.

@@ -1,6 +1,6 @@
 /**
  * The dispatch table and permission checks of the auth program (users and roles). Its queries also work without its
- * flag and on BFT, where they report that there are no users.
+ * flag, where they report that there are no users.
  */
 import type { authMethods } from '../format/command.ts'
 import { authFlag } from '../format/flags.ts'
@@ -39,17 +39,17 @@ const maySeeRole: PermissionCheck = (gate, caller, args) => {
 
 export const authTable: Table<typeof authMethods> = {
   commands: {
-    enable: { number: 1, flag: authFlag, bft: false, permission: rootOnly, handler: enable },
-    disable: { number: 2, flag: authFlag, bft: false, permission: rootOnly, handler: disable },
-    userAdd: { number: 3, flag: authFlag, bft: false, permission: rootOnly, handler: addUser },
-    userDelete: { number: 4, flag: authFlag, bft: false, permission: rootOnly, handler: deleteUser },
-    userChangePassword: { number: 5, flag: authFlag, bft: false, permission: rootOnly, handler: changePassword },
-    userGrantRole: { number: 6, flag: authFlag, bft: false, permission: rootOnly, handler: grantRole },
-    userRevokeRole: { number: 7, flag: authFlag, bft: false, permission: rootOnly, handler: revokeRole },
-    roleAdd: { number: 8, flag: authFlag, bft: false, permission: rootOnly, handler: addRole },
-    roleDelete: { number: 9, flag: authFlag, bft: false, permission: rootOnly, handler: deleteRole },
-    roleGrantPermission: { number: 10, flag: authFlag, bft: false, permission: rootOnly, handler: grantPermission },
-    roleRevokePermission: { number: 11, flag: authFlag, bft: false, permission: rootOnly, handler: revokePermission },
+    enable: { number: 1, flag: authFlag, bft: true, permission: rootOnly, handler: enable },
+    disable: { number: 2, flag: authFlag, bft: true, permission: rootOnly, handler: disable },
+    userAdd: { number: 3, flag: authFlag, bft: true, permission: rootOnly, handler: addUser },
+    userDelete: { number: 4, flag: authFlag, bft: true, permission: rootOnly, handler: deleteUser },
+    userChangePassword: { number: 5, flag: authFlag, bft: true, permission: rootOnly, handler: changePassword },
+    userGrantRole: { number: 6, flag: authFlag, bft: true, permission: rootOnly, handler: grantRole },
+    userRevokeRole: { number: 7, flag: authFlag, bft: true, permission: rootOnly, handler: revokeRole },
+    roleAdd: { number: 8, flag: authFlag, bft: true, permission: rootOnly, handler: addRole },
+    roleDelete: { number: 9, flag: authFlag, bft: true, permission: rootOnly, handler: deleteRole },
+    roleGrantPermission: { number: 10, flag: authFlag, bft: true, permission: rootOnly, handler: grantPermission },
+    roleRevokePermission: { number: 11, flag: authFlag, bft: true, permission: rootOnly, handler: revokePermission },
   },
   queries: {
     status: { flag: noFlag, bft: true, permission: rootOnly, handler: status },

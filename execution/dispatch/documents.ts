@@ -1,6 +1,6 @@
 /**
  * The dispatch table and permission checks of the documents program. A document needs the same permissions as the key
- * with its name. Only the leader proposes folds.
+ * with its name. Only the leader proposes folds; on BFT they must be co-signed (`cosigned.ts`).
  */
 import { latin1 } from '../../base/index.ts'
 import type { documentMethods } from '../format/command.ts'
@@ -27,15 +27,15 @@ const mayList: PermissionCheck = (gate, caller, args) =>
 
 export const documentsTable: Table<typeof documentMethods> = {
   commands: {
-    merge: { number: 1, flag: documentsFlag, bft: false, permission: mayMerge, handler: merge },
-    delete: { number: 2, flag: documentsFlag, bft: false, permission: mayWrite, handler: remove },
-    hold: { number: 3, flag: documentsFlag, bft: false, permission: mayWrite, handler: hold },
+    merge: { number: 1, flag: documentsFlag, bft: true, permission: mayMerge, handler: merge },
+    delete: { number: 2, flag: documentsFlag, bft: true, permission: mayWrite, handler: remove },
+    hold: { number: 3, flag: documentsFlag, bft: true, permission: mayWrite, handler: hold },
     fold: { number: 4, flag: documentsFlag, bft: false, permission: checkedBeforeProposal, handler: fold },
-    append: { number: 5, flag: documentsFlag, bft: false, permission: mayWriteKey, handler: append },
-    replace: { number: 6, flag: documentsFlag, bft: false, permission: mayWriteKey, handler: replace },
+    append: { number: 5, flag: documentsFlag, bft: true, permission: mayWriteKey, handler: append },
+    replace: { number: 6, flag: documentsFlag, bft: true, permission: mayWriteKey, handler: replace },
   },
   queries: {
-    read: { flag: documentsFlag, bft: false, permission: mayRead, handler: readDocument },
-    list: { flag: documentsFlag, bft: false, permission: mayList, handler: listDocuments },
+    read: { flag: documentsFlag, bft: true, permission: mayRead, handler: readDocument },
+    list: { flag: documentsFlag, bft: true, permission: mayList, handler: listDocuments },
   },
 }

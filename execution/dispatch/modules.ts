@@ -10,13 +10,13 @@ const mayDeploy: PermissionCheck = (gate, caller, args) => gate.program(caller, 
 
 export const modulesTable: Table<typeof moduleMethods> = {
   commands: {
-    deploy: { number: 1, flag: wasmFlag, bft: false, permission: mayDeploy, handler: deploy },
-    rollback: { number: 2, flag: wasmFlag, bft: false, permission: mayDeploy, handler: rollback },
-    remove: { number: 3, flag: wasmFlag, bft: false, permission: mayDeploy, handler: remove },
+    deploy: { number: 1, flag: wasmFlag, bft: true, permission: mayDeploy, handler: deploy },
+    rollback: { number: 2, flag: wasmFlag, bft: true, permission: mayDeploy, handler: rollback },
+    remove: { number: 3, flag: wasmFlag, bft: true, permission: mayDeploy, handler: remove },
   },
   queries: {
-    awaits: { flag: wasmFlag, bft: false, permission: anyUser, handler: awaits },
-    list: { flag: wasmFlag, bft: false, permission: anyUser, handler: list },
-    check: { flag: wasmFlag, bft: false, permission: mayDeploy, handler: refuseCheck },
+    awaits: { flag: wasmFlag, bft: true, permission: anyUser, handler: awaits },
+    list: { flag: wasmFlag, bft: true, permission: anyUser, handler: list },
+    check: { flag: wasmFlag, bft: true, permission: mayDeploy, handler: refuseCheck },
   },
 }

@@ -5,6 +5,8 @@ import type { Gate } from '../auth/gate.ts'
 import type { Draws } from '../draws/draws.ts'
 import type { Answer } from '../format/answer-codec.ts'
 import type { NormalizedCaller } from '../format/principal.ts'
+import type { Buckets } from '../fuel/buckets.ts'
+import type { Makers } from '../fuel/makers.ts'
 import type { Modules } from '../modules/modules.ts'
 import type { TxnContext } from '../programs/txn.ts'
 import type { Sessions } from '../sessions/sessions.ts'
@@ -14,7 +16,12 @@ import type { Trust } from '../trust/trust.ts'
 /** The parts of the machine that handlers work on. */
 export interface BuiltinContext extends TxnContext {
   readonly auth: Auth
+  /** The encoded member table. */
+  readonly configuration: () => Uint8Array
   readonly draws: Draws
+  /** On BFT, `makers.current` is the id of the member that sent the command. */
+  readonly makers: Makers
+  readonly buckets: Buckets
   readonly modules: Modules
   readonly sessions: Sessions
   readonly settings: Settings

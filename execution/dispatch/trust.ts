@@ -25,15 +25,15 @@ const mayInvite: PermissionCheck = (gate, caller, args) => {
 
 export const trustTable: Table<typeof trustMethods> = {
   commands: {
-    found: { number: 1, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: found },
-    seal: { number: 2, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: seal },
-    invite: { number: 3, flag: trustFlag, bft: false, permission: mayInvite, handler: invite },
-    admit: { number: 4, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: admit },
-    issued: { number: 5, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: recordIssued },
-    revoke: { number: 6, flag: trustFlag, bft: false, permission: rootOnly, handler: revoke },
-    require: { number: 7, flag: trustFlag, bft: false, permission: rootOnly, handler: setRequired },
-    device: { number: 8, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: touchDevice },
-    account: { number: 9, flag: trustFlag, bft: false, permission: rootOnly, membersOnly: true, handler: setAccount },
+    found: { number: 1, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: found },
+    seal: { number: 2, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: seal },
+    invite: { number: 3, flag: trustFlag, bft: true, permission: mayInvite, handler: invite },
+    admit: { number: 4, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: admit },
+    issued: { number: 5, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: recordIssued },
+    revoke: { number: 6, flag: trustFlag, bft: true, permission: rootOnly, handler: revoke },
+    require: { number: 7, flag: trustFlag, bft: true, permission: rootOnly, handler: setRequired },
+    device: { number: 8, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: touchDevice },
+    account: { number: 9, flag: trustFlag, bft: true, permission: rootOnly, membersOnly: true, handler: setAccount },
   },
   queries: {},
 }

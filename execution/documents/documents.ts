@@ -214,6 +214,12 @@ export class Documents {
     return tail?.hold === undefined ? 0 : this.open().records.mod(tail.hold.record)
   }
 
+  /** The revision of a document's latest fold or of its hold; 0 if there is no such document. */
+  versionOf(name: string): number {
+    const head = this.find(name)
+    return head === undefined ? 0 : Math.max(this.open().records.mod(head.base.record), this.heldAt(head))
+  }
+
   /** Ends a hold. */
   release({ base, tail }: DocumentHead, revision: number): void {
     if (tail?.hold === undefined) return

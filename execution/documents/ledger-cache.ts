@@ -49,6 +49,8 @@ export class LedgerCache {
     const { document } = decodeDocumentBase(state.readValue(base))
     const ledger = ledgerOf(document)
     for (const update of tail?.updates ?? []) ledger.readmit(state.readValue(update))
+    // Otherwise each update that is refused would have the document read again.
+    this.keep(base.key, ledger)
     return ledger
   }
 

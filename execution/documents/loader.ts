@@ -7,7 +7,6 @@
  * `keys/flush.ts`). Dead records are kept only if they are watch events at or after the freed revision.
  */
 import { documentKinds } from '../format/document-codec.ts'
-import { documentMarkAt } from '../format/document-key.ts'
 import { readBlock } from '../keys/blocks.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
 import { LoadedKeys, setHeader } from '../keys/loaded-keys.ts'
@@ -18,6 +17,8 @@ import type { RecordId, Records } from '../keys/records.ts'
 import type { State } from '../keys/state.ts'
 import { isWatchable, valueBytes } from './documents.ts'
 import type { Documents } from './documents.ts'
+import { baseKeyOf, isLive, keyKindOf, keyKinds } from './liveness.ts'
+import type { StoredHeader } from './liveness.ts'
 import type { DocumentsLayout, DocumentsMetadata } from './metadata.ts'
 
 export class DocumentLoader {
@@ -25,8 +26,8 @@ export class DocumentLoader {
   private keys = new LoadedKeys()
   /** Records that are not the newest of their keys. */
   private readonly others: RecordId[] = []
-  /** The create revisions of all Yjs bases (kind 2), including dead ones. */
-  private readonly opaque = new Set<number>()
+  /** The records of all Yjs bases (kind 2), including dead ones. */
+  private readonly opaque = new Set<RecordId>()
   private lastBlock = 0
 
   constructor(documents: Documents) {
@@ -45,8 +46,8 @@ export class DocumentLoader {
       const valueAt = keyAt + header.keyLength
       const entry = this.keys.entry(block, keyAt, valueAt)
       const record = this.recordOf(entry, header)
-      const isBase = records.kind(record) === recordKinds.put && kindOf(entry) === 0
-      if (isBase && block[valueAt + 1] === documentKinds.yjs) this.opaque.add(header.create)
+      const isBase = records.kind(record) === recordKinds.put && keyKindOf(entry.key) === keyKinds.base
+      if (isBase && block[valueAt + 1] === documentKinds.yjs) this.opaque.add(record)
       records.setBlock(record, id, at)
       const [h0 = 0, h1 = 0, h2 = 0, h3 = 0] = lanes.subarray(lane, lane + 4)
       records.setHash(record, h0, h1, h2, h3)
@@ -85,6 +86,7 @@ export class DocumentLoader {
     const record = records.add(entry)
     setHeader(records, record, header)
     const newest = entry.record
+    if (newest !== 0 && records.mod(newest) === header.mod) throw damaged('a change of a document is stored twice')
     if (newest === 0 || records.mod(newest) < header.mod) {
       entry.record = record
       if (newest !== 0) this.others.push(newest)
@@ -112,29 +114,26 @@ export class DocumentLoader {
     entries.sort((a, b) => (a.key < b.key ? -1 : 1))
     for (const entry of entries) {
       const { record } = entry
-      if (!isLive(records, entry, bases.at(-1))) {
+      if (!isEntryLive(records, entry, bases.at(-1))) {
         entry.record = 0
         retire(record)
         continue
       }
       state.countCurrent(record, 1)
       keep(record)
-      if (kindOf(entry) === 0) bases.push(entry)
+      if (keyKindOf(entry.key) === keyKinds.base) bases.push(entry)
       else this.addToTail(records, bases.at(-1) as KeyEntry, entry)
     }
     this.keys = new LoadedKeys()
     state.index.fill(bases)
-    for (const { record } of bases)
-      if (this.opaque.has(records.create(record))) this.documents.opaque.add(records.create(record))
-    events.sort((a, b) => records.mod(a) - records.mod(b) || records.position(a) - records.position(b))
-    for (const record of events) history.events.push(record)
-    history.loaded()
+    for (const { record } of bases) if (this.opaque.has(record)) this.documents.opaque.add(records.create(record))
+    history.load(events)
     this.documents.resumed(bases)
   }
 
   private addToTail(records: Records, base: KeyEntry, entry: KeyEntry): void {
     const tail = this.documents.tailOf(base.key)
-    if (kindOf(entry) === 2) tail.hold = entry
+    if (keyKindOf(entry.key) === keyKinds.hold) tail.hold = entry
     else {
       tail.updates.push(entry)
       tail.bytes += valueBytes(records, entry)
@@ -143,18 +142,20 @@ export class DocumentLoader {
 }
 
 /** Whether the newest record of a key is live. `base` is the last live base before it in key order. */
-function isLive(records: Records, entry: KeyEntry, base: KeyEntry | undefined): boolean {
-  const { record, key } = entry
-  if (records.kind(record) !== recordKinds.put || records.until(record) !== 0) return false
-  const end = documentMarkAt(key)
-  const kind = kindOf(entry)
-  if (kind === 0) return true
-  if (base === undefined || base.key.length !== end + 2 || !key.startsWith(base.key.slice(0, end))) return false
-  const mod = records.mod(record)
-  return mod >= records.create(base.record) && (kind === 2 || mod > records.version(base.record))
+function isEntryLive(records: Records, { key, record }: KeyEntry, base: KeyEntry | undefined): boolean {
+  return isLive(
+    key,
+    headerOf(records, record),
+    base?.key === baseKeyOf(key) ? headerOf(records, base.record) : undefined,
+  )
 }
 
-/** 0 for a base, 1 for an update, 2 for a hold. */
-function kindOf({ key }: KeyEntry): number {
-  return key.charCodeAt(documentMarkAt(key) + 1)
+function headerOf(records: Records, record: RecordId): StoredHeader {
+  return {
+    kind: records.kind(record),
+    until: records.until(record),
+    create: records.create(record),
+    mod: records.mod(record),
+    version: records.version(record),
+  }
 }

@@ -5,14 +5,20 @@
 import { emptyBytes, equalBytes, sharedKeyBytes } from '../../base/index.ts'
 import type { EnterStatement, HoldStatement, RevealStatement, SealedDealing, Verdict } from '../format/draw-codec.ts'
 
+/** The members among which a key is shared. */
+export type Committee = {
+  /** The members that are meant to get a share, in the order of their share indexes. */
+  readonly members: readonly number[]
+  /** Absent on Raft. */
+  readonly isBft?: true
+}
+
 /** The current sharing of the key among members. */
-export type Shared = {
+export type Shared = Committee & {
   /** The round that dealt it. */
   readonly round: number
   /** The number of the key. Resharing does not change it. */
   readonly key: number
-  /** The members that were meant to get a share, in the order of their share indexes. */
-  readonly members: readonly number[]
   /** The members that hold a share. */
   readonly holders: readonly number[]
   readonly commitments: Uint8Array
@@ -23,11 +29,10 @@ export type Phase = 'enter' | 'deal' | 'judge' | 'reveal' | 'rejudge' | 'hold'
 export type Accusation = { readonly dealer: number; readonly accusers: readonly number[] }
 
 /** A round in progress, with all messages that members have sent in it. */
-export type Round = {
+export type Round = Committee & {
   readonly phase: Phase
   /** True if the round generates a new key, false if it reshares the current one. */
   readonly isNew: boolean
-  readonly members: readonly number[]
   readonly entries: readonly EnterStatement[]
   /** The dealings that are not disqualified. In the last phase, the dealings that make up the new sharing. */
   readonly dealings: readonly SealedDealing[]
@@ -35,6 +40,23 @@ export type Round = {
   readonly accusations: readonly Accusation[]
   readonly revealed: readonly RevealStatement[]
   readonly held: readonly HoldStatement[]
+}
+
+/** A member's request, and the log time at which it lapses. */
+export type TimedRequest = { readonly by: number; readonly untilMs: number }
+
+/** The state with which the machine of a BFT cluster begins and ends rounds. */
+export type Schedule = {
+  /** The members of the cluster when the latest round began. */
+  readonly members: readonly number[]
+  /** How long a phase may take. */
+  readonly phaseMs: number
+  /** The log time at which the current phase ends. */
+  readonly deadlineMs: number
+  /** The requests that have begun a round. */
+  readonly wants: readonly TimedRequest[]
+  /** The votes for replacing the current key. */
+  readonly votes: readonly TimedRequest[]
 }
 
 /** The complete replicated state of key generation. */
@@ -51,6 +73,8 @@ export type Ceremony = {
   readonly round: Round | null
   /** The members that reported in the last finished round that they cannot do the computation. */
   readonly unable: readonly Pick<EnterStatement, 'by' | 'unable'>[]
+  /** Absent on Raft, and until a member of this cluster has wanted a key. */
+  readonly schedule?: Schedule
 }
 
 export const noCeremony: Ceremony = {
@@ -73,11 +97,25 @@ export function ceremonyOf(ceremony: Ceremony, cluster: Uint8Array): Ceremony {
 }
 
 /**
- * The number of shares needed to sign: one more than the members that may fail, and at least two if there are several
- * members.
+ * The number of shares needed to sign: one more than the members that may fail, and on Raft at least two if there are
+ * several members.
  */
-export function thresholdOf({ members }: { readonly members: readonly number[] }): number {
+export function thresholdOf({ isBft, members }: Committee): number {
+  if (isBft === true) return faultyAmong(members) + 1
   return Math.max(Math.min(2, members.length), Math.floor((members.length - 1) / 2) + 1)
+}
+
+/**
+ * The number of members that must hold a sharing before it replaces the old one. On BFT, a threshold of them is left
+ * even if all Byzantine members are among them.
+ */
+export function holdersNeeded(committee: Committee): number {
+  const { isBft, members } = committee
+  return isBft === true ? members.length - faultyAmong(members) : thresholdOf(committee)
+}
+
+export function faultyAmong(members: readonly number[]): number {
+  return Math.floor((members.length - 1) / 3)
 }
 
 /** The public key in commitments. */
@@ -107,6 +145,8 @@ export function awaitedIn(ceremony: Ceremony): readonly number[] {
     [...new Set(ids)].filter((id) => !spoken.some(({ by }) => by === id))
   switch (round.phase) {
     case 'enter':
+      // On BFT a holder that is not in the round has been removed already.
+      if (round.isBft === true) return but(round.members, round.entries)
       return but([...round.members, ...(round.isNew ? [] : (shared?.holders ?? []))], round.entries)
     case 'deal':
       return but(dealersOf(ceremony, round), round.dealings)

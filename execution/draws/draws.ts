@@ -3,6 +3,7 @@
  *
  *   `n` + name     empty while the draw is pending; then the number of a key (uint) and the signature
  *   `k` + number   a public key
+ *   `m` + id       on BFT: empty; its version counts the names that came through this member
  *   `s`            the state of key generation (`Ceremony`), as a canonical value
  */
 import {
@@ -21,6 +22,7 @@ import {
 import { firstDocumentBlock } from '../documents/documents.ts'
 import { drawLimits } from '../format/draw-codec.ts'
 import type { SettleStatement } from '../format/draw-codec.ts'
+import type { Makers } from '../fuel/makers.ts'
 import { readBlock } from '../keys/blocks.ts'
 import { blockIdOf } from '../keys/flush.ts'
 import { damaged, recordHeaderBytes } from '../keys/record.ts'
@@ -78,6 +80,11 @@ export class Draws {
     return this.cachedCeremony
   }
 
+  /** The ceremony if it has been read, so this never throws. */
+  get ceremonyInMemory(): Ceremony | undefined {
+    return this.cachedCeremony
+  }
+
   change(next: Ceremony): void {
     const before = this.ceremony
     if (next === before) return
@@ -112,8 +119,23 @@ export class Draws {
   /** Registers a pending draw, unless the name exists. Throws `LimitExceeded`. */
   add(name: string): void {
     if (this.has(name)) return
-    const limit = this.namesMax
-    if (this.count >= limit) throw new NitroError('LimitExceeded', '', { details: { name: 'drawNames', limit } })
+    if (this.count >= this.namesMax) throw exceeded('drawNames', this.namesMax)
+    this.write(namesTag + name, emptyBytes)
+  }
+
+  /**
+   * As {@link add}, on BFT. Each member can use its equal part of the limit whatever the others have used, because a
+   * Byzantine member could otherwise end all draws for good.
+   */
+  addFrom({ current, members }: Makers, name: string): void {
+    if (this.has(name)) return
+    if (members.length > drawLimits.holders) throw exceeded('drawMembers', drawLimits.holders)
+    const counterKey = `${tag}m${current}`
+    const counter = this.state.index.get(counterKey)
+    const used = counter === undefined ? 0 : this.state.records.version(counter.record)
+    if (this.count >= this.namesMax && used * members.length >= this.namesMax)
+      throw exceeded('drawNames', this.namesMax)
+    this.write(counterKey, emptyBytes)
     this.write(namesTag + name, emptyBytes)
   }
 
@@ -141,4 +163,8 @@ export class Draws {
     state.put(key, concatBytes([fromLatin1(key), value]), 0, value.length, state.revision + 1, 0)
     state.revision++
   }
+}
+
+function exceeded(name: string, limit: number): NitroError {
+  return new NitroError('LimitExceeded', '', { details: { name, limit } })
 }

@@ -9,20 +9,26 @@
  */
 import { equalBytes, sharedKeyBytes } from '../../base/index.ts'
 import type { BeginStatement, WantStatement } from '../format/draw-codec.ts'
-import { awaitedIn, ceremonyOf, dealersOf, keyOf, receiversOf, thresholdOf } from './ceremony.ts'
-import type { Ceremony, Round } from './ceremony.ts'
+import { awaitedIn, ceremonyOf, dealersOf, holdersNeeded, keyOf, receiversOf, thresholdOf } from './ceremony.ts'
+import type { Ceremony, Committee, Round } from './ceremony.ts'
 
 export function requestRound(before: Ceremony, by: number, { cluster, rounds, lost }: WantStatement): Ceremony {
-  let ceremony = ceremonyOf(before, cluster)
-  const { shared } = ceremony
-  if (shared?.round === lost && shared.holders.includes(by)) {
-    ceremony = { ...ceremony, shared: { ...shared, holders: shared.holders.filter((id) => id !== by) } }
-  }
+  const ceremony = withoutLostShare(ceremonyOf(before, cluster), by, lost)
   const isNews = rounds === ceremony.rounds && ceremony.round === null && !ceremony.isWanted
   return isNews ? { ...ceremony, isWanted: true } : ceremony
 }
 
-export function startRound(before: Ceremony, { cluster, round, members, isNew }: BeginStatement): Ceremony {
+/** Takes a member off the list of holders if `lost` is the round of the current sharing. */
+export function withoutLostShare(ceremony: Ceremony, by: number, lost: number): Ceremony {
+  const { shared } = ceremony
+  if (shared?.round !== lost || !shared.holders.includes(by)) return ceremony
+  return { ...ceremony, shared: { ...shared, holders: shared.holders.filter((id) => id !== by) } }
+}
+
+export function startRound(
+  before: Ceremony,
+  { cluster, round, isNew, ...committee }: BeginStatement & Committee,
+): Ceremony {
   if (round !== before.rounds + 1) return before
   const ceremony = ceremonyOf(before, cluster)
   const nothing = { entries: [], dealings: [], verdicts: [], accusations: [], revealed: [], held: [] }
@@ -30,7 +36,7 @@ export function startRound(before: Ceremony, { cluster, round, members, isNew }:
     ...ceremony,
     rounds: round,
     isWanted: false,
-    round: { ...nothing, phase: 'enter', members, isNew: isNew || ceremony.shared === null },
+    round: { ...nothing, ...committee, phase: 'enter', isNew: isNew || ceremony.shared === null },
   }
 }
 
@@ -61,7 +67,7 @@ function nextPhase(ceremony: Ceremony, round: Round): Round | undefined {
   const needed = thresholdOf(round.isNew || shared === null ? round : shared)
   switch (round.phase) {
     case 'enter': {
-      const areEnough = receiversOf(round).length >= thresholdOf(round) && dealersOf(ceremony, round).length >= needed
+      const areEnough = receiversOf(round).length >= holdersNeeded(round) && dealersOf(ceremony, round).length >= needed
       return areEnough ? { ...round, phase: 'deal' } : undefined
     }
     case 'deal':
@@ -106,19 +112,19 @@ function selectQualified(round: Round, needed: number): Round | undefined {
   return { ...round, phase: 'hold', dealings: round.isNew ? dealings : dealings.slice(0, needed) }
 }
 
-/** Returns the sharing that a threshold of members has stored durably, or undefined if there is none. */
+/** Returns the sharing that enough members have stored durably, or undefined if there is none. */
 function outcomeOf({ keys, rounds, shared }: Ceremony, round: Round): Pick<Ceremony, 'keys' | 'shared'> | undefined {
-  const { held, isNew, members } = round
+  const { held, isBft, isNew, members } = round
   const threshold = thresholdOf(round)
   for (const { commitments } of held) {
     const holders = members.filter((id) =>
       held.some((one) => one.by === id && equalBytes(one.commitments, commitments)),
     )
     const isSameKey = shared !== null && equalBytes(keyOf(shared), keyOf({ commitments }))
-    if (holders.length < threshold || commitments.length !== threshold * sharedKeyBytes || !(isNew || isSameKey))
-      continue
+    if (holders.length < holdersNeeded(round)) continue
+    if (commitments.length !== threshold * sharedKeyBytes || !(isNew || isSameKey)) continue
     const key = isNew ? keys + 1 : keys
-    return { keys: key, shared: { round: rounds, key, members, holders, commitments } }
+    return { keys: key, shared: { round: rounds, key, members, holders, commitments, ...(isBft && { isBft }) } }
   }
   return undefined
 }

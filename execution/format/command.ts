@@ -54,7 +54,7 @@ export const leaseMethods = { grant: 1, revoke: 2, keepAlive: 3 } as const
 export const syncMethods = { acquire: 1, release: 2, cancel: 3, proclaim: 4, set: 5 } as const
 
 /** Methods of the system program by code. */
-export const systemMethods = { activate: 1 } as const
+export const systemMethods = { activate: 1, cosigned: 2 } as const
 
 /** Methods of the auth program by code. */
 export const authMethods = {
@@ -97,7 +97,7 @@ export const drawMethods = { draw: 1, want: 2, begin: 3, speak: 4, close: 5, set
 export const moduleMethods = { deploy: 1, rollback: 2, remove: 3 } as const
 
 /** Methods of the cluster program by code. */
-export const clusterMethods = { configure: 1, initialize: 2, report: 3 } as const
+export const clusterMethods = { configure: 1, initialize: 2, report: 3, setFuel: 4 } as const
 
 /** The numbered methods of each built-in program. Clients need only these; `../dispatch/` has the rest of each method. */
 export interface MethodCodes {

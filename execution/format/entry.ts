@@ -1,15 +1,16 @@
 /**
  * The bytes of one log entry: a header with the leader's time stamps, then the commands exactly as clients encoded them.
  *
- *   0  u8   format 1
+ *   0  u8   format 1, or 2 if the entry is signed
  *   1  u8   flags 0
  *   2  u16  reserved 0
  *   4  u32  count of commands
  *   8  u64  log time, ms
  *  16  u64  wall time, ms since 1970
  *  24  u32  body length
- *  28  u32  checksum over bytes 0..27 and the body
+ *  28  u32  checksum over bytes 0..27 and all that follows
  *  32  body: count x { u32 length, command }
+ *      in format 2: u32 id of the BFT member that made the entry, and 64 bytes of its signature
  *
  * Raft's own empty entry has no bytes at all and never reaches this module.
  */
@@ -20,7 +21,9 @@ import { maxEntryBytes, maxEntryCommands } from './limits.ts'
 /** The bytes before an entry's body. */
 export const entryHeaderBytes = 32
 
-const entryFormat = 1
+const formats = { plain: 1, signed: 2 } as const
+const signatureBytes = 64
+const trailerBytes = 4 + signatureBytes
 const two32 = 0x1_0000_0000
 
 /** The decoded header of an entry. */
@@ -32,6 +35,8 @@ export interface EntryHeader {
   /** The leader's wall clock, in ms since 1970. */
   readonly wallTime: number
   readonly bodyLength: number
+  /** The id of the member that signed the entry, if it is signed. */
+  readonly maker?: number
 }
 
 /** Whether an entry may have so many commands and bytes, with its header. A single command is limited only by its own size. */
@@ -70,7 +75,7 @@ export class EntryBuilder {
 
   /** The entry's bytes, a copy. The builder keeps its commands until {@link clear}. */
   finish(logTime: number, wallTime: number): Uint8Array {
-    this.data.setUint32(0, entryFormat, true)
+    this.data.setUint32(0, formats.plain, true)
     this.data.setUint32(4, this.count, true)
     writeTime(this.data, 8, logTime)
     writeTime(this.data, 16, wallTime)
@@ -103,9 +108,37 @@ export function stampEntry(entry: Uint8Array, logTime: number, wallTime: number)
   return bytes
 }
 
+/** The commands of an entry whose header was read, with their lengths. */
+export function bodyOf(entry: Uint8Array): Uint8Array {
+  return entry.subarray(entryHeaderBytes, bodyEndOf(entry))
+}
+
+function bodyEndOf(entry: Uint8Array): number {
+  return entry[0] === formats.signed ? entry.length - trailerBytes : entry.length
+}
+
+/** A copy of an entry that names its maker. The machine does not verify the signature: voters do. */
+export function signedEntry(entry: Uint8Array, maker: number, signature: Uint8Array): Uint8Array {
+  assert(signature.length === signatureBytes, 'a signature has 64 bytes')
+  const end = bodyEndOf(entry)
+  const bytes = new Uint8Array(end + trailerBytes)
+  const data = new DataView(bytes.buffer)
+  bytes.set(entry)
+  bytes[0] = formats.signed
+  data.setUint32(end, maker, true)
+  bytes.set(signature, end + 4)
+  data.setUint32(28, entryChecksum(bytes, bytes.length), true)
+  return bytes
+}
+
+/** The signature of an entry that has a maker. */
+export function signatureOfEntry(entry: Uint8Array): Uint8Array {
+  return entry.subarray(entry.length - signatureBytes)
+}
+
 /** Calls `each` for every command of an entry whose header was read. */
 export function forEachCommandOf(entry: Uint8Array, each: (command: Uint8Array) => void): void {
-  for (let at = entryHeaderBytes; at < entry.length;) {
+  for (let at = entryHeaderBytes; at < bodyEndOf(entry);) {
     const end = at + 4 + commandLengthAt(entry, at)
     each(entry.subarray(at + 4, end))
     at = end
@@ -120,20 +153,23 @@ export function readEntryHeader(bytes: Uint8Array, isOwn = false): EntryHeader {
   if (bytes.length < entryHeaderBytes) throw corrupt(`an entry of ${bytes.length} bytes`)
   const data = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   if (!isOwn && data.getUint32(28, true) !== entryChecksum(bytes, bytes.length)) throw corrupt('entry checksum differs')
-  if (data.getUint32(0, true) !== entryFormat) {
+  const format = data.getUint32(0, true)
+  if (format !== formats.plain && format !== formats.signed) {
     const details = { format: bytes[0] as number, flags: bytes[1] as number }
     throw new NitroError('UnsupportedFormat', `entry format ${details.format}, flags ${details.flags}`, { details })
   }
   const bodyLength = data.getUint32(24, true)
-  if (bodyLength !== bytes.length - entryHeaderBytes) throw corrupt(`body of ${bodyLength} bytes in ${bytes.length}`)
+  const end = bodyEndOf(bytes)
+  if (bodyLength !== end - entryHeaderBytes) throw corrupt(`body of ${bodyLength} bytes in ${bytes.length}`)
   const count = data.getUint32(4, true)
   let at = entryHeaderBytes
   for (let i = 0; i < count; i++) {
-    if (at + 4 > bytes.length) throw corrupt('commands run past the entry')
+    if (at + 4 > end) throw corrupt('commands run past the entry')
     at += 4 + data.getUint32(at, true)
   }
-  if (at !== bytes.length) throw corrupt('commands do not fill the entry')
-  return { count, logTime: readTime(data, 8), wallTime: readTime(data, 16), bodyLength }
+  if (at !== end) throw corrupt('commands do not fill the entry')
+  const header = { count, logTime: readTime(data, 8), wallTime: readTime(data, 16), bodyLength }
+  return format === formats.plain ? header : { ...header, maker: data.getUint32(end, true) }
 }
 
 /** Reads the u32 length prefix of a command at offset `at`. */
@@ -169,7 +205,7 @@ const scratchHeader = new CommandHeader()
 
 /** Whether an entry has a command for a user's program. One that cannot be read has none. */
 export function callsUserProgram(entry: Uint8Array): boolean {
-  for (let at = entryHeaderBytes; at < entry.length;) {
+  for (let at = entryHeaderBytes; at < bodyEndOf(entry);) {
     const end = at + 4 + commandLengthAt(entry, at)
     if (end > entry.length) return false
     try {

@@ -15,6 +15,7 @@ const countedByLimit: ReadonlyMap<unknown, string> = new Map(
     baseBytes: 'bytes in the document',
     deployedPrograms: 'deployed programs',
     devices: 'devices',
+    drawMembers: 'members of a BFT cluster that draws',
     drawNames: 'names of draws',
     foldedBytes: 'bytes in the compacted document',
     groups: 'groups of one stream',
@@ -91,10 +92,18 @@ const adviceByFailure: ReadonlyMap<unknown, string> = new Map([
   ['OutOfFuel', `: do less in one call, or ${moreFuelAdvice}`],
 ])
 
+const moreMemberFuel = 'let the operator raise the rate with "nitrostate member fuel"'
+
 type Describe = (details: ErrorDetails) => string | undefined
 
 const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
-  LimitExceeded: exceededLimit,
+  LimitExceeded: (details) => lackOfFuel(details) ?? exceededLimit(details),
+  Overloaded: ({ reason }) =>
+    reason === 'fuel'
+      ? `the member has used up its fuel: spread the load over the members, or ${moreMemberFuel}`
+      : undefined,
+  Unavailable: ({ reason }) =>
+    reason === 'maker' ? 'no current member has signed the command; send it again' : undefined,
   NoSpace: lackOfSpace,
   InvalidArgument: exceededLimit,
   KeyTooLarge: (details) => (details['bytes'] === 0 ? 'the key or name is empty' : tooLarge('key or name', details)),
@@ -143,6 +152,13 @@ function exceededLimit({ name, limit }: ErrorDetails): string | undefined {
   return counted === undefined
     ? `the limit ${formatDetail(name)} of ${limit} is exceeded`
     : `too many ${counted}: the limit ${name} is ${limit}`
+}
+
+function lackOfFuel({ name, limit }: ErrorDetails): string | undefined {
+  if (name === 'rareFunctionTypes')
+    return 'this member has deployed too many rare function types: deploy through another member, or tomorrow'
+  if (name !== 'memberFuel') return undefined
+  return `the request needs more than the ${formatDetail(limit)} fuel that a member can have: read less at once, or ${moreMemberFuel}`
 }
 
 function lackOfSpace({ resource, member, limit, used, needed }: ErrorDetails): string | undefined {

@@ -43,6 +43,12 @@ export const settingsFlag = flagNumbers.settings
 /** Changes in how methods of programs and modules run, and trace contexts in the events of streams. */
 export const programsFlag = flagNumbers.programs
 
+/** The rules for members that do not trust each other. Only BFT members offer it, so it is never on in a Raft cluster. */
+export const signedBatchesFlag = flagNumbers.signedBatches
+
+/** The flags whose features trust a single member unless {@link signedBatchesFlag} is on. BFT has them only together with it. */
+export const flagsNeedingSignatures: readonly number[] = [authFlag, trustFlag, documentsFlag, drawsFlag, wasmFlag]
+
 /** The flags that this release knows, in order of numbers. */
 export const knownFlags: readonly Flag[] = [
   { number: authFlag, summary: 'Commands may say who they are for, and the auth program takes commands.' },
@@ -68,9 +74,26 @@ export const knownFlags: readonly Flag[] = [
     summary:
       'Methods may log, are guarded further and can be skipped; modules are initialized, and their fuel is a setting; events keep their trace context.',
   },
+  {
+    number: signedBatchesFlag,
+    summary:
+      'On BFT only: members prove their keys, sign their batches and pay fuel, and several members sign what a leader decides on Raft.',
+  },
 ]
 
-/** The numbers of the flags that this release knows, up to `last`. */
-export function flagsUpTo(last = Infinity): readonly number[] {
-  return knownFlags.map(({ number }) => number).filter((number) => number <= last)
+/** The numbers of the flags that a member offers, up to `last`. */
+export function flagsUpTo(last = Infinity, consensus: 'raft' | 'bft' = 'raft'): readonly number[] {
+  const known = knownFlags.map(({ number }) => number)
+  if (consensus === 'raft') return known.filter((flag) => flag <= last && flag !== signedBatchesFlag)
+  if (last >= signedBatchesFlag) return known.filter((flag) => flag <= last)
+  // BFT needs the members' keys, so their flag can't be held back.
+  return known.filter((flag) => flag === productKeysFlag || (flag <= last && !flagsNeedingSignatures.includes(flag)))
+}
+
+/** The flags of a new cluster that starts from a backup, which may be of the other protocol. */
+export function restoredFlags(flags: readonly number[], isBft: boolean): readonly number[] {
+  const others = flags.filter((flag) => flag !== signedBatchesFlag)
+  if (!isBft) return others
+  const needsSignatures = flags.some((flag) => flagsNeedingSignatures.includes(flag))
+  return needsSignatures ? [...others, signedBatchesFlag].sort((a, b) => a - b) : flags
 }

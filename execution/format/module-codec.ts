@@ -14,6 +14,8 @@ export const moduleLimits = {
   entryFuel: 30_000_000,
   /** Keys and events of one call: as many as a client's transaction may have. */
   changes: 128,
+  /** The shortest delay of a new version in a cluster of several members, which all have to compile the module. */
+  delayMsLeast: 1_000,
   /** The longest delay between a deploy and the switch to the new version. */
   delayMs: 20_000,
 } as const

@@ -17,6 +17,7 @@
  */
 import { EventLog } from './event-log.ts'
 import type { KeyEntry, KeyIndex } from './key-index.ts'
+import { damaged } from './record.ts'
 import { recordKinds } from './records.ts'
 import type { RecordId, Records } from './records.ts'
 
@@ -82,8 +83,19 @@ export class History {
     this.sealed = events.dropped + events.length
   }
 
-  /** Call it when all events have been loaded from disk. They count as sealed. */
-  loaded(): void {
+  /** Takes all events from disk, in any order. They count as sealed. Throws `StateDamaged`. */
+  load(events: RecordId[]): void {
+    const { records } = this
+    const compare = (a: RecordId, b: RecordId): number =>
+      records.mod(a) - records.mod(b) || records.position(a) - records.position(b)
+    let previous = 0
+    for (const event of events.sort(compare)) {
+      // The state digest counts equal records once.
+      const isRepeated = previous !== 0 && records.lane(previous, 0) === records.lane(event, 0)
+      if (isRepeated && compare(previous, event) === 0) throw damaged('an event is stored twice')
+      this.events.push(event)
+      previous = event
+    }
     this.sealed = this.events.dropped + this.events.length
     this.bytes = this.bytesUpTo(Infinity)
   }

@@ -8,6 +8,8 @@
 import { NitroError, compareBytes } from '../../base/index.ts'
 import { boundsOf } from '../format/bounds.ts'
 import type { Bounds } from '../format/bounds.ts'
+import type { Meter } from '../fuel/meter.ts'
+import { prices } from '../fuel/prices.ts'
 import { compacted, futureRevision } from './events.ts'
 import type { KeyEntry } from './key-index.ts'
 import type { RangeRequest } from '../format/kv-codec.ts'
@@ -45,7 +47,7 @@ export function checkRangeRequest(state: State, limits: MachineLimits, request: 
   if (request.countOnly || (!isSorted && filterOf(state.records, request) === undefined)) return
   const bounds = boundsOf(request)
   const most = limits.rangeScanKeys
-  const keys = state.index.count(...bounds) + (revision === 0 ? 0 : state.gone.count(...bounds))
+  const keys = state.index.count(...bounds) + (revision === 0 ? 0 : countGone(state, bounds))
   if (keys > most) throw tooMany('rangeScanKeys', most, `the range holds ${keys} keys`)
   if (request.sort !== 'value') return
   let bytes = 0
@@ -54,6 +56,39 @@ export function checkRangeRequest(state: State, limits: MachineLimits, request: 
     return bytes <= limits.rangeBytes
   })
   if (bytes > limits.rangeBytes) throw tooMany('rangeBytes', limits.rangeBytes, 'a range ordered by value is longer')
+}
+
+/** Counts the deleted keys of a range that are history. `gone` has compacted ones too, which each node frees at its own pace. */
+function countGone(state: State, bounds: Bounds): number {
+  const { gone, history, records } = state
+  // Earlier releases count them all.
+  const isExact = state.hasProgramsFlag() || state.hasSignedBatches()
+  if (history.freedRevision === history.compactRevision || !isExact) return gone.count(...bounds)
+  let count = 0
+  gone.ascend(...bounds, ({ record }) => {
+    if (records.mod(record) >= history.compactRevision) count++
+    return true
+  })
+  return count
+}
+
+/** Reserves the fuel of a request before it runs. Throws `LimitExceeded`, `Compacted`, `FutureRevision`. */
+export function reserveRange(meter: Meter, state: State, limits: MachineLimits, request: RangeRequest): void {
+  const { countOnly, keysOnly, limit, revision = 0, sort } = request
+  checkReadable(state, revision)
+  const bounds = boundsOf(request)
+  const { events } = state.history
+  const keys = state.index.count(...bounds) + (revision === 0 ? 0 : countGone(state, bounds))
+  // Counting adds up the lengths of chunks.
+  meter.reserve(keys >> 6)
+  if (revision !== 0) meter.reserve(prices.visit * (keys + events.length - events.placeOf(revision + 1)))
+  if (countOnly) return
+  meter.reserve((keysOnly ? prices.operation : prices.readRecord) * Math.min(keys, limit || keys, limits.rangeRecords))
+  const scanned = Math.min(keys, limits.rangeScanKeys)
+  if (sort === 'value')
+    meter.reserve(prices.readRecord * scanned + Math.min(limits.rangeBytes, keys * limits.valueBytes))
+  if (isSortedRange(request)) meter.reserve(prices.sort * scanned)
+  else if (filterOf(state.records, request) !== undefined) meter.reserve(prices.visit * scanned)
 }
 
 /**

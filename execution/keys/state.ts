@@ -53,6 +53,9 @@ export class State {
   revision = 0
   /** The total length of all current records. */
   bytes = 0
+  /** What has been written since billing last reset these. */
+  writtenRecords = 0
+  writtenBytes = 0
   /** The sum of the hashes of all current records. */
   readonly sum: Hash128 = new Uint32Array(4)
   /** The chain over every change and every entry ever applied. */
@@ -63,6 +66,8 @@ export class State {
   checksProgramOptions = (): boolean => false
   /** Whether `programsFlag` is on. */
   hasProgramsFlag = (): boolean => false
+  /** Whether `signedBatchesFlag` is on. */
+  hasSignedBatches = (): boolean => false
   /** The optional parts of a transaction that are enabled. */
   txnParts = (): TxnParts => noParts
   /** Where the last {@link readRecord} found its record. */
@@ -318,6 +323,8 @@ export class State {
     )
     records.setChunk(record, overlay.number, at)
     records.setLength(record, length)
+    this.writtenRecords++
+    this.writtenBytes += length
     return at
   }
 

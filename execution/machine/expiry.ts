@@ -1,6 +1,7 @@
 /** Expires leases, time-limited lock grants, reports of shortages and old stream events at the start of each log entry. */
 import type { Leases } from '../leases/leases.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { roundsDueMs } from '../programs/draws.ts'
 import type { Sync } from '../sync/sync.ts'
 import type { MachineParts } from './parts.ts'
 
@@ -35,13 +36,15 @@ export function expireForSpace({ space, streams }: MachineParts, previousLogTime
   }
 }
 
-/** The earliest log time at which something expires, history is trimmed, or a deployed module becomes active. */
-export function nextDeadline({ leases, sync, modules, space, trimmer }: MachineParts): number | undefined {
+/** The earliest log time at which something expires, history is trimmed, a phase of a dealing ends, or a deployed module becomes active. */
+export function nextDeadline(parts: MachineParts, configuration: Uint8Array): number | undefined {
+  const { leases, sync, modules, space, trimmer } = parts
   const next = Math.min(
     leases.nextDeadline ?? Infinity,
     sync.nextDeadline ?? Infinity,
     modules.nextSwitch(leases.logTime),
     space.shortages.nextDeadline,
+    roundsDueMs(parts, configuration),
     trimmer.pending?.dueMs ?? Infinity,
   )
   return next === Infinity ? undefined : next

@@ -223,9 +223,7 @@ export class Loader {
       else records.drop(record)
     }
     this.keys = new LoadedKeys()
-    events.sort((a, b) => records.mod(a) - records.mod(b) || records.position(a) - records.position(b))
-    for (const record of events) history.events.push(record)
-    history.loaded()
+    history.load(events)
     for (const { key, record } of live) {
       state.countCurrent(record, 1)
       state.leaseKeys.move(key, 0, records.lease(record))
@@ -245,7 +243,10 @@ function retain(records: Records, entry: KeyEntry, compactRevision: number, keep
   let last = 0
   let { record } = entry
   const take = (): void => {
-    records.setUntil(record, last === 0 ? 0 : records.mod(last))
+    const until = last === 0 ? 0 : records.mod(last)
+    // The state digest believes the stored revision.
+    if (records.until(record) !== 0 && records.until(record) !== until) throw damaged('a change has lost its successor')
+    records.setUntil(record, until)
     keep(record)
     last = record
     record = records.older(record)

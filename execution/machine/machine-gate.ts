@@ -12,6 +12,7 @@ import type { CommandHeader } from '../format/command.ts'
 import { programPermissionKey } from '../format/permission-key.ts'
 import { knownCaller } from '../format/principal.ts'
 import type { Caller, NormalizedCaller } from '../format/principal.ts'
+import { prices } from '../fuel/prices.ts'
 import { builtinCommand, builtinQuery } from '../dispatch/all.ts'
 import type { CommandRow } from '../dispatch/row.ts'
 
@@ -21,11 +22,22 @@ export class MachineGate extends Gate {
     if (!this.auth.enabled) return
     const caller = callerOf(entry, header)
     if (caller.isOwner) return
+    if (this.meter.isOn) this.chargePermissions(caller.name)
     if (header.program === 0) {
       this.key(caller, 'write', programPermissionKey(latin1(entry, header.nameAt, header.nameEnd)))
     } else {
       builtinCommand(header).permission(this, caller, new ByteReader(entry, header.argsAt, header.argsEnd))
     }
+  }
+
+  /** A user's permissions are merged anew after each change of users. No price may ask the cache, so each entry pays once. */
+  private chargePermissions(name: string): void {
+    const { auth, meter } = this
+    const work = `${auth.revision} ${name}`
+    if (meter.paid.has(work)) return
+    meter.paid.add(work)
+    for (const role of auth.users.get(name)?.roles ?? [])
+      meter.charge(prices.visit + prices.sort * (auth.roles.get(role)?.permissions.length ?? 0))
   }
 
   /** Throws unless a member may propose a built-in command for this caller. */

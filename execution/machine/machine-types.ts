@@ -1,6 +1,7 @@
 /** The options of the state machine, and the types of its flushes and answer callback. */
 import type { KvChange } from '../../base/index.ts'
 import type { Answer } from '../format/answer-codec.ts'
+import type { MembersOf } from '../fuel/makers.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import type { ModuleOptions } from '../modules/modules.ts'
@@ -26,6 +27,11 @@ export interface MachineOptions extends ModuleOptions {
    * executing its commands twice. The same on every node of the cluster. Default false.
    */
   readonly opensOnce?: boolean | undefined
+  /**
+   * Reads the members from the bytes of a configuration, on BFT. With it and flag 12, a command runs only if a member has
+   * signed its entry, and costs that member fuel.
+   */
+  readonly membersOf?: MembersOf | undefined
   /** Other sizes for streams, for tests; the same on every node of the cluster. */
   readonly streamSizes?: Partial<StreamSizes> | undefined
   /** Another limit for the names of draws, for tests; the same on every node of the cluster. */

@@ -25,9 +25,12 @@ import type { Answer } from '../format/answer-codec.ts'
 import { Auth } from '../auth/auth.ts'
 import { MachineGate } from './machine-gate.ts'
 import type { Caller } from '../format/principal.ts'
+import { Billing } from './billing.ts'
 import { Builtins } from './builtins.ts'
-import { CommandHeader, builtins, decodeCommandHeader } from '../format/command.ts'
+import { CommandHeader, builtins, decodeCommandHeader, systemMethods } from '../format/command.ts'
 import { commandLengthAt, entryHeaderBytes, readEntryHeader, refuseUnknown } from '../format/entry.ts'
+import { restoredFlags } from '../format/flags.ts'
+import { prices, surchargeOf } from '../fuel/prices.ts'
 import { visitEvents } from '../keys/events.ts'
 import type { EventVisitor } from '../keys/events.ts'
 import { expire, expireForSpace, nextDeadline } from './expiry.ts'
@@ -38,6 +41,7 @@ import { Loader } from './loader.ts'
 import type { Flush, MachineOptions, AnswerSink } from './machine-types.ts'
 import { manifestOf } from './manifest.ts'
 import { encodeMetadata, hashReplicatedMetadata, metadataKey } from './metadata.ts'
+import { advanceRounds } from '../programs/draws.ts'
 import { readActivateArgs } from '../programs/system.ts'
 import { messageBeyondDetails } from '../format/error-messages.ts'
 import { errorResult, explainedResult } from '../format/result.ts'
@@ -73,6 +77,7 @@ const machineRules = new OptionRules<MachineOptions>({
   checkPrograms: 'truthy',
   leaseGraceMs: 'number',
   opensOnce: 'truthy',
+  membersOf: 'any',
   streamSizes: 'object',
   drawNamesMax: 'number',
   cacheBytes: 'number',
@@ -118,6 +123,10 @@ export class Machine {
   readonly settings: MachineParts['settings']
   /** The size of the state, and the members' shortages. */
   readonly space: MachineParts['space']
+  /** On BFT: who made the current entry, the members' fuel, and what their commands have cost. */
+  readonly makers: MachineParts['makers']
+  readonly buckets: MachineParts['buckets']
+  readonly billing: Billing
   private readonly parts: MachineParts
   private readonly garbageBytes: number
   private loader: Loader | undefined
@@ -149,20 +158,28 @@ export class Machine {
     this.modules = parts.modules
     this.settings = parts.settings
     this.space = parts.space
+    this.makers = parts.makers
+    this.buckets = parts.buckets
+    this.billing = new Billing(parts, this.auth, this.trust)
     this.retention = parts.retention
     this.sessions = parts.sessions
     this.leases = parts.leases
     const programs = new NamedPrograms(options, parts)
     this.programs = programs
     const offer = manifestOf(options.programs ?? [], limits, options.flags)
-    this.activation = new Activation(offer, (active) => programs.use(active))
+    this.activation = new Activation(offer, (active) => {
+      programs.use(active)
+      parts.makers.require(active.flags.includes(flagNumbers.signedBatches))
+    })
     this.state.takesProductKeys = () => this.activation.flagOn(flagNumbers.ground)
     this.state.checksProgramOptions = () => this.activation.flagOn(flagNumbers.programOptions)
     this.state.hasProgramsFlag = () => this.activation.flagOn(flagNumbers.programs)
+    this.state.hasSignedBatches = () => this.activation.flagOn(flagNumbers.signedBatches)
     this.state.txnParts = () => this.activation.txnParts
-    this.gate = new MachineGate(this.auth, this.state, this.leases)
+    this.gate = new MachineGate(this.auth, this.state, this.leases, parts.meter)
     const { activation, auth, trust } = this
-    this.builtins = new Builtins({ ...parts, activation, auth, trust }, options.lendsAnswers)
+    const configuration = (): Uint8Array => this.configuration
+    this.builtins = new Builtins({ ...parts, activation, auth, trust, configuration }, options.lendsAnswers)
     this.loader = new Loader(parts, this.auth, this.trust)
   }
 
@@ -176,15 +193,17 @@ export class Machine {
 
   /**
    * Ends loading and verifies the whole state; if no record was loaded, the state is new and empty. Throws
-   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have. A restore may
-   * name programs to deactivate, the same on every member of the new cluster.
+   * `StateDamaged`, or `UnsupportedVersion` for active programs or flags that this node does not have. A restore
+   * passes the programs to deactivate, even if there are none, the same on every member of the new cluster.
    */
-  finishLoad(deactivated: readonly string[] = []): void {
+  finishLoad(deactivated?: readonly string[]): void {
     const { loader } = this
     assert(loader !== undefined, 'loading ends once')
     const metadata = this.guard(() => loader.finish())
-    const programs = metadata.active.programs.filter(({ name }) => !deactivated.includes(name))
-    this.guard(() => this.activation.load({ ...metadata.active, programs }))
+    const programs = metadata.active.programs.filter(({ name }) => deactivated?.includes(name) !== true)
+    const flags =
+      deactivated === undefined ? metadata.active.flags : restoredFlags(metadata.active.flags, this.makers.isBft)
+    this.guard(() => this.activation.load({ programs, flags }))
     this.loader = undefined
     this.appliedIndex = metadata.appliedIndex
     this.appliedTerm = metadata.appliedTerm
@@ -192,8 +211,10 @@ export class Machine {
     this.leases.logTime = metadata.logTime
     this.wallTime = metadata.wallTime
     this.configuration = metadata.configuration
+    this.guard(() => this.makers.configure(metadata.configuration))
     this.retention.load(metadata.marks, metadata.documents?.strongMarks ?? [])
     if (metadata.space !== undefined) loadSpaceMetadata(this.parts, metadata.space)
+    if (deactivated !== undefined) this.buckets.startAnew()
   }
 
   /** Sets who is told of the calls of programs in code. */
@@ -253,7 +274,7 @@ export class Machine {
    * one.
    */
   get nextDeadline(): number | undefined {
-    return nextDeadline(this.parts)
+    return nextDeadline(this.parts, this.configuration)
   }
 
   get leaseCount(): number {
@@ -291,9 +312,10 @@ export class Machine {
   startEntry(index: number, term: number, bytes: Uint8Array, isOwn = false): void {
     this.begin(index, term)
     const data = plainBytes(bytes)
-    const { count, logTime, wallTime } = readEntryHeader(data, isOwn)
-    refuseUnknown(data, count, ({ program, argsAt, argsEnd }) => {
-      if (program === builtins.system) this.activation.check(readActivateArgs(data, argsAt, argsEnd))
+    const { count, logTime, wallTime, maker = 0 } = readEntryHeader(data, isOwn)
+    refuseUnknown(data, count, ({ program, method, argsAt, argsEnd }) => {
+      if (program === builtins.system && method === systemMethods.activate)
+        this.activation.check(readActivateArgs(data, argsAt, argsEnd))
     })
     this.entry = data
     this.entryIndex = index
@@ -309,6 +331,8 @@ export class Machine {
     sync.wallTime = wallTime
     expire(leases, sync, limits)
     expireForSpace(this.parts, previousLogTime, this.logTime)
+    if (this.makers.areRequired) this.guard(() => advanceRounds(this.parts, this.configuration))
+    this.billing.startEntry(maker, this.logTime - previousLogTime)
   }
 
   /**
@@ -348,6 +372,7 @@ export class Machine {
   applyConfiguration(index: number, term: number, configuration: Uint8Array): void {
     this.begin(index, term)
     this.configuration = configuration.slice()
+    this.makers.configure(configuration)
     this.finish(index, term, checksum32(configuration), 1)
   }
 
@@ -437,12 +462,23 @@ export class Machine {
   }
 
   private execute(entry: Uint8Array, start: number, end: number): Answer {
-    const { header, sessions } = this
+    const { billing, header } = this
     try {
       decodeCommandHeader(entry, start, end, header)
     } catch (thrown) {
       return this.resultOf(thrown, false)
     }
+    if (!this.makers.areRequired) return this.runOnce(entry, header)
+    const refusal = billing.admit(entry, header, end - start)
+    if (refusal !== undefined) return refusal
+    const answer = this.runOnce(entry, header)
+    billing.settle(end - start, answer)
+    return answer
+  }
+
+  /** Runs a command, unless it is deferred or its session has the answer. */
+  private runOnce(entry: Uint8Array, header: CommandHeader): Answer {
+    const { sessions } = this
     const deferral = header.program === 0 ? this.programs.deferralOf(entry, header, this.entryIndex) : undefined
     if (deferral !== undefined) return deferral
     if (header.sessionAt < 0) return this.run(entry, header)
@@ -454,12 +490,15 @@ export class Machine {
   }
 
   private run(entry: Uint8Array, header: CommandHeader): Answer {
+    const { meter } = this.parts
+    if (meter.isOn) meter.charge(surchargeOf(header))
     this.reader.begin()
     let answer: Answer
     try {
       this.gate.command(entry, header)
       answer = header.program === 0 ? this.runUser(entry, header) : this.builtins.run(entry, header)
     } catch (thrown) {
+      meter.charge(prices.error)
       answer = this.resultOf(thrown, false)
     }
     this.reader.check()
@@ -468,6 +507,8 @@ export class Machine {
 
   private runUser(entry: Uint8Array, header: CommandHeader): Uint8Array {
     const { entryIndex: index, position, logTime, wallTime } = this
+    // Queries can come before the call ends, from a callback or after an interruption.
+    this.parts.meter.isOn = false
     return this.programs.run(entry, header, { index, position, logTime, wallTime })
   }
 

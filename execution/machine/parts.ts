@@ -7,6 +7,9 @@ import type { Auth } from '../auth/auth.ts'
 import { Documents } from '../documents/documents.ts'
 import { Draws } from '../draws/draws.ts'
 import type { MachineLimits } from '../format/limits.ts'
+import { Buckets } from '../fuel/buckets.ts'
+import { Makers } from '../fuel/makers.ts'
+import { Meter } from '../fuel/meter.ts'
 import type { BlockReader } from '../keys/block-store.ts'
 import { checkedCapacity } from '../keys/capacity.ts'
 import { StateFlush, isRewriteDue } from '../keys/flush.ts'
@@ -36,6 +39,9 @@ export interface MachineParts {
   readonly streams: Streams
   readonly draws: Draws
   readonly modules: Modules
+  readonly makers: Makers
+  readonly buckets: Buckets
+  readonly meter: Meter
   readonly sessions: Sessions
   readonly leases: Leases
   readonly retention: Retention
@@ -50,6 +56,7 @@ export interface MachineParts {
 export function createParts(options: MachineOptions, given: MachineLimits, readBlock: BlockReader): MachineParts {
   const settings = new Settings(given)
   const { limits } = settings
+  const makers = new Makers(options.membersOf)
   const capacity = checkedCapacity(options.capacity)
   const cacheBytes = options.cacheBytes ?? 16 * 1024 * 1024
   const state = new State(readBlock, cacheBytes, capacity)
@@ -72,6 +79,9 @@ export function createParts(options: MachineOptions, given: MachineLimits, readB
     streams,
     draws,
     modules,
+    makers,
+    buckets: new Buckets(makers),
+    meter: new Meter(),
     sessions,
     leases,
     retention,

@@ -9,6 +9,7 @@
 import { NitroError, assert, isNitroError } from '../../base/index.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 import { errorResult } from '../format/result.ts'
+import { prices } from '../fuel/prices.ts'
 import type { Settings } from '../space/settings.ts'
 import type { ViewBase, ViewTimes } from '../user-programs/transaction.ts'
 import { unknownMethod } from '../user-programs/user-programs.ts'
@@ -38,11 +39,16 @@ export interface ModuleOptions {
  */
 const deferredResult = errorResult(new NitroError('Overloaded', ''))
 
+/** The failures in which the engine unwinds a call. */
+export const crashes: ReadonlySet<string | undefined> = new Set(['Trap', 'TooDeep', 'OutOfBounds'])
+
 export class Modules {
   readonly versions: Versions
   watcher: ModuleWatcher | undefined
   /** Whether a module has run since this was last set to false. */
   hasRun = false
+  /** What commands have spent since billing last reset this. */
+  fuelOfCalls = 0
   /** Whether a program defined in JavaScript has this name. Such a program takes precedence. */
   isInCode = (_name: string): boolean => false
   private readonly base: ViewBase
@@ -144,6 +150,8 @@ export class Modules {
     const result = runnable.run(this.contextOf(name), method, args, times, isQuery, this.settings.values.moduleFuel)
     if (result === undefined) return unknownMethod(name, method)
     if (!isQuery) this.spent.set(name, (this.spent.get(name) ?? 0) + runnable.spent)
+    if (!isQuery)
+      this.fuelOfCalls += runnable.spent + (crashes.has(runnable.failure) ? prices.moduleCrash : prices.moduleCall)
     this.watcher?.ended(name, runnable.spent, runnable.failure, isQuery, method)
     if (this.printed.length > 0) this.flushPrinted()
     return result

@@ -1,15 +1,20 @@
-/** The handlers of the built-in cluster program, for settings and reports of shortages. None of them takes a revision. */
+/** The handlers of the built-in cluster program, for settings, fuel and reports of shortages. None of them takes a revision. */
 import { NitroError, decodeValue, emptyBytes, encodeValue } from '../../base/index.ts'
 import type { ByteReader } from '../../base/index.ts'
 import { checkedChanges, decodeShortageReport } from '../format/cluster-codec.ts'
 import type { CheckedChanges } from '../format/cluster-codec.ts'
+import { readFuelOrder } from '../format/fuel-codec.ts'
 import { okResult } from '../format/result.ts'
+import type { Buckets } from '../fuel/buckets.ts'
+import type { Makers } from '../fuel/makers.ts'
 import type { State } from '../keys/state.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { Settings } from '../space/settings.ts'
 import type { Space } from '../space/space.ts'
 
 interface ClusterContext {
+  readonly buckets: Buckets
+  readonly makers: Makers
   readonly state: State
   readonly leases: Leases
   readonly settings: Settings
@@ -36,8 +41,11 @@ function changesOf({ state }: ClusterContext, args: ByteReader): CheckedChanges 
   )
 }
 
-export function report({ space, leases }: ClusterContext, args: ByteReader): Uint8Array {
-  space.shortages.report(decodeShortageReport(args.rest()), leases.logTime)
+export function report({ makers, space, leases }: ClusterContext, args: ByteReader): Uint8Array {
+  const shortage = decodeShortageReport(args.rest())
+  if (makers.areRequired && !makers.members.some(({ id, name }) => id === makers.current && name === shortage.member))
+    throw new NitroError('PermissionDenied', 'a member reports only its own shortages')
+  space.shortages.report(shortage, leases.logTime)
   return okResult(emptyBytes)
 }
 
@@ -47,4 +55,13 @@ export function readSettings({ settings }: ClusterContext): Uint8Array {
 
 export function readUsage({ space }: ClusterContext): Uint8Array {
   return okResult(encodeValue({ ...space.usage, kinds: space.kinds }))
+}
+
+export function setFuel({ buckets }: ClusterContext, args: ByteReader): Uint8Array {
+  buckets.obey(readFuelOrder(args.rest()))
+  return okResult(encodeValue(buckets.report(0)))
+}
+
+export function readFuel({ buckets, leases }: ClusterContext, _args: Uint8Array, nowMs: number): Uint8Array {
+  return okResult(encodeValue(buckets.report(Math.floor(nowMs) - leases.logTime)))
 }

@@ -8,6 +8,7 @@ import type { Judged, Ledger } from '../../crdt/index.ts'
 import { valueBytes } from '../documents/documents.ts'
 import type { DocumentHead, Documents } from '../documents/documents.ts'
 import { ledgerOf } from '../documents/ledger-cache.ts'
+import { baseOf } from '../documents/unfolded.ts'
 import {
   decodeDocumentKey,
   decodeFoldArgs,
@@ -18,6 +19,7 @@ import {
 } from '../format/document-codec.ts'
 import type { FoldArgs, MergeArgs } from '../format/document-codec.ts'
 import { baseKey, updateKey } from '../format/document-key.ts'
+import { signedBatchesFlag } from '../format/flags.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { isReserved, reservedKey } from '../format/reserved.ts'
 import { okStatus } from '../format/result.ts'
@@ -49,8 +51,14 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
   // user a copy.
   if (head?.kind === documentKinds.yjs) throw documentGone(head)
   checkLength('updateBytes', args.update.length)
+  // The ledger may have to be read from the whole document. It is mostly cached, so a byte costs little.
+  if (head !== undefined && context.meter.isOn)
+    context.meter.charge((valueBytes(documents.open().records, head.base) + (head.tail?.bytes ?? 0)) >> 2)
   const ledger = head === undefined ? ledgerOf(emptyBytes) : documents.ledgers.of(documents.open(), head)
-  const judged = inspectUpdate(ledger, args.update)
+  // On BFT a member may forge updates. Raft's logs have accepted such updates, and must replay as they ran.
+  const isStrict = context.activation.flagOn(signedBatchesFlag)
+  const base = isStrict ? () => baseOf(documents, name)?.document ?? emptyBytes : undefined
+  const judged = inspectUpdate(ledger, args.update, base)
   if (judged.unknown < args.fresh) throw conflict('replica')
   if (judged.unknown === 0) return answer(head?.changed ?? state.revision, head?.created ?? 0)
   checkMerge(context, args, judged, head)
@@ -71,9 +79,9 @@ export function merge(context: TxnContext, reader: ByteReader): Uint8Array {
  * Determines which events of an update are new. Error details are replicated and can never change, so they are reduced
  * to the id of the missing event.
  */
-function inspectUpdate(ledger: Ledger, update: Uint8Array): Judged {
+function inspectUpdate(ledger: Ledger, update: Uint8Array, base: (() => Uint8Array) | undefined): Judged {
   try {
-    return ledger.judge(update)
+    return ledger.judge(update, base)
   } catch (thrown) {
     if (!isNitroError(thrown)) throw thrown
     const { rid, seq } = thrown.details

@@ -1,6 +1,7 @@
 /** The handlers of the built-in lease program: grant, revoke, keep alive, inspect and list leases. */
 import { ByteReader, ByteWriter, NitroError, fromLatin1 } from '../../base/index.ts'
 import { okStatus } from '../format/result.ts'
+import { prices } from '../fuel/prices.ts'
 import type { TxnContext } from './txn.ts'
 
 export function grantLease({ leases, space }: TxnContext, args: ByteReader): Uint8Array {
@@ -20,12 +21,13 @@ export function revokeLease({ state, leases }: TxnContext, args: ByteReader): Ui
 }
 
 /** Keeps all leases of one command alive. A lease that is gone is answered with 0 and is no error. */
-export function keepAlive({ leases, limits }: TxnContext, reader: ByteReader): Uint8Array {
+export function keepAlive({ leases, limits, meter }: TxnContext, reader: ByteReader): Uint8Array {
   const count = reader.uint()
   if (count > limits.leaseBatch) {
     const details = { name: 'leaseBatch', limit: limits.leaseBatch }
     throw new NitroError('LimitExceeded', `${count} leases in one keep-alive`, { details })
   }
+  meter.charge(prices.operation * count)
   const ids: number[] = []
   for (let i = 0; i < count; i++) ids.push(reader.uint())
   reader.finish()

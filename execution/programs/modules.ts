@@ -8,20 +8,29 @@ import { moduleFields } from '../format/module-args.ts'
 import { deployedName, isMethodName, moduleLimits } from '../format/module-codec.ts'
 import type { Deployment } from '../format/module-codec.ts'
 import { okResult } from '../format/result.ts'
+import type { Buckets } from '../fuel/buckets.ts'
+import type { Makers } from '../fuel/makers.ts'
+import { prices } from '../fuel/prices.ts'
 import type { Modules } from '../modules/modules.ts'
+import { countRareTypes } from '../modules/rare-types.ts'
 import type { TxnContext } from './txn.ts'
 
 interface ModuleContext extends TxnContext {
+  readonly buckets: Buckets
+  readonly makers: Makers
   readonly modules: Modules
 }
 
-export function deploy({ leases, modules, space, state }: ModuleContext, args: ByteReader): Uint8Array {
+export function deploy(context: ModuleContext, args: ByteReader): Uint8Array {
+  const { buckets, leases, makers, meter, modules, space, state } = context
   const fields = moduleFields(args.rest())
   const name = deployedName(fields.text('name'))
   if (modules.isInCode(name)) throw inCode(name)
   const module = fields.bytes('module')
   const methods = fields.texts('methods')
-  const inMs = fields.count('delayMs')
+  // A Byzantine member could otherwise make all others stop applying while they compile.
+  const isDistrusted = makers.areRequired && makers.members.length > 1
+  const inMs = Math.max(fields.count('delayMs'), isDistrusted ? moduleLimits.delayMsLeast : 0)
   const isFit = module.length <= moduleLimits.bytes && methods.length <= moduleLimits.methods
   // Without a delay, a call in the same entry would find the module unprepared.
   if (!isFit || !methods.every(isMethodName) || inMs < 1 || inMs > moduleLimits.delayMs) {
@@ -29,7 +38,10 @@ export function deploy({ leases, modules, space, state }: ModuleContext, args: B
   }
   space.growth()?.record(module.length, 1).check()
   const remarks = state.hasProgramsFlag() && fields.has('warnings') ? { warnings: fields.texts('warnings') } : {}
+  if (isDistrusted) buckets.chargeRareTypes(countRareTypes(module))
   const version = modules.versions.deploy(name, module, methods, leases.logTime, inMs, modules.initializeFuel)
+  // Every member compiles the module, and runs its start function and `_initialize`.
+  meter.charge(prices.moduleByte * module.length + moduleLimits.fuel + (version.initializeFuel ?? 0))
   return okResult(encodeValue({ ...toDeployment(version), inMs, ...remarks }))
 }
 

@@ -11,6 +11,8 @@ import { streamDefaults, streamLimits, writeStreamRecord } from '../format/strea
 import { partitionOf } from '../format/stream-record-codec.ts'
 import { decodeBuryArgs, decodeStreamRemove, decodeStreamSet, writeStreamSettings } from '../format/stream-set-codec.ts'
 import type { StreamOperation } from '../format/txn.ts'
+import type { Meter } from '../fuel/meter.ts'
+import { prices } from '../fuel/prices.ts'
 import type { Leases } from '../leases/leases.ts'
 import type { Growth } from '../space/growth.ts'
 import type { Space } from '../space/space.ts'
@@ -27,6 +29,7 @@ export interface StreamContext {
   readonly activation: Activation
   readonly streams: Streams
   readonly leases: Leases
+  readonly meter: Meter
   readonly sync: Sync
   readonly space: Space
 }
@@ -92,6 +95,7 @@ export class StreamCommands {
     const name = checkStreamName(reader.blob())
     const count = reader.uint()
     const events = { count, bytes: reader.raw(reader.remaining) }
+    this.context.meter.charge(prices.operation * Math.min(count, events.bytes.length))
     checkEvents(events, false, this.context.activation.flagOn(programsFlag))
     this.checkStreamLimit(name)
     this.growth?.add(this.streams.storedBytesMax(events))

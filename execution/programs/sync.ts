@@ -19,6 +19,7 @@ import type { AcquireRequest, CancelOutcome } from '../format/sync-codec.ts'
 import { syncEntryBytes } from '../format/sync-entry.ts'
 import { cellBounds, cellName, entryName, markName, resourceName } from '../format/sync-key.ts'
 import type { SyncResource } from '../format/sync-key.ts'
+import { prices } from '../fuel/prices.ts'
 import type { QueueEntry } from '../sync/resource.ts'
 import { writeCell, writeHolding } from './sync-queries.ts'
 import type { TxnContext } from './txn.ts'
@@ -32,6 +33,7 @@ export function acquire(context: TxnContext, reader: ByteReader): Uint8Array {
   checkAcquire(request, limits)
   const name = resourceName(request)
   const resource = sync.current(name)
+  if (resource !== undefined) context.meter.charge(prices.visit * (resource.holders.size + resource.waiting))
   const acquireId = latin1(request.acquireId)
   const known = sync.find(acquireId)
   leases.get(request.lease)

@@ -4,15 +4,17 @@
  */
 import { ByteReader, emptyBytes } from '../../base/index.ts'
 import type { Activation } from './activation.ts'
-import { settingsFlag } from '../format/flags.ts'
+import { settingsFlag, signedBatchesFlag } from '../format/flags.ts'
 import { readProgramSet } from '../format/program-set.ts'
 import type { ProgramSet } from '../format/program-set.ts'
 import { okResult } from '../format/result.ts'
+import type { Buckets } from '../fuel/buckets.ts'
 import type { State } from '../keys/state.ts'
 import type { Settings } from '../space/settings.ts'
 
 interface SystemContext {
   readonly activation: Activation
+  readonly buckets: Buckets
   readonly settings: Settings
   readonly state: State
 }
@@ -32,9 +34,14 @@ export function readActivateArgs(bytes: Uint8Array, at: number, end: number): Pr
 }
 
 /** Activates programs and flags from the next command on. Versions older than the active ones are ignored. */
-export function activate({ activation, settings, state }: SystemContext, { bytes, at, end }: ByteReader): Uint8Array {
+export function activate(
+  { activation, buckets, settings, state }: SystemContext,
+  { bytes, at, end }: ByteReader,
+): Uint8Array {
   const changes = readActivateArgs(bytes, at, end)
   const isNew = activation.active.flags.length === 0 && state.revision <= newRevisionsMax
+  // A BFT cluster that is upgraded has flags already.
+  if (activation.active.flags.length === 0 && changes.flags.includes(signedBatchesFlag)) buckets.limitsAll = true
   activation.activate(changes)
   if (isNew && activation.flagOn(settingsFlag)) settings.useDefaultsOfNewCluster()
   return okResult(emptyBytes)

@@ -12,19 +12,23 @@ import {
   prefixEnd,
   utf8,
 } from '../../base/index.ts'
-import type { ByteReader, Value } from '../../base/index.ts'
+import type { ByteReader, Fields, Value } from '../../base/index.ts'
 import type { Auth } from '../auth/auth.ts'
 import { root } from '../auth/auth.ts'
 import { registryPrefixOf, runner } from '../auth/runner-invites.ts'
+import { signedBatchesFlag } from '../format/flags.ts'
 import { okResult } from '../format/result.ts'
 import { inviteArgsOf, sealsOf, trustFields } from '../format/trust-codec.ts'
 import type { InviteArgs } from '../format/trust-codec.ts'
+import { trustLimits } from '../format/trust-limits.ts'
 import type { Access } from '../format/permission.ts'
 import { isProductKey } from '../format/reserved.ts'
 import type { Times, Trust } from '../trust/trust.ts'
+import type { Activation } from './activation.ts'
 import type { TxnContext } from './txn.ts'
 
 interface TrustContext extends TxnContext {
+  readonly activation: Activation
   readonly auth: Auth
   readonly trust: Trust
 }
@@ -37,6 +41,7 @@ export function found(context: TrustContext, args: ByteReader): Uint8Array {
   const certificate = fields.bytes('certificate')
   const key = fields.bytes('key')
   const required = fields.isTrue('required')
+  checkKeys(context, fields, certificate, key, signingKey)
   const isNext = epoch === (trust.authority?.epoch ?? 0) + 1
   if (isNext && signingKey.length > 0 && !auth.enabled) {
     if (!auth.users.has(root)) auth.addUser(root, emptyBytes)
@@ -47,10 +52,20 @@ export function found(context: TrustContext, args: ByteReader): Uint8Array {
   return answer({ epoch: trust.authority?.epoch ?? 0 })
 }
 
-export function seal({ trust }: TrustContext, args: ByteReader): Uint8Array {
+export function seal(context: TrustContext, args: ByteReader): Uint8Array {
   const fields = trustFields(args.rest())
-  trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
+  checkKeys(context, fields)
+  context.trust.seal({ epoch: fields.count('epoch'), seals: sealsOf(fields) })
   return answer({})
+}
+
+/** On BFT, refuses keys that honest members could not show in a handshake, or name in a command that deletes them. */
+function checkKeys({ activation }: TrustContext, fields: Fields, ...more: readonly Uint8Array[]): void {
+  if (!activation.flagOn(signedBatchesFlag)) return
+  const { keyBytes: limit } = trustLimits
+  const all = [...more, ...sealsOf(fields).flatMap(({ keys, secret }) => [keys, secret])]
+  if (all.every(({ length }) => length <= limit)) return
+  throw new NitroError('LimitExceeded', `keyBytes: at most ${limit}`, { details: { name: 'keyBytes', limit } })
 }
 
 export function invite(context: TrustContext, args: ByteReader): Uint8Array {

@@ -11,7 +11,8 @@ import type { Documents } from '../documents/documents.ts'
 import type { KeyEntry } from '../keys/key-index.ts'
 import type { KeyRange } from '../format/kv-codec.ts'
 import type { MachineLimits } from '../format/limits.ts'
-import { checkRangeRequest } from '../keys/range.ts'
+import { prices } from '../fuel/prices.ts'
+import { checkRangeRequest, reserveRange } from '../keys/range.ts'
 import { okStatus } from '../format/result.ts'
 import type { State } from '../keys/state.ts'
 import { decodeRemoveArgs, decodeTxnArgs, decodeWriteArgs, operationKinds } from '../format/txn-codec.ts'
@@ -49,6 +50,7 @@ export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
   checkTxn(request, context.limits, context.state.takesProductKeys())
   let scanBudget = context.limits.rangeRecords
   const path = pathOf(request, (condition) => {
+    context.meter.reserve(prices.operation)
     if (condition.target === 'held') return context.sync.holder(condition.grant) !== undefined
     if (condition.target === 'unchanged') return context.documents.isUnchanged(condition)
     const [start, stop] = boundsOf(condition.range)
@@ -56,12 +58,22 @@ export function kvTxn(context: TxnContext, args: ByteReader): Uint8Array {
     if (condition.target === 'exists' && !condition.exists) return count === 0
     scanBudget -= count
     if (scanBudget < 0) throw tooMany('rangeRecords', context.limits.rangeRecords)
+    if (context.meter.isOn) reserveCondition(context, condition, count)
     return holds(context.state, condition, start, stop, count)
   })
   return new TxnRun(context).whole(path)
 }
 
 type RangeCondition = Extract<Condition, { readonly range: KeyRange }>
+
+/** Reserves the fuel of a condition over `count` keys. Throws `LimitExceeded`. */
+function reserveCondition({ meter, state }: TxnContext, { range, target }: RangeCondition, count: number): void {
+  meter.reserve(prices.visit * count)
+  if (target !== 'value') return
+  let bytes = 0
+  state.index.ascend(...boundsOf(range), ({ record }) => (bytes += state.records.length(record)) > 0)
+  meter.reserve(prices.readRecord * count + bytes)
+}
 
 /** Whether a condition holds for every key of its range, which has `count` keys. */
 function holds(
@@ -162,10 +174,13 @@ class TxnRun {
   }
 
   private check(op: PutOperation | DeleteOperation | RangeOperation | StreamOperation): void {
+    const { limits, meter, state } = this.context
+    meter.charge(prices.operation)
+    if (op.kind === 'range' && meter.isOn) reserveRange(meter, state, limits, op.request)
     if (op.kind === 'stream') {
       this.streams ??= { commands: new StreamCommands(this.context, this.growth), checked: [] }
       this.streams.checked.push(this.streams.commands.operation(op))
-    } else if (op.kind === 'range') checkRangeRequest(this.context.state, this.context.limits, op.request)
+    } else if (op.kind === 'range') checkRangeRequest(state, limits, op.request)
     else if (op.kind === 'delete') this.checkDelete(op)
     else this.checkPut(op)
   }
@@ -198,6 +213,7 @@ class TxnRun {
     this.keys += state.index.count(start, stop)
     if ((!prevKv && this.growth === undefined) || this.keys > limits.transactionKeys) return
     state.index.ascend(start, stop, (entry) => {
+      this.context.meter.charge(prices.visit)
       if (prevKv) this.previousBytes += state.records.length(entry.record)
       this.growth?.remove(entry)
       return true

@@ -43,8 +43,13 @@ export class ClientSession {
     return seq > this.highest ? undefined : this.ring[seq & (this.ring.length - 1)]
   }
 
-  /** Keeps the answer of a number above `answeredUpTo` that has no answer yet. */
+  /** Keeps the answer of a number above `answeredUpTo`. It has one already only if the command cancelled itself. */
   keep(seq: number, answer: Answer): void {
+    const replaced = this.answerOf(seq)
+    if (replaced !== undefined) {
+      this.answers--
+      this.answerBytes -= answerLength(replaced)
+    }
     if (seq - this.answeredUpTo >= this.ring.length) this.widen(seq - this.answeredUpTo)
     this.ring[seq & (this.ring.length - 1)] = answer
     if (seq > this.highest) this.highest = seq

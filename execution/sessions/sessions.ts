@@ -21,7 +21,7 @@ const evicted = errorResult(new NitroError('SessionEvicted', '', { executed: 'ma
 const superseded = errorResult(new NitroError('Superseded', '', { executed: 'maybe' }))
 const cancelled = errorResult(new NitroError('Cancelled', '', { executed: 'no' }))
 
-/** No session has this id. */
+/** A client can choose this id only in a state that has no watermark. The watermark is never used, which tells them apart. */
 const watermarkId = '\0'.repeat(sessionIdBytes)
 
 /** Bytes a touched session adds to what the next flush writes, besides its answers. */
@@ -35,6 +35,9 @@ export class Sessions {
   opensOnce = false
   /** Roughly what the next seal will write, in bytes. */
   dirtyBytes = 0
+  /** For billing: the stored answers of each session that an entry uses, since they are hashed and written again. */
+  rewrittenBytes = 0
+  usesBeforeEntry = 0
   private readonly limits: MachineLimits
   private readonly open = new Map<string, ClientSession>()
   /** A lookup cache for `open`, indexed by the first bits of the session id. */
@@ -94,10 +97,8 @@ export class Sessions {
       this.touch(known)
       return false
     }
-    if (
-      this.opensOnce &&
-      (usesAtRequest < this.watermark.answeredUpTo || usesAtRequest > this.uses || id === watermarkId)
-    )
+    const isReserved = id === watermarkId && (this.opensOnce || this.watermark.answeredUpTo > 0)
+    if (isReserved || (this.opensOnce && (usesAtRequest < this.watermark.answeredUpTo || usesAtRequest > this.uses)))
       throw new NitroError('Unavailable', 'another session has ended since this one was asked for')
     if (this.open.size >= this.limits.sessions) this.remove(this.head as ClientSession)
     const session = new ClientSession(id)
@@ -167,7 +168,7 @@ export class Sessions {
   load(key: Uint8Array, value: Uint8Array): void {
     const session = decodeSession(key, value)
     if (this.open.has(session.id)) throw damaged('a session is stored twice')
-    if (session.id === watermarkId) this.watermark = session
+    if (session.id === watermarkId && session.lastUse === 0) this.watermark = session
     else this.open.set(session.id, session)
     addHash(this.sum, session.hash)
   }
@@ -182,6 +183,8 @@ export class Sessions {
       this.append(session)
     }
     this.uses = uses
+    // A backup of a Raft cluster may have such a session.
+    if (this.opensOnce) this.close(watermarkId)
   }
 
   /** Finds the session whose id is at offset `at`. A cache hit allocates no string. */
@@ -203,6 +206,7 @@ export class Sessions {
 
   /** Makes the session the most recently used one. */
   private touch(session: ClientSession): void {
+    if (session.lastUse <= this.usesBeforeEntry) this.rewrittenBytes += session.answerBytes
     session.lastUse = ++this.uses
     if (this.tail !== session) {
       this.unlink(session)

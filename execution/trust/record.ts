@@ -186,7 +186,8 @@ function readInvite(fields: Fields): Invite {
     hash: fields.bytes('hash'),
     uses: fields.count('uses'),
     takers: fields.list('takers', (one) => new Fields({ one }, 'an invite').bytes('one')),
-    endMs: fields.count('endMs'),
+    // The sum of log time and a very long lifetime is no safe integer.
+    endMs: fields.number('endMs'),
     learner: fields.isTrue('learner'),
     isRevoked: fields.isTrue('isRevoked'),
   }

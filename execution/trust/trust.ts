@@ -40,6 +40,8 @@ export class Trust {
   serial = 0
   /** Increases with every change. Local to this node. */
   version = 0
+  /** What has been written since billing last reset this. */
+  writtenBytes = 0
   /** The cluster secret, encrypted for a member, by the latin1 of its public keys. */
   readonly seals = new Map<string, Uint8Array>()
   readonly invites = new Map<number, Invite>()
@@ -208,9 +210,12 @@ export class Trust {
   }
 
   private put(record: TrustRecord): void {
+    // Encoding refuses a record that is too large, which must then not stay in memory either.
+    const content = encodeTrustRecord(record)
+    this.writtenBytes += content.length
     this.version++
     this.keep(record)
-    this.records.put(trustRecordKey(record), encodeTrustRecord(record))
+    this.records.put(trustRecordKey(record), content)
   }
 
   private keep(record: TrustRecord): void {

@@ -40,6 +40,8 @@ export interface RelayParts {
   keep?(room: string, frame: Uint8Array): void
   /** Returns the stored changes, to replay to a client that enters the room. */
   kept?(room: string): Iterable<Uint8Array>
+  /** The fraction of the memory for seats that one peer may fill. Default 1. */
+  peerShare?(): number
 }
 
 interface RelayClient {
@@ -107,7 +109,7 @@ export class Relay {
     if (message?.type === 'reset') this.removePeer(peer)
     else if (message?.type === 'tell') this.pass(message, frame, undefined)
     else if (message?.type !== 'show') return false
-    else this.post(peer, this.isFull ? hidden(message.room, message.seat) : message)
+    else this.post(peer, this.isFull || this.hasUsedShare(peer) ? hidden(message.room, message.seat) : message)
     return true
   }
 
@@ -133,6 +135,10 @@ export class Relay {
 
   private get isFull(): boolean {
     return this.seatsBytes + this.seatTable.bytes > seatsBytesMax
+  }
+
+  private hasUsedShare(peer: string): boolean {
+    return this.seatTable.bytesOf(peer) > seatsBytesMax * (this.parts.peerShare?.() ?? 1)
   }
 
   /** Handles a client's message. Returns false for message types that only relays may send. */

@@ -23,6 +23,7 @@ export function hidden(room: string, seat: string): ShowMessage {
 
 export class SeatTable<Source> {
   bytes = 0
+  private readonly bytesBySource = new Map<Source, number>()
   /** Entries by room and seat, the latest last. Empty maps, lists and states are removed. */
   private readonly rooms = new Map<string, Map<string, readonly SeatEntry<Source>[]>>()
 
@@ -35,13 +36,25 @@ export class SeatTable<Source> {
     const before = seats.get(show.seat) ?? []
     const after = before.filter((one) => one.source !== source)
     if (show.state.length > 0 && after.every((one) => one.show.user === show.user)) after.push({ source, show })
-    for (const one of before) this.bytes -= weightOf(one.show)
-    for (const one of after) this.bytes += weightOf(one.show)
+    for (const one of before) this.count(one, -1)
+    for (const one of after) this.count(one, 1)
     if (after.length === 0) seats.delete(show.seat)
     else seats.set(show.seat, after)
     if (seats.size === 0) this.rooms.delete(show.room)
     else this.rooms.set(show.room, seats)
     return after.at(-1) === before.at(-1) ? undefined : (after.at(-1)?.show ?? hidden(show.room, show.seat))
+  }
+
+  private count({ source, show }: SeatEntry<Source>, sign: 1 | -1): void {
+    const bytes = sign * weightOf(show)
+    const ofSource = this.bytesOf(source) + bytes
+    this.bytes += bytes
+    if (ofSource === 0) this.bytesBySource.delete(source)
+    else this.bytesBySource.set(source, ofSource)
+  }
+
+  bytesOf(source: Source): number {
+    return this.bytesBySource.get(source) ?? 0
   }
 
   in(room: string): ShowMessage[] {

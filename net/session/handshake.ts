@@ -66,7 +66,7 @@ export function connectSession(link: Link, mine: Hello, options: ConnectOptions)
       const wrong = roleMismatch(frame.hello, mine, link.remote) ?? options.verify(frame.hello)
       if (wrong !== undefined) return fail(wrong, false)
       const version = present(commonVersion(mine, frame.hello), 'common version')
-      return new Session(link, frame.hello, version, options.scheduler, false)
+      return new Session(link, frame.hello, version, options.scheduler, false, mine)
     },
     mine,
   )
@@ -88,7 +88,7 @@ export function acceptSession(link: Link, options: AcceptOptions): Promise<Sessi
     const version = commonVersion(mine, frame.hello)
     if (version === undefined) return fail(unsupported(mine, frame.hello), true)
     link.send(encodeHello(mine))
-    return new Session(link, frame.hello, version, options.scheduler, true)
+    return new Session(link, frame.hello, version, options.scheduler, true, mine)
   })
 }
 

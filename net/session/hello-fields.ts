@@ -24,6 +24,8 @@ export interface HelloFields {
   readonly joinProofs?: Uint8Array
   /** The incarnation of the member that the dialer means, 16 bytes. Sent where addresses pass from one member to another. */
   readonly callee?: Uint8Array
+  /** 16 random bytes for the other end to sign. BFT members send them on plain links. */
+  readonly challenge?: Uint8Array
 }
 
 /** What the sender is: a member of a cluster (or a node that wants to be a member), a client of one, an app, or a device. */
@@ -55,7 +57,7 @@ export function writeHelloFields(writer: ByteWriter, hello: HelloFields): void {
     writer.uint(helloFields.capabilities)
     writer.blob(Uint8Array.from(capabilities))
   }
-  for (const name of ['joinProofs', 'callee'] as const) {
+  for (const name of ['joinProofs', 'callee', 'challenge'] as const) {
     const bytes = hello[name] ?? emptyBytes
     if (bytes.length === 0) continue
     writer.uint(helloFields[name])
@@ -79,6 +81,7 @@ export function readHelloFields(reader: ByteReader): HelloFields {
     else if (tag === helloFields.capabilities) fields.capabilities = readCapabilities(bytes)
     else if (tag === helloFields.joinProofs) fields.joinProofs = readJoinProofs(bytes)
     else if (tag === helloFields.callee) fields.callee = readExactly(bytes, 16, 'callee')
+    else if (tag === helloFields.challenge) fields.challenge = readExactly(bytes, 16, 'challenge')
   }
   return fields
 }

@@ -22,6 +22,8 @@ export interface SessionHandlers {
 export class Session {
   /** What the other side said about itself. */
   readonly remote: Hello
+  /** What this side said about itself. */
+  readonly local: Hello | undefined
   /** Whether the other side has dialed. */
   readonly hasDialed: boolean
   /** The negotiated protocol version. */
@@ -44,7 +46,8 @@ export class Session {
   private isClosing = false
   private readonly closeListeners: ((error: NitroError | undefined) => void)[] = []
 
-  constructor(link: Link, remote: Hello, version: number, scheduler: Scheduler, hasDialed = false) {
+  constructor(link: Link, remote: Hello, version: number, scheduler: Scheduler, hasDialed = false, local?: Hello) {
+    this.local = local
     this.hasDialed = hasDialed
     this.link = link
     this.scheduler = scheduler

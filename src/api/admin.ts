@@ -35,6 +35,17 @@ export type ProvenLie = {
   readonly view: number
   /** The kinds of the two votes, such as `finalize` and `nullify`; equal if they were for two blocks. */
   readonly votes: readonly [string, string]
+  /** The signer has been removed or replaced since. A member that has its name now is not accused. */
+  readonly removed?: true
+}
+
+/** The quorum of a BFT cluster, as one member sees it. */
+export type QuorumStatus = {
+  readonly members: number
+  /** How many members must sign a block. */
+  readonly needed: number
+  /** How many members this one is connected to, counting itself. */
+  readonly connected: number
 }
 
 /** One node's view of the threshold key for draws (the random beacon). */
@@ -155,6 +166,11 @@ export interface NodeStatus {
   readonly certificateEndMs?: number
   /** On BFT clusters, the evidence against Byzantine members. Undefined on Raft. */
   readonly evidence?: readonly ProvenLie[]
+  /**
+   * Undefined on Raft, and up to release 0.2.0. A BFT member reports itself as `leader` while it is connected to a
+   * quorum, and its view as `term`.
+   */
+  readonly quorum?: QuorumStatus
   /** Undefined until the first request for a draw or for the draw key. */
   readonly draws?: DrawsStatus
   /** Undefined while the node has no state. Releases before 0.3.0 lack this field and the following ones. */
@@ -191,6 +207,12 @@ export interface AddMemberOptions extends RequestOptions {
 /** Options of {@link Admin.chooseState}. */
 export interface ChooseStateOptions extends RequestOptions {
   /** On BFT: the choice as `nitrostate member choose-state` signs it. A node's own `admin` signs for that node by itself. */
+  readonly signed?: Uint8Array | undefined
+}
+
+/** The options of `admin.newDrawKey`. */
+export interface NewDrawKeyOptions extends RequestOptions {
+  /** On BFT: the order as `nitrostate draw --new-key` signs it. A node's own `admin` signs for that node by itself. */
   readonly signed?: Uint8Array | undefined
 }
 
@@ -247,6 +269,8 @@ export interface NodeCard {
   readonly clusterId: Uint8Array
   /** The number of signed membership changes so far. */
   readonly epoch: number
+  /** 32 bytes: the public key that the node was started with as `operator`, if any. */
+  readonly operator?: Uint8Array
 }
 
 /** Cluster administration. Any node accepts a change and forwards it to the leader. */
@@ -280,12 +304,13 @@ export interface Admin extends Deployments, SettingsAdmin {
   transferLeadership(to?: string, options?: RequestOptions): Promise<string>
   /**
    * Generates a new key for draws. Use it when too few members still hold shares of the current key, or when the shares
-   * may have leaked. Earlier draws are kept, together with the key that signed them.
+   * may have leaked. Earlier draws are kept, together with the key that signed them. On BFT, the operator's key must
+   * sign the order, or else the owners of more members than may be Byzantine must each ask (`PermissionDenied`).
    *
    * Throws `Unavailable`. If the error has `executed: 'maybe'`, call `draws.key()` to find out whether the key has
    * changed.
    */
-  newDrawKey(options?: RequestOptions): Promise<void>
+  newDrawKey(options?: NewDrawKeyOptions): Promise<void>
   /**
    * Chooses the state to keep when the members' states differ. Each member whose status has `divergence` discards its state,
    * and takes that of the member `name`. Resolves when the choice is recorded; the members are ready once they have the

@@ -4,3 +4,13 @@
  */
 export * from './options.ts'
 export { check, formatIssues, invalidInput, isPromise } from './schema-check.ts'
+export {
+  type BftSummary,
+  bftRole,
+  currentEvidence,
+  largestGroup,
+  runsBft,
+  summarizeBft,
+  votesText,
+} from './bft-status.ts'
+export { checkedStatus, checkedWatches, clipped } from './report-shapes.ts'

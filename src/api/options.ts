@@ -1,6 +1,6 @@
 /** Validation rules for the options of the public API, shared by the node and client implementations. */
 import { NitroError, OptionRules, expiryNames } from '../../base/index.ts'
-import type { AddMemberOptions, ChooseStateOptions } from './admin.ts'
+import type { AddMemberOptions, ChooseStateOptions, NewDrawKeyOptions } from './admin.ts'
 import type { PermissionInput, UserAddOptions } from './auth.ts'
 import type { ReadOptions, RequestOptions, WaitOptions } from './engine.ts'
 import type { InviteOptions } from './trust.ts'
@@ -13,6 +13,7 @@ export const waitRules = new OptionRules<WaitOptions>({ ...requestRules.types, w
 
 export const addMemberRules = new OptionRules<AddMemberOptions>({ learner: 'boolean', ...requestRules.types })
 
+export const newDrawKeyRules = new OptionRules<NewDrawKeyOptions>({ signed: 'object', ...requestRules.types })
 export const chooseStateRules = new OptionRules<ChooseStateOptions>({ signed: 'object', ...requestRules.types })
 
 export const userAddRules = new OptionRules<UserAddOptions>({

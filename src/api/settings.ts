@@ -1,8 +1,8 @@
 /** The public API for the settings of a cluster, and for the size of its state. */
-import type { ClusterSettings, SettingChanges, Usage } from '../../execution/codec.ts'
+import type { ClusterSettings, FuelReport, SettingChanges, Usage } from '../../execution/codec.ts'
 import type { ReadOptions, RequestOptions } from './engine.ts'
 
-export type { ClusterSettings, SettingChanges, Shortage, Usage } from '../../execution/codec.ts'
+export type { ClusterSettings, FuelReport, SettingChanges, Shortage, Usage } from '../../execution/codec.ts'
 
 /** The part of `admin` that reads and changes settings. A member of a release before 0.3.0 answers `UnknownProgram`. */
 export interface SettingsAdmin {
@@ -15,4 +15,11 @@ export interface SettingsAdmin {
   configure(changes: SettingChanges, options?: RequestOptions): Promise<ClusterSettings>
   /** Returns the size of the state, and the members that are short of disk or memory. */
   usage(options?: ReadOptions): Promise<Usage>
+  /** Returns how much fuel the members of a BFT cluster get, and have left. On Raft there is no limit. */
+  fuel(options?: ReadOptions): Promise<FuelReport>
+  /**
+   * Sets the rate of fuel by an order that the operator has signed, as `nitrostate member fuel` does. Requires root.
+   * Throws `PermissionDenied` for another signature, `Conflict` for an outdated order, and `ProtocolMismatch` on Raft.
+   */
+  setFuel(signed: Uint8Array, options?: RequestOptions): Promise<FuelReport>
 }

@@ -31,7 +31,7 @@ const time: Notation = {
 const count: Notation = { read: countOf, show: String, example: 'a whole number such as 5000, 100k or 2M', bareMin: 0 }
 
 /** Reads `100k` and `2m` as thousands and millions. NaN for anything else. */
-function countOf(text: string): number {
+export function countOf(text: string): number {
   const [, number, unit] = /^(\d+(?:\.\d+)?)([km])$/.exec(text) ?? []
   return Number(`${number}e${unit === 'k' ? 3 : 6}`)
 }

@@ -26,9 +26,12 @@ export function packageHint({ details: { unable } }: NitroError): string | undef
 /** Returns a hint for an error of `nitrostate draw` where the default hint of its code would mislead. */
 export function drawHint({ code, details }: NitroError, [first]: readonly string[]): string | undefined {
   if (first !== 'draw') return undefined
+  if (details['name'] === 'drawMembers') return 'remove members, or draw in another cluster; old names still answer'
   if (code === 'LimitExceeded')
     return 'names are never deleted, so new ones need another cluster; old ones still answer'
-  if (code === 'ProtocolMismatch') return 'draws need a cluster that runs Raft; see "nitrostate server --help"'
+  if (code === 'ProtocolMismatch') return 'draws on BFT need a newer release on all members'
+  if (code === 'PermissionDenied' && details['reason'] === 'draws')
+    return "give --operator-key; in a cluster without an operator, run this on several members' machines with --data-dir"
   return code === 'Unavailable' && details['reason'] === 'draws'
     ? 'see which members are down or hold no share with "nitrostate status --cluster"; retrying is safe'
     : undefined

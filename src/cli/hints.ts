@@ -14,6 +14,8 @@ export const clusterMovedHint =
 /** The hint when the member that owns `--data-dir` cannot be reached. */
 export const localNodeDownHint =
   'the node of --data-dir does not answer: start its server, or ask another member with --endpoints'
+export const operatorKeyHint =
+  'give --operator-key the file that "nitrostate trust operator-key" made for the founders of this cluster'
 export const restoredBackupHint =
   'this cluster is a restored backup, and starts nothing until "nitrostate service host resume"'
 

@@ -245,7 +245,8 @@ export function openClient(context: CliContext, shared: SharedOptions, endpoints
   })
   return connecting.catch((error: unknown) => {
     const hint = endpoints === shared.endpoints ? shared.endpointsHint : undefined
-    throw hint !== undefined && isNitroError(error, 'Unavailable') ? withHint(error, hint) : error
+    const isUnreachable = isNitroError(error, 'Unavailable') && error.details['isCertificateRefused'] !== true
+    throw hint !== undefined && isUnreachable ? withHint(error, hint) : error
   })
 }
 

@@ -3,7 +3,7 @@
  * a client may be older or newer than the node.
  */
 import { NitroError, isBytes } from '../../base/index.ts'
-import { addMemberRules, chooseStateRules } from '../api/codec.ts'
+import { addMemberRules, chooseStateRules, newDrawKeyRules } from '../api/codec.ts'
 import type {
   Admin,
   Engine,
@@ -44,10 +44,14 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       return members.map(memberOf)
     },
     async card(options) {
-      const { clusterId, epoch, incarnation, keys, name } = (await calls.read('card', {}, options)) as Partial<NodeCard>
+      const { clusterId, epoch, incarnation, keys, name, operator } = (await calls.read(
+        'card',
+        {},
+        options,
+      )) as Partial<NodeCard>
       const isWhole = [clusterId, incarnation, keys].every((one) => isBytes(one))
       if (!isWhole || typeof name !== 'string' || typeof epoch !== 'number') throw malformed('card')
-      return { clusterId, epoch, incarnation, keys, name } as NodeCard
+      return { clusterId, epoch, incarnation, keys, name, ...(isBytes(operator) && { operator }) } as NodeCard
     },
     async changeMembers(signed, options) {
       await calls.change('changeMembers', { signed }, options)
@@ -78,7 +82,9 @@ export function createAdmin({ calls, engine, openStream, ...ports }: AdminParts)
       return leader
     },
     async newDrawKey(options) {
-      await calls.change('newDrawKey', {}, options)
+      newDrawKeyRules.check(options, 'newDrawKey')
+      const { signed, ...request } = options ?? {}
+      await calls.change('newDrawKey', signed === undefined ? {} : { signed }, request)
     },
     async chooseState(name, options) {
       chooseStateRules.check(options, 'chooseState')

@@ -109,8 +109,8 @@ export async function startClient<List extends readonly Program[]>(
     return client
   }
   try {
-    await untraced(() => client.connected())
-    await untraced(() => agreement?.ready())
+    if (agreement === undefined) await untraced(() => client.connected())
+    else await untraced(() => Promise.all([client.connected(), agreement.ready()]))
   } catch (error) {
     await client.close()
     throw error
@@ -154,7 +154,7 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   readonly engine: Engine
   readonly identity: ClientIdentity | undefined
   private readonly settings: ClientSettings
-  private readonly connector: Connector
+  protected readonly connector: Connector
   private readonly commands: CommandSession
   private readonly queries: QueryRetrier
   private readonly watches: WatchSession
@@ -291,7 +291,9 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
     signal?.throwIfAborted()
     const answered = new Promise<void>((resolve, reject) => {
       this.onUp = resolve
-      this.onRefused = reject
+      // With `agree`, the refusal of a single member proves nothing.
+      if (this.agreement === undefined) this.onRefused = reject
+      else this.streaming.signal.addEventListener('abort', () => reject(this.streaming.signal.reason))
       this.onRoundFailed = () => {
         const refusal = this.connector.permanentRefusal() ?? (failFast ? this.connector.unavailable() : undefined)
         if (refusal !== undefined) reject(refusal)

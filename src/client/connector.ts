@@ -112,7 +112,7 @@ export class Connector {
     return new NitroError('Unavailable', `no endpoint can be reached; ${lines.join('; ') || 'this device has none'}`, {
       executed: 'no',
       retryable: endpoints.length > 0,
-      details: { endpoints: lines },
+      details: { endpoints: lines, ...(this.isCertificateRefused && { isCertificateRefused: true }) },
     })
   }
 

@@ -1,7 +1,10 @@
 /**
  * Keeps the endpoints of a client with an identity up to date by polling the cluster's member list. Its initial
  * endpoints come from an invite or a file, which may date from when the cluster had only one member.
+ *
+ * A client believes the member that it is connected to. So on BFT, it never adds to endpoints that leave out some member.
  */
+import { capabilities } from '../../base/index.ts'
 import type { Timer } from '../../base/index.ts'
 import type { Program } from '../../execution/index.ts'
 import type { MemberInfo } from '../api/index.ts'
@@ -51,9 +54,13 @@ export class DiscoveringClient<List extends readonly Program[]> extends RemoteCl
     // The connector reads this list at each round of dialing.
     const known = [...settings.endpoints]
     super({ ...settings, endpoints: known }, platform, programs)
+    const isSelection = settings.identity?.content.endpoints.some((address) => !known.includes(address)) === true
     const ask = async (pauseMs: number): Promise<void> => {
       const members = await this.admin.members().catch(() => [])
-      known.splice(0, known.length, ...withMembers(settings.endpoints, known, members, this.endpoint))
+      const hello = this.connector.current?.session.remote
+      const mayBeBft = hello === undefined || hello.capabilities?.includes(capabilities.bft) === true
+      if (!(isSelection && mayBeBft))
+        known.splice(0, known.length, ...withMembers(settings.endpoints, known, members, this.endpoint))
       if (this.pollTimer !== undefined) askLater(Math.min(2 * pauseMs, pauseMaxMs))
     }
     const askLater = (pauseMs: number): void => {

@@ -30,8 +30,9 @@ export interface FoldResult {
   readonly historyBytes: number
 }
 
-/** How many writers' event counts must survive compaction. */
-const writersKept = 1_000
+/** How many writers' event counts must survive compaction. Fewer fit if writers have millions of events each. */
+const writersKept = { usually: 1_000, withLargeCounts: 800 }
+const largeCount = 2 ** 20
 
 /** Folds a document; an empty base is that of a new one. Throws what `Doc.decode` and `Doc.apply` throw. */
 export function foldDocument(base: Uint8Array, updates: readonly Uint8Array[], how: FoldMode): FoldResult {
@@ -54,7 +55,8 @@ export function compareFold(base: Uint8Array, updates: readonly Uint8Array[], fo
   } catch (error) {
     return `it can't be opened: ${messageOf(error)}`
   }
-  const difference = differenceOf(before, after, writersKept)
+  const hasLargeCounts = [...before.version().values()].some((count) => count >= largeCount)
+  const difference = differenceOf(before, after, hasLargeCounts ? writersKept.withLargeCounts : writersKept.usually)
   if (difference !== undefined) return difference
   const frontier = after.settledAt
   return equalBytes(before.since(frontier), after.since(frontier)) ? undefined : 'the history above the floor differs'

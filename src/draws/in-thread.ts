@@ -8,7 +8,7 @@ import { deal, join, verifyDealing } from './dealing.ts'
 import { Commitments } from './polynomial.ts'
 import { Signing } from './signing.ts'
 
-export function inThreadSharing(): Sharing {
+export function inThreadSharing(): Required<Sharing> {
   const known = new Commitments()
   const signing = new Signing(known)
   let isClosed = false
@@ -23,6 +23,7 @@ export function inThreadSharing(): Sharing {
     join: (task) => run(() => join(task, known)),
     parts: (task) => run(() => signing.parts(task)),
     combine: (task) => run(() => signing.combine(task)),
+    verify: (task) => run(() => signing.verify(task)),
     close() {
       isClosed = true
     },

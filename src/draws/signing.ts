@@ -14,7 +14,7 @@
 import { normalizeZ } from '@noble/curves/abstract/curve.js'
 import { bytesToNumberBE, randomBytes } from '@noble/curves/utils.js'
 import { assert, concatBytes, present, sharedKeyBytes } from '../../base/index.ts'
-import type { CombineTask, CombineResult, PartsTask } from '../../base/index.ts'
+import type { CombineTask, CombineResult, PartsTask, VerifySignaturesTask } from '../../base/index.ts'
 import {
   Fr,
   G1,
@@ -29,7 +29,7 @@ import {
   writeSignature,
 } from './curve.ts'
 import type { G2, Verifier } from './curve.ts'
-import { drawSuite } from './encoding.ts'
+import { drawSuite, readPoint } from './encoding.ts'
 import { keyAt, productOf, weightsAt } from './polynomial.ts'
 import type { Commitments } from './polynomial.ts'
 import { LruCache } from './lru-cache.ts'
@@ -71,7 +71,7 @@ export class Signing {
     const column = (name: number): G1[] => rows.map((row) => row[name] as G1)
     const signatures = names.map((_, name) => weightedSum(column(name), weights).clearCofactor())
 
-    const random = names.map((_, i) => (i === 0 ? 1n : 1n + bytesToNumberBE(randomBytes(weightBytes))))
+    const random = randomWeights(names.length)
     const hashes = names.map((name) => this.hashed.of(name))
     const hashed = weightedSum(hashes, random)
     if (this.verifiers.of(commitments.subarray(0, sharedKeyBytes))(weightedSum(signatures, random), hashed)) {
@@ -81,9 +81,23 @@ export class Signing {
     return { wrong: places.filter((place, i) => !verifierOf(keyAt(points, place))(sums[i] as G1, hashed)) }
   }
 
+  /** Each signature must be in the group and in its canonical form, since any other would give its name another value. */
+  verify({ key, drawn }: VerifySignaturesTask): boolean {
+    if (drawn.length === 0) return true
+    const signatures = drawn.map(({ signature }) => readPoint(G1, signature))
+    if (!signatures.every((signature) => signature !== undefined)) return false
+    const random = randomWeights(drawn.length)
+    const hashes = drawn.map(({ name }) => this.hashed.of(name))
+    return this.verifiers.of(key)(weightedSum(signatures, random), weightedSum(hashes, random))
+  }
+
   private read(commitments: Uint8Array): [G2, ...G2[]] {
     return present(this.known.read(commitments), 'a commitment of the sharing')
   }
+}
+
+function randomWeights(count: number): bigint[] {
+  return Array.from({ length: count }, (_, i) => (i === 0 ? 1n : 1n + bytesToNumberBE(randomBytes(weightBytes))))
 }
 
 function factorial(count: number): bigint {

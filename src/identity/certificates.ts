@@ -2,9 +2,9 @@
  * Implements the `Certificates` port with node:crypto: generates keys, and issues, parses and verifies X.509
  * certificates.
  */
-import { X509Certificate, createPublicKey, generateKeyPairSync } from 'node:crypto'
+import { X509Certificate, createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { NitroError, messageOf } from '../../base/index.ts'
-import type { CertificateInfo, Certificates } from '../../base/index.ts'
+import type { CertificateInfo, CertificateWithKey, Certificates } from '../../base/index.ts'
 import { holderOf, keyId } from './names.ts'
 
 const lineLength = 64
@@ -45,6 +45,7 @@ export const nodeCertificates: Certificates = {
     const one = parse(certificate)
     return one.checkIssued(issuer) && one.verify(issuer.publicKey)
   },
+  isAuthority,
   trustOf: (authority) => keyId(parse(authority).publicKey.export({ format: 'der', type: 'spki' })),
   pem(kind, bytes) {
     const lines =
@@ -62,6 +63,19 @@ export const nodeCertificates: Certificates = {
 function commonNameOf(certificate: X509Certificate): string {
   const subject = certificate.toLegacyObject().subject as { readonly CN?: string | string[] } | undefined
   return [subject?.CN].flat().at(-1) ?? ''
+}
+
+function isAuthority({ certificate, key }: CertificateWithKey): boolean {
+  try {
+    const read = parse(certificate)
+    const privateKey = createPrivateKey({ key: Buffer.from(key), format: 'der', type: 'pkcs8' })
+    // The parser also takes PEM, and ignores trailing bytes.
+    if (!read.raw.equals(certificate) || privateKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1') return false
+    const isSelfSigned = read.checkIssued(read) && read.verify(read.publicKey)
+    return read.ca && isSelfSigned && read.checkPrivateKey(privateKey)
+  } catch {
+    return false
+  }
 }
 
 function newKey(): { readonly key: Uint8Array; readonly publicKey: Uint8Array } {

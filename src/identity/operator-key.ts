@@ -38,6 +38,7 @@ export async function readOperatorKey(path: string): Promise<OperatorKey> {
 }
 
 function keyIn(text: string, path: string): OperatorKey {
+  if (!text.includes('PRIVATE KEY')) throw new NitroError('InvalidArgument', 'it holds no private key')
   const key = createPrivateKey(text)
   if (key.asymmetricKeyType !== 'ed25519') throw new NitroError('InvalidArgument', `${path} holds no Ed25519 key`)
   const der = createPublicKey(key).export({ format: 'der', type: 'spki' })

@@ -43,6 +43,20 @@ export class Clients {
   constructor(options: ClientsOptions) {
     this.options = options
     void drainClients(options.replica, this.all)
+    if (this.awaitsOperator) void this.closeOnAdmission()
+  }
+
+  /** Whether this node waits to join an encrypted BFT cluster. It has no data yet, and the operator must be able to ask for its keys. */
+  private get awaitsOperator(): boolean {
+    const { encryption, replica } = this.options
+    const { consensus, join } = replica.options
+    return consensus === 'bft' && encryption.beginsEncrypted && join.length > 0 && replica.group === undefined
+  }
+
+  private async closeOnAdmission(): Promise<void> {
+    const { replica } = this.options
+    while (this.awaitsOperator && !replica.ended) await replica.nextChange()
+    this.close(new NitroError('Closed', 'the node no longer waits for the operator', { retryable: true }))
   }
 
   /** Takes a link that was accepted. */
@@ -50,6 +64,7 @@ export class Clients {
     const { scheduler, logger } = this.options.ports
     let certified: CertifiedUser | undefined
     let passed: ProxiedPage | undefined
+    let isForCard = false
     const answer = (theirs: Hello): Hello | NitroError => {
       if (theirs.role === 'peer') {
         return link.page === undefined ? this.answerPeer(theirs, link.security) : noMember(link.page)
@@ -57,6 +72,7 @@ export class Clients {
       if (link.provisional !== undefined && theirs.name !== memberCallName) return link.provisional.refuse()
       if (theirs.joinProofs !== undefined) return this.answerReplica(theirs, link)
       try {
+        isForCard = this.awaitsOperator
         certified = this.clientAt(link)
         passed = this.passedAt(link)
         return this.options.replica.handshakes.hello('client', link.security, false)
@@ -71,6 +87,7 @@ export class Clients {
           return this.options.replica.adoptPeer(session)
         }
         if (session.remote.joinProofs !== undefined) return this.options.replica.discovery?.serve(session, link.remote)
+        if (isForCard && !this.awaitsOperator) return session.close()
         const closed = (one: ClientPort): void => {
           this.all.delete(one)
           this.count()
@@ -115,7 +132,7 @@ export class Clients {
    */
   private clientAt({ security, page }: Link): CertifiedUser | undefined {
     const { encryption, trust } = this.options
-    encryption.mustBeFounded()
+    if (!this.awaitsOperator) encryption.mustBeFounded()
     // A browser may present its user's certificate on behalf of any page, so it does not count as a login.
     if (security !== undefined) return page === undefined ? trust.userOf(security) : undefined
     if (encryption.accepts() !== 'never') return undefined

@@ -33,13 +33,9 @@ export function encryptionOf(options: NodeOptions, operator?: OperatorCertificat
   const wallMs = (): number => clock.wallMs()
   const isInvited = invite !== undefined
   const certificates = ports?.certificates ?? nodeCertificates
-  const encryption = new NodeEncryption({ mode, listen, insecure, isInvited, wallMs, certificates, operator })
-  if (options.consensus === 'bft' && (encryption.beginsEncrypted || mode === 'both')) {
-    const message =
-      'a cluster that runs BFT has no encryption: listen on 127.0.0.1, or give "insecure" if the network is trusted'
-    throw new NitroError('InvalidArgument', message)
-  }
-  return encryption
+  const isBft = options.consensus === 'bft'
+  const canEncrypt = ports?.transport === undefined || ports.transport.encrypted !== undefined
+  return new NodeEncryption({ mode, listen, insecure, isInvited, isBft, canEncrypt, wallMs, certificates, operator })
 }
 
 /** Returns the certificates that the operator supplies as files, or undefined if none are configured. */
@@ -88,6 +84,7 @@ export function portsOf(options: NodeOptions, encryption: NodeEncryption): Repli
     metrics,
     memory: given.memory ?? (scheduler === systemScheduler ? processMemory() : undefined),
     mustEncrypt: () => encryption.accepts() === 'never',
+    plainRefused: () => encryption.plainRefused(),
     hooks: given.hooks,
     observer: given.observer,
     secrets: given.secrets,
@@ -114,7 +111,7 @@ function interrupterOf({ callTimeoutMs, ports = {}, programs = [] }: NodeOptions
  * missing or cannot reserve address space for a memory.
  */
 export function flagsOf(options: NodeOptions, { logger, wasm = systemWasm() }: ReplicaPorts): readonly number[] {
-  const flags = flagsUpTo(options.flagsUpTo)
+  const flags = flagsUpTo(options.flagsUpTo, options.consensus)
   if (!flags.includes(wasmFlag) || (wasm !== undefined && proven.has(wasm))) return flags
   try {
     if (wasm === undefined) throw new Error('this process has no WebAssembly')
@@ -136,7 +133,7 @@ const proven = new WeakSet<object>()
  * Throws `InvalidArgument`. Does not apply if the data directory already belongs to a member.
  */
 export async function checkFounding(
-  { peers = {}, foundingSecret, dataDir }: NodeOptions,
+  { consensus, peers = {}, foundingSecret, dataDir }: NodeOptions,
   encryption: NodeEncryption,
   files: ReplicaPorts['files'],
 ): Promise<void> {
@@ -144,7 +141,8 @@ export async function checkFounding(
   if (dataDir !== undefined && (await isFounded(files, dataDir))) return
   const message =
     'members that found a cluster together over TLS need the same foundingSecret (--founding-secret FILE); or start one ' +
-    'member alone and let the others in with invites'
+    `member alone and let the others in with ${consensus === 'bft' ? "the operator's key" : 'invites'}. ` +
+    'A member that has lost its directory is replaced instead, and starts without peers (--peers)'
   throw new NitroError('InvalidArgument', message)
 }
 

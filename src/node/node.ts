@@ -56,6 +56,7 @@ import { TokenIssuer } from './auth/token-issuer.ts'
 import { LocalAuth } from './auth/node-auth.ts'
 import { ActingNode } from './auth/node-for.ts'
 import type { NodeFor } from './auth/node-for.ts'
+import { checkJoiningBft } from './bft-refusals.ts'
 import { Clients } from './clients.ts'
 import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
@@ -159,6 +160,7 @@ export async function openLocalNode<const List extends readonly Program[] = read
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
   await checkFounding(options, encryption, ports.files)
+  if (options.consensus === 'bft') checkJoiningBft(options, ports.logger)
   await operator?.read()
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options
@@ -291,6 +293,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     this.admin = createNodeAdmin(
       this.service,
+      this.draws,
       createDeployments(engine, timing),
       createSettingsAdmin(engine),
       this.auditRecorder.ofProcess,
@@ -319,7 +322,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
         tokenTtlMs,
         crypto: ports.crypto,
         signatures: nodeSignatures,
-        trustOf: (certificate) => nodeCertificates.trustOf(certificate),
+        needsAuthority: options.consensus === 'bft',
+        trustOf: (certificate) => (ports.certificates ?? nodeCertificates).trustOf(certificate),
         secret: () => this.nodeTrust.authority.secret(),
       }),
       oidc: options.companyLogins && new OidcVerifier(options.companyLogins, () => clock.wallMs()),

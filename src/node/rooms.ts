@@ -45,6 +45,8 @@ export class NodeRooms {
       },
       keep: (room, frame) => this.keep(room, frame),
       kept: (room) => (this.hasLeader ? [] : this.backlog.of(room)),
+      // A Byzantine member must not fill the relay, which would then refuse its own clients.
+      peerShare: () => (replica.group?.ordering.isBft === true ? 1 / replica.group.configuration.members.length : 1),
     })
     links.setRoute(frameKinds.gossip, {
       changed: (name) => this.linkChanged(name),

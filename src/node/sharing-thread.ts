@@ -49,6 +49,7 @@ export function threadSharing(options: ThreadOptions): Sharing {
     join: (task) => run(forDealing(), 'join', task),
     parts: (task) => run(forSigning(), 'parts', task),
     combine: (task) => run(forSigning(), 'combine', task),
+    verify: (task) => run(forSigning(), 'verify', task),
     close() {
       first.close()
       second.close()

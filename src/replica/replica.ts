@@ -6,6 +6,7 @@
  * the start; commands and reads fail with `NotBootstrapped` until there is a group.
  */
 import { NitroError, asNitroError, isNitroError, messageOf, stackOf } from '../../base/index.ts'
+import { signedBatchesFlag } from '../../execution/index.ts'
 import type { Caller } from '../../execution/index.ts'
 import type { Session } from '../../net/index.ts'
 import type { Consistency } from '../api/index.ts'
@@ -25,13 +26,16 @@ import { Group } from './group/group.ts'
 import type { GroupParts } from './data/group-parts.ts'
 import { ReportFile } from './interruptions/report-file.ts'
 import { Handshakes } from './members/handshakes.ts'
+import type { LinkProofs } from './members/handshakes.ts'
+import { KeyProofs } from './members/key-proofs.ts'
 import { Links } from './members/links.ts'
 import { OwnOffer } from './members/offers.ts'
 import { Refusals } from './members/refusals.ts'
+import { fingerprintOf } from './members/signed-change.ts'
 import type { RaftOptions } from './raft/raft-ordering.ts'
 import { resolveOptions } from './ports/options.ts'
 import type { ReplicaOptions, ReplicaSettings } from './ports/options.ts'
-import type { PeerChannel } from './members/links.ts'
+import type { LinkEvents, PeerChannel } from './members/links.ts'
 import type { ReplicaPorts } from './ports/ports.ts'
 import { voteLogLocation } from './data/vote-log-files.ts'
 import { DataDirectory } from './data/data-directory.ts'
@@ -73,6 +77,7 @@ export class Replica {
   private readonly simplex: SimplexCode | undefined
   private settle!: (error: NitroError | undefined) => void
   private ending: Promise<void> | undefined
+  private beganWithState = false
   private readonly signal = new ChangeSignal()
   private readonly refusals: Refusals
   private readonly alarmFile: AlarmFile
@@ -125,7 +130,17 @@ export class Replica {
     this.alarmFile = new AlarmFile(ports, options.dataDir)
     this.refusals = new Refusals(ports.logger)
     this.interruptedCalls = new ReportFile(ports.files, options.dataDir, dataDirectory.identity.incarnation)
+    const signing: Pick<LinkProofs, 'sign' | 'verify'> = {
+      sign: (message) => dataDirectory.keys.pair.sign(message),
+      verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
+    }
+    const knowsFlags = (): boolean =>
+      this.group?.machine !== undefined && (this.beganWithState || this.group.catchUp.wasDone)
+    const keyProofs = options.flags?.includes(signedBatchesFlag)
+      ? new KeyProofs({ ports, knowsFlags, ...signing })
+      : undefined
     this.handshakes = new Handshakes({
+      keyProofs,
       bans: new PeerBans(ports),
       settings: options,
       startId: this.startId,
@@ -134,8 +149,7 @@ export class Replica {
       address: () => this.address,
       keys: () => this.publicKeys(),
       proofs: {
-        sign: (message) => dataDirectory.keys.pair.sign(message),
-        verify: (keys, message, signature) => (ports.keys ?? nodeKeys).verify(keys, message, signature),
+        ...signing,
         founding: (message) =>
           options.foundingSecret && (ports.secrets ?? nodeSecrets).mac(options.foundingSecret, message),
         mustEncrypt: () => ports.mustEncrypt?.() === true,
@@ -149,20 +163,23 @@ export class Replica {
       },
       logger: ports.logger,
     })
-    this.links = new Links(options, ports, {
+    const events: LinkEvents = {
       hello: (channel, security, peer) => this.handshakes.helloTo(peer, channel, security),
       checkPeer: (other) => this.handshakes.checkPeer(other),
-      isAuthenticRefusal: (refusal, security) => this.handshakes.isAuthenticRefusal(refusal, security),
+      isAuthenticRefusal: (refusal, security, peer) => this.handshakes.isAuthenticRefusal(refusal, security, peer),
       changed: (name, up) => {
         if (up) this.refusals.end(name)
         if (!up) this.handshakes.bootstrap?.forget(name)
         else if (this.handshakes.bootstrap !== undefined) this.broadcastFacts()
+        // This node may have formed the cluster while it waited for the proof of a founder, which has then missed its facts.
+        else if (keyProofs !== undefined && this.links.helloOf(name)?.clusterId.length === 0) this.broadcastFacts()
         this.group?.linkChanged(name, up)
       },
       message: (name, channel, kind, payload) => this.message(name, channel, kind, payload),
       drained: (name, channel) => this.group?.drained(name, channel),
       refused: (name, error) => this.refused(name, error),
-    })
+    }
+    this.links = new Links(options, ports, events, keyProofs)
     this.discovery = options.discovery && new Discovery(this, options.discovery, (error) => this.fatal(error))
   }
 
@@ -238,6 +255,10 @@ export class Replica {
       ...(this.own.hasKeys ? { keys: this.dataDirectory.keys.pair.publicKeys } : {}),
       ...(this.options.invite === undefined ? {} : { invite: { ...this.options.invite } }),
     }
+    if (this.simplex !== undefined) {
+      const fingerprint = fingerprintOf(this.ports.crypto, this.dataDirectory.keys.pair.publicKeys)
+      this.ports.logger.info({ fingerprint }, 'waiting for the operator to sign for this node')
+    }
     const admission = await askToJoin(
       this.ports,
       this.startId,
@@ -255,6 +276,7 @@ export class Replica {
     if (this.ending !== undefined) return
     const { name, incarnation } = this.dataDirectory.identity
     const directory = new AddressBook(name, incarnation, parts.position)
+    this.beganWithState = parts.isFounded === true || (parts.machine?.appliedIndex ?? 0) > 0
     this.group = new Group(parts, {
       selfName: this.options.name,
       startId: this.startId,
@@ -314,6 +336,7 @@ export class Replica {
 
   private refused(name: string, error: NitroError): void {
     this.refusals.add(name, error, this.dataDirectory.identity.stage === 'joining')
+    if (error.code === 'EncryptionRequired') this.ports.plainRefused?.()
     if (this.group === undefined) {
       if (error.code === 'IdentityLost' || error.code === 'Removed') this.handshakes.bootstrap?.fail(error)
       return

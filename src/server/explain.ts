@@ -150,7 +150,8 @@ function removedAdvice(options: ServerOptions, { message }: NitroError): string 
   return (
     `The cluster has taken "${name}" out. If it was replaced, the directory ${dataDir} is not needed any more. ` +
     'To bring it back as a new member, keep the old directory aside and run:\n' +
-    `${aside}  nitrostate member add ${name} ${address(options)} --endpoints ${others(options)}\n  ${startCommand(options)}`
+    aside +
+    joinCommands(options, 'add')
   )
 }
 
@@ -190,17 +191,22 @@ function replaceAdvice(options: ServerOptions): string {
 }
 
 function replaceCommands(options: ServerOptions, lead: string): string {
-  return (
-    `${lead}\n` +
-    moveAside(options, 'lost') +
-    `  nitrostate member replace ${options.name} --endpoints ${others(options)}\n` +
-    `  ${startCommand(options)}`
-  )
+  return `${lead}\n` + moveAside(options, 'lost') + joinCommands(options, 'replace')
+}
+
+/** On BFT the node starts first, because the operator signs for its keys. */
+function joinCommands(options: ServerOptions, verb: 'add' | 'replace'): string {
+  const isBft = options.consensus === 'bft'
+  const member = isBft || verb === 'add' ? `${options.name} ${address(options)}` : options.name
+  const change = `nitrostate member ${verb} ${member} --endpoints ${others(options)}`
+  if (!isBft) return `  ${change}\n  ${startCommand(options)}`
+  return `  ${startCommand(options)}\n  ${change} --operator-key FILE --fingerprint FINGERPRINT`
 }
 
 function startCommand(options: ServerOptions, isInvited = options.invite !== undefined): string {
   const way = isInvited ? '--invite INVITE' : `--join ${others(options)}`
-  return `nitrostate server --name ${options.name} --data-dir ${directory(options)} --listen ${options.listen} ${way}`
+  const bft = options.consensus === 'bft' ? ` --consensus bft --operator ${options.operator ?? 'KEY'}` : ''
+  return `nitrostate server --name ${options.name} --data-dir ${directory(options)} --listen ${options.listen} ${way}${bft}`
 }
 
 function moveAside(options: ServerOptions, ending: string): string {

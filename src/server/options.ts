@@ -197,9 +197,6 @@ function readServices(given: GivenSettings): ServicesOptions {
     throw invalid(stray, 'only a server with --services has a gateway')
   }
   if (!services) return read
-  if (readChoice(given.consensus, protocols) === 'bft') {
-    throw invalid(given.services, 'a cluster with --consensus bft runs no services: leave --services out, or use raft')
-  }
   if (!isOff && isSamePort(servicesListen, dashboardListen)) {
     const why = 'calls and the dashboard need a port each: give --dashboard-listen another one, or off'
     throw invalid(given.dashboardListen ?? given.servicesListen, why)

@@ -1,6 +1,6 @@
-/** Implements `admin.settings`, `admin.configure` and `admin.usage` on top of an `Engine`. */
-import { NitroError, emptyBytes, encodeValue, isNitroError } from '../../base/index.ts'
-import { checkedChanges, decodeSettings, decodeUsage } from '../../execution/codec.ts'
+/** Implements the calls of `admin` about settings, usage and fuel on top of an `Engine`. */
+import { NitroError, emptyBytes, encodeValue, isBytes, isNitroError } from '../../base/index.ts'
+import { checkedChanges, decodeFuelReport, decodeSettings, decodeUsage } from '../../execution/codec.ts'
 import { readRules, requestRules } from '../api/codec.ts'
 import type { Engine, SettingsAdmin } from '../api/index.ts'
 
@@ -16,6 +16,15 @@ export function createSettingsAdmin(engine: Engine): SettingsAdmin {
       requestRules.check(options, 'configure')
       const args = encodeValue(checkedChanges(changes))
       return decodeSettings(await engine.command(program, 'configure', args, options).catch(explain))
+    },
+    async fuel(options) {
+      readRules.check(options, 'fuel')
+      return decodeFuelReport(await engine.query(program, 'fuel', emptyBytes, options).catch(explain))
+    },
+    async setFuel(signed, options) {
+      requestRules.check(options, 'setFuel')
+      if (!isBytes(signed)) throw new NitroError('InvalidArgument', 'setFuel takes the bytes of a signed order')
+      return decodeFuelReport(await engine.command(program, 'setFuel', signed, options))
     },
     async usage(options) {
       readRules.check(options, 'usage')

@@ -28,6 +28,7 @@ const frozen = {
     programOptions: 9,
     settings: 10,
     programs: 11,
+    signedBatches: 12,
   },
   programNumbers: {
     kv: 1,

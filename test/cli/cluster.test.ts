@@ -174,7 +174,7 @@ test('hash exits with 1 when states differ', async () => {
 })
 
 test('member list leaves incarnations to JSON', async () => {
-  const admin = { members: async () => [member('n1', 'x:1')] }
+  const admin = { members: async () => [member('n1', 'x:1')], status: async () => nodeStatus() }
   const table = await runInHarness(['member', 'list'], { admin })
   expect(table.out).toBe(
     'NAME  ID  ADDRESS  ROLE   LEADER  CONNECTED  MATCH\nn1     1  x:1      voter  yes     yes            9\n',

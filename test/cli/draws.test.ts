@@ -120,7 +120,7 @@ describe('draw', () => {
 
   test.each([
     [{ flagsUpTo: 5 }, /--flags-up-to\nhint: "npx nitrostate status" shows who lacks flag 6\n$/],
-    [{ consensus: 'bft' }, /BFT has no draws\nhint: draws need a cluster that runs Raft/],
+    [{ consensus: 'bft', flagsUpTo: 11 }, /shows who lacks flag 6\n$/],
   ] as const)('explains why a cluster with %o has none', async (options, said) => {
     await cluster.start('a', { listen: 'a:1', ...options })
     for (const line of ['draw one', 'draw --key', 'draw --new-key'])

@@ -11,6 +11,8 @@ import { type CliContext, type OutputStream, runCli } from '../../src/cli/index.
 export interface HarnessOptions {
   readonly store?: Store
   readonly admin?: Partial<Admin>
+  /** Overrides `admin` for the connection to one endpoint. */
+  readonly adminAt?: (endpoint: string) => Partial<Admin>
   readonly input?: string | Uint8Array | AsyncIterable<Uint8Array>
   /** Interactive input. If set, standard input is a terminal. */
   readonly typed?: readonly string[]
@@ -97,6 +99,7 @@ export function cliHarness(options: HarnessOptions = {}): { context: CliContext;
           ...unused<Admin>(),
           ...(options.node?.admin && { status: options.node.admin.status }),
           ...options.admin,
+          ...options.adminAt?.(up),
         },
         auth: options.node?.auth ?? unused(),
         trust: options.node?.trust ?? plainTrust,

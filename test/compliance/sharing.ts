@@ -208,6 +208,16 @@ export function testSharing(name: string, make: () => Sharing): void {
       expect(expected).not.toEqual(await signatures())
     })
 
+    it('verifies whole signatures, and refuses those that are altered or belong to another name', async () => {
+      const key = keyOf(await three())
+      const { signatures: good } = await sharing.combine(await gather(sharing, await three(), [1, 2], names))
+      const verify = (given) =>
+        sharing.verify({ key, drawn: names.map((name, at) => ({ name, signature: given[at] })) })
+      expect(await verify(good)).toBe(true)
+      expect(await verify(good.toReversed())).toBe(false)
+      for (const spoil of spoilers) expect(await verify(good.with(1, spoil(good[1])))).toBe(false)
+    })
+
     it('rejects once it is closed', async () => {
       const closed = make()
       closed.close()

@@ -68,6 +68,44 @@ const told = (findings: readonly Finding[]): string[] =>
   findings.map(({ tone, what, follows }) => `${tone}: ${what}. ${follows}`)
 const whats = (...all: MemberReply[]): string[] => clusterProblems(round(all)).map(({ what }) => what)
 
+describe('problems of a BFT cluster', () => {
+  const honest = { role: 'leader', evidence: [] } as const
+  const against = (member: string, more = {}): Partial<NodeStatus> => ({
+    evidence: [{ member, view: 7, votes: ['finalize', 'nullify'], ...more }],
+  })
+  const shortages = [{ member: 'n1', memberId: 1, resource: 'disk', blocksGrowth: true }] as const
+  const space = { bytes: 9, keys: 1, historyBytes: 0, quotaBytes: 0, quotaKeys: 0, reachedQuotas: [], shortages }
+
+  test('a member is called Byzantine once more members confirm it than may lie, and until it is removed', () => {
+    expect(whats(against('n3'), against('n3'), honest, honest)).toEqual(['n3 is proven to be Byzantine'])
+    expect(whats(against('n3', { removed: true }), against('n3', { removed: true }), honest, honest)).toEqual([])
+    expect(whats(against('n3'), against('n3'), honest, honest, honest, honest, honest).join()).not.toContain('n3')
+  })
+
+  test.each<[Partial<NodeStatus>, string[]]>([
+    [against('n1'), ['n4 reports evidence that too few members confirm']],
+    [{ name: 'n1', ready: false }, ['n4 is not ready']],
+    [{ stateHash: 'b' }, ['n4 reports another state than other members']],
+    [{ commitIndex: 1e12, term: 1e12, sessions: 1e6 }, []],
+    [{ appliedIndex: 200_001, space }, []],
+  ])('the false report %j blames no other member', (lie, expected) => {
+    expect(whats(honest, honest, honest, lie)).toEqual(expected)
+  })
+
+  test('a shortage and a lag that enough members confirm are problems', () => {
+    const [short, behind] = [
+      { ...honest, space },
+      { ...honest, commitIndex: 1, appliedIndex: 1 },
+    ]
+    expect(whats(short, short, behind, honest)).toEqual(['n3 is behind', 'n1 is short of disk space'])
+  })
+
+  test('one member that claims a quorum does not hide that the others have none', () => {
+    const cutOff = { ...honest, leader: '', ready: false }
+    expect(whats(cutOff, cutOff, cutOff, honest)).toEqual(['The members reach no quorum'])
+  })
+})
+
 describe('problems of the cluster', () => {
   test('a healthy cluster has none, with one member or three', () => {
     expect([...whats({}), ...whats({}, {}, {})]).toEqual([])
@@ -93,7 +131,7 @@ describe('problems of the cluster', () => {
 
   test('a BFT cluster of seven bears two losses, where Raft bears three', () => {
     const seven = (said: MemberReply): MemberReply[] => [said, said, said, said, 'away', 'away', 'away']
-    expect(whats(...seven({ evidence: [] }))).toContain('The cluster has no majority')
+    expect(whats(...seven({ evidence: [] }))).toContain('The cluster has no quorum')
     expect(whats(...seven({}))).not.toContain('The cluster has no majority')
   })
 
@@ -117,7 +155,6 @@ describe('problems of the cluster', () => {
     [{ stateHash: 'b' }, 'The states of n1, n2 and n3 are not all the same'],
     [{ sessions: 9001 }, 'The sessions of clients are near their limit'],
     [{ version: '1.1.0' }, 'The members run different releases'],
-    [{ evidence: [{ member: 'n3', view: 1, votes: ['a', 'b'] }] }, 'n3 is proven to be Byzantine'],
   ])('%j is told as "%s"', (status, what) => {
     expect(whats({}, status, {})).toEqual([what])
   })

@@ -6,6 +6,7 @@
  * set. SHOTS names a folder for screenshots of every audited page.
  */
 import { access } from './dashboard/access.ts'
+import { bft } from './dashboard/bft.ts'
 import { checks } from './dashboard/checks.ts'
 import { closedLinks } from './dashboard/closed-links.ts'
 import { crowd } from './dashboard/crowd.ts'
@@ -38,6 +39,7 @@ await runWithFixture({
   access,
   limited,
   minority,
+  bft,
   rough,
   revoked,
   returning,

@@ -2,9 +2,9 @@
  * Follows the manual as a new user would on their first day, with the packed package and in empty folders. Commands and
  * programs are taken from the installed manual, and their output is compared with the manual's; `day/substitutions.ts` lists
  * all substitutions. At the end it prints how long each step took, and how many lines the user typed or pasted. Needs
- * chromium, etcdctl, curl, openssl, and npm's registry.
+ * chromium, etcdctl, curl, openssl, clang, lld, and npm's registry.
  *
- * Parts: dev, document, money, settings, kill, replace, restore, upgrade. Name some to run only those.
+ * Parts: dev, bft, document, money, settings, kill, replace, restore, upgrade. Name some to run only those.
  *
  * NODES lists the Node binaries to test, separated by colons. Default: the one that runs this script.
  * NITROSTATE_RELEASES names the folder with the packed release to upgrade from. With KEEP set, the folders are kept,
@@ -13,6 +13,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { packedRelease } from '../compat/builds.ts'
+import { quickstartOnBft } from './day/bft.ts'
 import { setUpDeployment, type Deployment } from './day/deployment.ts'
 import { Day, type StepCost } from './day/day.ts'
 import { summaryTable } from './day/summary.ts'
@@ -28,7 +29,7 @@ import { chosenParts, CheckFailed, main } from './harness/index.ts'
 const deploymentSteps = new Map<string, (day: Day, deployment: Deployment) => Promise<void>>(
   Object.entries({ document: note, money, settings, kill: killServer, replace: replaceMember, restore: restoreBackup }),
 )
-const parts = Object.fromEntries(['dev', ...deploymentSteps.keys(), 'upgrade'].map((name) => [name, name]))
+const parts = Object.fromEntries(['dev', 'bft', ...deploymentSteps.keys(), 'upgrade'].map((name) => [name, name]))
 const chosen = chosenParts('day', parts).chosen.map(([name]) => name)
 
 function earlierRelease(): string | undefined {
@@ -63,6 +64,7 @@ await main('day', async ({ report, directory }) => {
       places: await Substitutions.find(),
     })
     if (chosen.includes('dev')) await day.chapter(() => quickstart(day))
+    if (chosen.includes('bft')) await day.chapter(() => quickstartOnBft(day))
     const steps = chosen.flatMap((name) => deploymentSteps.get(name) ?? [])
     if (steps.length > 0) {
       await day.chapter(async () => {

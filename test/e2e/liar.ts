@@ -12,9 +12,13 @@ import { parseArgs } from 'node:util'
 import { connect } from '../../src/client/index.ts'
 import { Writers } from './failover/writers.ts'
 import { Cluster, expect, main, nitrostate, patchedBuild, until, writeCounterProgram } from './harness/index.ts'
+import { falseDocuments } from './liar/documents.ts'
 import { verifyAnswers } from './liar/verify-answers.ts'
 import { answersFalsely, behaviours, votesTwice } from './liar/behaviours.ts'
+import { falseDraws } from './liar/draws.ts'
 import { CrashInjector } from './liar/crashes.ts'
+import { falseNames } from './liar/false-names.ts'
+import { floods } from './liar/floods.ts'
 
 const honest = ['n1', 'n2', 'n3']
 const liar = 'n4'
@@ -42,6 +46,7 @@ await main('liar', async ({ directory, only, report }) => {
     const writers = new Writers(await Promise.all(honest.map(() => cluster.client(honest))), counters, pauseMs)
     const { ledger } = writers
     writers.start()
+    await falseNames(report, cluster, liar)
     for (const [at, { way, main: liarsMain }] of ways.entries()) {
       report.section(`one of four ${way}`)
       await ordeal.change(liarsMain)
@@ -85,4 +90,7 @@ await main('liar', async ({ directory, only, report }) => {
   } finally {
     await cluster.close()
   }
+  await falseDraws(report, join(directory, 'draws'))
+  await falseDocuments(report, join(directory, 'documents'))
+  await floods(report, join(directory, 'floods'))
 })

@@ -1,11 +1,12 @@
 /**
  * Runs end-to-end scenarios: `npm run e2e -- NAME[,NAME...] [options]`. Several scenarios run in sequence, and each
- * gets all options.
+ * gets all options. README.md explains `--consensus bft`.
  */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { handleHelp } from '../../bench/harness/usage.ts'
+import { chooseBft } from './harness/consensus.ts'
 import { expect, Report } from './harness/report.ts'
 
 const scripts: Readonly<Record<string, string>> = {
@@ -50,6 +51,9 @@ const scripts: Readonly<Record<string, string>> = {
   day: 'one day with all parts, by the lines of the installed manual; needs chromium and etcdctl',
 }
 
+/** The scripts that take `--consensus bft`. */
+const withBft = ['trust', 'documents', 'yjs', 'modules', 'draws', 'service', 'streams', 'run']
+
 /** About how many minutes a script took on two busy cores. */
 const minutes: Readonly<Partial<Record<string, string>>> = {
   failover: '4',
@@ -71,7 +75,7 @@ const minutes: Readonly<Partial<Record<string, string>>> = {
   liar: '3',
 }
 
-const [list, ...options] = process.argv.slice(2)
+const [list, ...options] = process.argv.slice(2).flatMap((word) => word.split(/(?<=^--consensus)=/))
 const names = list?.split(',') ?? []
 const isAsked = list === undefined || list === '--help' || list === '-h'
 if (names.length === 0 || names.some((name) => !Object.hasOwn(scripts, name))) {
@@ -79,15 +83,30 @@ if (names.length === 0 || names.some((name) => !Object.hasOwn(scripts, name))) {
     const time = minutes[name]
     return `  ${name.padEnd(12)}${about}${time === undefined ? '' : ` (${time} min)`}\n`
   })
-  const usage = `usage: npm run e2e -- NAME[,NAME...] [options]\n\n${lines.join('')}\nTimes are for two busy cores.\n`
+  const bft = `With --consensus bft, these run on BFT with a member that lies: ${withBft.join(', ')}.`
+  const usage = `usage: npm run e2e -- NAME[,NAME...] [options]\n\n${lines.join('')}\nTimes are for two busy cores.\n${bft}\n`
   if (isAsked) process.stdout.write(usage)
   else process.stderr.write(`there is no script ${list}\n${usage}`)
   process.exit(isAsked ? 0 : 2)
 }
 
+function refuse(message: string): never {
+  process.stderr.write(`${message}\n`)
+  process.exit(2)
+}
+
+const consensusAt = options.indexOf('--consensus')
+if (consensusAt >= 0) {
+  const protocol = options[consensusAt + 1]
+  if (protocol !== 'raft' && protocol !== 'bft') refuse('--consensus takes raft or bft')
+  const unable = names.find((name) => !withBft.includes(name))
+  if (unable !== undefined) refuse(`${unable} does not take --consensus; these do: ${withBft.join(', ')}`)
+  if (protocol === 'bft') chooseBft()
+}
+
 if (names.length === 1) {
   handleHelp(`test/e2e/${names[0]}.ts`, options)
-  process.argv.splice(2, 1)
+  process.argv.splice(2, Infinity, ...(consensusAt < 0 ? options : options.toSpliced(consensusAt, 2)))
   await import(`./${names[0]}.ts`)
 } else {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(1))

@@ -2,7 +2,8 @@
  * Tests deployed programs (WebAssembly modules) on real servers. Needs Debian's `clang` and `lld`, and the packed
  * release (see `../compat/builds.ts`).
  *
- * Parts: three, hostile, versions, upgrade, unable. Name some to run only those. `--short` is the quick run for every
+ * Parts: three, hostile, versions, upgrade, unable, and with `--consensus bft` unchecked.
+ * Name some to run only those. `--short` is the quick run for every
  * change: the first three parts, with fewer calls.
  *
  * NODES lists the Node binaries for `versions` and `unable`, separated by colons. Default: the one that runs this
@@ -14,8 +15,9 @@ import { chosenParts, main } from './harness/index.ts'
 import { hostile } from './modules/hostile.ts'
 import { unable, upgrade, versions } from './modules/mixed.ts'
 import { three } from './modules/three.ts'
+import { unchecked } from './modules/unchecked.ts'
 
-const parts = { three, hostile, versions, upgrade, unable }
+const parts = { three, hostile, versions, upgrade, unable, unchecked }
 const { chosen, isShort } = chosenParts('modules', parts)
 const areAll = chosen.length === Object.keys(parts).length
 

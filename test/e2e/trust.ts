@@ -4,10 +4,10 @@
  *
  * `--short` is the quick run for every change, with fewer clients and less time. Parts: lines, etcd, refusals,
  * revocation, restored, logins, renewal, failover, change, expired. Name some to run only those. The first six share
- * one cluster, which `lines` sets up in any case.
+ * one cluster, which `lines` sets up in any case. With `--consensus bft` there is also the part members.
  */
 import { parseArgs } from 'node:util'
-import { main } from './harness/index.ts'
+import { isBft, main } from './harness/index.ts'
 import type { Report } from './harness/index.ts'
 import { change } from './trust/change.ts'
 import { etcdClients } from './trust/etcd-clients.ts'
@@ -16,6 +16,7 @@ import { failover } from './trust/failover.ts'
 import { lines } from './trust/lines.ts'
 import type { SharedSetup } from './trust/lines.ts'
 import { logins } from './trust/logins.ts'
+import { members } from './trust/members.ts'
 import { refusals } from './trust/refusals.ts'
 import { renewal } from './trust/renewal.ts'
 import { restored } from './trust/restored.ts'
@@ -32,11 +33,19 @@ const sharedClusterParts: Readonly<Record<string, SharedClusterPart>> = {
   restored,
   logins: async (report, { closed: { cluster, directory } }) => {
     const { address, dataDir } = cluster.at('n1')
-    await report.check('companies, devices and pages log in', () => logins(address, dataDir, directory))
+    await report.check('companies, devices and pages log in', () =>
+      logins(address, dataDir, directory, isBft() ? cluster : undefined),
+    )
   },
 }
 /** Parts that start their own clusters. */
-const standaloneParts: Readonly<Record<string, Part>> = { renewal, failover, change, expired }
+const standaloneParts: Readonly<Record<string, Part>> = {
+  renewal,
+  failover,
+  change,
+  expired,
+  ...(isBft() && { members }),
+}
 
 await main('trust', async ({ report, directory, only }) => {
   const { values, positionals: asked } = parseArgs({

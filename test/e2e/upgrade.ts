@@ -2,10 +2,11 @@
  * Tests rolling upgrades from each packed release to this build, back, and forward again. Clients of both versions and
  * of etcd meanwhile write, read, watch and hold locks, and must be unaffected. If this build has flags (feature gates)
  * that the release lacks, they are activated at the end, and the release must then be rejected. From 0.2.0 on,
- * documents, streams, draws and modules are in use throughout, and a BFT cluster is upgraded too. In the end each
+ * documents, streams, draws and modules are in use throughout, and a BFT cluster is upgraded too, and switched to TLS. In the end each
  * cluster must have kept its history, and takes a quota.
  *
  * `--release VERSION` selects one release. `--seconds` is how long clients work for each release, by default 180.
+ * `--only-bft` leaves the Raft clusters out.
  * `--short` is the quick run for every change: ten clients of each version, and members are replaced as fast as
  * possible. Needs the packed releases and npm's registry (see `../compat/builds.ts`).
  */
@@ -22,6 +23,7 @@ await main('upgrade', async ({ report, directory, only }) => {
     args: [...only],
     options: {
       release: { type: 'string' },
+      'only-bft': { type: 'boolean', default: false },
       seconds: { type: 'string', default: '180' },
       short: { type: 'boolean', default: false },
     },
@@ -32,7 +34,8 @@ await main('upgrade', async ({ report, directory, only }) => {
   removeWhenInterrupted(directory)
   for (const builds of await install(directory, packedReleases(values.release))) {
     const { version } = builds
-    await upgradeRaft(report, builds, { directory: join(directory, version, 'raft'), seconds, clientsEach })
+    if (!values['only-bft'])
+      await upgradeRaft(report, builds, { directory: join(directory, version, 'raft'), seconds, clientsEach })
     if (isSince('0.2.0', builds)) await upgradeBft(report, builds, join(directory, version, 'bft'))
   }
 })

@@ -1,28 +1,14 @@
 /** Members that have applied the same log have the same state digest, whatever the layout of their records on disk. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { encodeValue, fromLatin1, hex, latin1, utf8 } from '../../base/index.ts'
-import { encodeTxnArgs, encodeWriteArgs, metadataKey } from '../../execution/index.ts'
+import { encodeValue, latin1, utf8 } from '../../base/index.ts'
+import { encodeTxnArgs, encodeWriteArgs } from '../../execution/index.ts'
 import type { Program, PutOperation } from '../../execution/index.ts'
-import { StateDigest } from '../../execution/machine/digest.ts'
-import { nodeCrypto } from '../../src/storage/index.ts'
 import { anyCapacity } from './capacities.ts'
+import { digestOf } from './digest-of.ts'
 import { MachineHarness, call, codeOf, del, numbered, open, put } from './harness.ts'
 import type { Disk, Options } from './harness.ts'
 import { acquire, cancel, grantLease, keepAlive, resource, revoke } from './sync-harness.ts'
-
-const salt = new Uint8Array(32).fill(7)
-
-function digestOf(disk: Disk, bucketSizes?: { readonly bucketRows: number; readonly bucketsMax: number }): string {
-  const digest = new StateDigest(nodeCrypto, salt, disk.get(latin1(metadataKey)) as Uint8Array, bucketSizes)
-  for (;;) {
-    for (const [key, value] of disk) for (const _ of digest.add(fromLatin1(key), value));
-    const steps = digest.finish()
-    let step = steps.next()
-    while (step.done !== true) step = steps.next()
-    if (step.value !== undefined) return hex(step.value)
-  }
-}
 
 const operation = (key: string, value: string, lease = 0): PutOperation => ({
   kind: 'put',

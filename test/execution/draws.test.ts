@@ -28,7 +28,7 @@ class DrawsHarness {
   run(method: keyof typeof drawsTable.commands, args: Uint8Array): string {
     try {
       drawsTable.commands[method].handler(
-        { draws: this.draws, space: { growth: () => undefined } } as BuiltinContext,
+        { draws: this.draws, makers: { areRequired: false }, space: { growth: () => undefined } } as BuiltinContext,
         new ByteReader(args),
         false,
       )

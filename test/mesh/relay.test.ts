@@ -7,13 +7,14 @@ import { overheadBytes } from '../../net/gossip/limits.ts'
 import { Backlog, Relay } from '../../net/gossip/rooms.ts'
 import { VirtualTime } from '../net/schedulers.ts'
 
-function relayed(capacityBytes = 1 << 20) {
+function relayed(capacityBytes = 1 << 20, peerShare = 1) {
   const time = new VirtualTime()
   const backlog = new Backlog(capacityBytes)
   const relay = new Relay({
     clock: time,
     scheduler: time,
     metrics: silentMetrics,
+    peerShare: () => peerShare,
     spread: () => undefined,
     keep: (room, frame) => backlog.add(room, frame),
     kept: (room) => backlog.of(room),
@@ -58,6 +59,18 @@ test.each([2, 3, 5])('whoever comes later gets the last %i changes that there is
   expect([ann.heard, guest('b').heard]).toEqual([['entered'], ['entered', ...all.slice(-count)]])
   backlog.clear()
   expect(guest('c').heard).toEqual(['entered'])
+})
+
+test('a peer that has filled its share of the memory leaves room for the other peers', () => {
+  const { guest, relay } = relayed(1 << 20, 2 ** -26)
+  const ann = guest('a')
+  const show = (peer: string, seat: string) =>
+    relay.receive(peer, encode(roomMessage, { type: 'show', room: 'r', seat, user: '', state: utf8('1') }))
+  for (const seat of ['x', 'y', 'z']) show('liar', seat)
+  show('honest', 'b')
+  relay.removePeer('liar')
+  show('liar', 'y')
+  expect(ann.heard).toEqual(['entered', 'x=1', 'b=1', 'x=', 'y=1'])
 })
 
 test('a seat stays when its old connection ends after the new one began, and no other user can take it', () => {

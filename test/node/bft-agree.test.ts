@@ -63,6 +63,17 @@ describe('in a cluster of four with a liar', () => {
     world.stop()
   })
 
+  test('documents are read and changed while others write', async () => {
+    await using client = await open()
+    await amidWrites(async () => {
+      const note = await client.store.doc('note')
+      await note.change((doc) => doc.text('body').insert(0, 'truth')).anchored()
+      await using reader = await open()
+      expect((await reader.store.doc('note')).text('body').toString()).toBe('truth')
+    })
+    await client.store.forgetDoc('note', { timeoutMs: 60_000 })
+  })
+
   test('its own client is deceived', async () => {
     const client = await open({ endpoints: ['d:1'], agree: false })
     await client.store.put('k', 'truth')
@@ -121,9 +132,8 @@ describe('agree is refused', () => {
   const messageOf = (options: ConnectOptions): Promise<unknown> =>
     connect({ agree: true, ...options }).catch((error: { readonly message: string }) => error.message)
 
-  test('without the addresses of four members, and with a login', async () => {
+  test('without the addresses of four members', async () => {
     expect(await messageOf({ endpoints: endpoints.slice(1) })).toContain('at least 4, not 3')
-    expect(await messageOf({ endpoints, user: 'ada', password: 'x' })).toContain('no logins')
   })
 
   test('in web pages', async () => {

@@ -4,6 +4,7 @@ import { utf8 } from '../../base/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
 import type { Node } from '../../src/node/index.ts'
+import { Activations } from '../../src/replica/simplex/activations.ts'
 import { OwnBatches } from '../../src/replica/simplex/own-batches.ts'
 import { BlockSync } from '../../src/replica/simplex/block-sync.ts'
 import { SimplexOrdering } from '../../src/replica/simplex/simplex-ordering.ts'
@@ -46,9 +47,7 @@ describe('in a cluster of four of whom one may lie', () => {
         () => 'ok',
         (error: { code: string }) => error.code,
       )
-    expect(await code(client.auth.userAdd('ada', { password: 'x' }))).toBe('ProtocolMismatch')
-    expect(await client.auth.status()).toMatchObject({ enabled: false })
-    expect(await code(client.store.doc('note'))).toBe('ProtocolMismatch')
+    expect(await code(client.trust.invite({}))).toBe('ProtocolMismatch')
     expect(await code(client.admin.transferLeadership())).toBe('InvalidArgument')
   })
 })
@@ -165,4 +164,21 @@ test('a member that catches up in parts does not send again what a later part ha
   vi.restoreAllMocks()
   await Promise.all(nodes.map((node) => node.close()))
   world.stop()
+})
+
+test('a read of documents waits for their flag, which comes on after a new cluster is ready', async () => {
+  const world = new World()
+  world.usual = { consensus: 'bft' }
+  const activations = vi.spyOn(Activations.prototype, 'tick').mockReturnValue()
+  const nodes = await world.form(...names)
+  try {
+    const opening = (nodes[0] as Node).store.doc('note')
+    world.time.after(500, () => activations.mockRestore())
+    await using note = await opening
+    expect(note.text('body').toString()).toBe('')
+  } finally {
+    activations.mockRestore()
+    await Promise.all(nodes.map((node) => node.close()))
+    world.stop()
+  }
 })

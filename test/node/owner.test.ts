@@ -116,7 +116,7 @@ describe('a login of the owner', () => {
     newChallenge: () => challenge,
     isOwner: (_member: string, _challenge: Uint8Array, signature: Uint8Array) => signature[0] === 1,
     whyNotOwner: () => 'other keys',
-    memberToken: () => undefined,
+    ownerToken: () => '',
   } as unknown as LocalAuth
   const loginFrom = (remoteAddress: string) =>
     new ConnectionLogin(auth, { remoteAddress, otherEnd: {} } as Session, undefined)

@@ -1,6 +1,6 @@
 /** Whole nodes on a memory network under virtual time. */
 import { systemWasm } from '../../base/index.ts'
-import type { KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
+import type { Certificates, KvFactory, Secrets, Sharing, Wasm } from '../../base/index.ts'
 import { MemoryNetwork } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client } from '../../src/client/index.ts'
@@ -39,6 +39,8 @@ export class World {
   folding: Folding | undefined
   /** The port that computes a node's draws. Default: also a worker thread. */
   sharing: ((name: string) => Sharing) | undefined
+  /** Default: real certificates, whose code is loaded while virtual time runs on. */
+  certificates: Certificates | undefined
   /** The WebAssembly engine of a node. */
   wasm: (name: string) => Wasm = () => compilingAtOnce
   /** The loaders that nodes use in place of `import()`. */
@@ -93,6 +95,7 @@ export class World {
       kv: this.kv(name),
       transport: this.network.transport(name),
       secrets: this.secrets,
+      certificates: this.certificates,
       wasm: this.wasm(name),
       ...(this.folding && { folding: this.folding }),
       ...(sharing && { sharing: () => Promise.resolve(sharing(name)) }),

@@ -154,7 +154,13 @@ function operatorCalls({ admin, auth, trust }): Calls {
       removeProgram: ['p'],
       listPrograms: [],
     }),
-    ...methods('SettingsAdmin', admin, { settings: [], configure: [{}], usage: [] }),
+    ...methods('SettingsAdmin', admin, {
+      settings: [],
+      configure: [{}],
+      usage: [],
+      fuel: [],
+      setFuel: [new Uint8Array()],
+    }),
     ...methods('UserManagement', auth, {
       enable: [],
       disable: [],

@@ -6,11 +6,11 @@ import { Activations } from '../../src/replica/simplex/activations.ts'
 import type { ActivationsOptions } from '../../src/replica/simplex/activations.ts'
 
 /**
- * Validates the activation of a flag (feature gate) on a single member that supports flags 2 and 5, of which 2 is
+ * Validates the activation of a flag (feature gate) on a single member that supports flags 2, 4, 5 and 12, of which 2 is
  * active.
  */
 function verdictOn(flag: number, more = {}, check: ActivationsOptions['check'] = checkCommand) {
-  const activation = { active: { programs: [], flags: [2] }, offer: { programs: [], flags: [2, 5] } }
+  const activation = { active: { programs: [], flags: [2] }, offer: { programs: [], flags: [2, 4, 5, 12] } }
   const options = { check, memberStatus: { machine: { activation } }, configuration: () => ({ members: [] }) }
   const writer = new ByteWriter()
   encodeCommand(writer, {
@@ -23,7 +23,7 @@ function verdictOn(flag: number, more = {}, check: ActivationsOptions['check'] =
 }
 
 test('an activation waits unless all its flags are offered', () => {
-  expect([2, 5, 6].map((flag) => verdictOn(flag))).toEqual(['conditional', 'conditional', 'wait'])
+  expect([2, 5, 7].map((flag) => verdictOn(flag))).toEqual(['conditional', 'conditional', 'wait'])
 })
 
 test('an activation that no honest member makes is refused for good', () => {
@@ -35,4 +35,9 @@ test.each(['Unavailable', 'UnknownProgram'] as const)('a command waits if the ow
     throw new NitroError(code, 'its flag is off')
   }
   expect(verdictOn(5, { program: 'bank' }, check)).toBe('wait')
+})
+
+test('documents are activated only together with signed batches', () => {
+  const both = { args: encodeOffer({ programs: [], flags: [4, 12] }) }
+  expect([verdictOn(4), verdictOn(4, both)]).toEqual(['wait', 'conditional'])
 })

@@ -20,18 +20,20 @@ async function open(files = new MemoryFiles()) {
   const away = new Set<number>()
   const epochs = {
     newest: 0,
+    isMember: (): boolean => true,
     nameOf: (member: number) => `n${member}`,
     hasSigned: ({ signature }: Vote) => signature[0] !== 1,
   }
+  const accused: number[] = []
   const evidence = new Evidence({
-    ports: { files, logger: silentLogger, metrics: silentMetrics },
+    ports: { files, logger: silentLogger, metrics: { ...silentMetrics, set: (_, count) => void accused.push(count) } },
     dataDir: 'data',
     epochs: () => epochs,
     send: (to, proof) => !away.has(to) && sent.push({ to, proof }) > 0,
     forged: (member) => forged.push(member),
   })
   await evidence.load()
-  return { evidence, epochs, files, sent, forged, away }
+  return { evidence, epochs, files, sent, forged, away, accused }
 }
 
 test('one proof for each member is kept, also on disk', async () => {
@@ -115,4 +117,12 @@ test('who does not know the members of an epoch yet judges its proofs later, and
   evidence.sendTo([])
   // A member can make others store only a few proofs.
   expect([forged, evidence.found.length]).toEqual([[4], 16])
+})
+
+test('a member that has been removed no longer counts as accused', async () => {
+  const { evidence, epochs, accused } = await open()
+  evidence.suspect(...ofTwoBlocks(3))
+  epochs.isMember = () => false
+  evidence.sendTo([])
+  expect(accused).toEqual([1, 0])
 })

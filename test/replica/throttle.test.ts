@@ -21,7 +21,8 @@ class Member extends VirtualTime {
   readonly memberStatus = {
     isLeader: true,
     halted: false,
-    machine: { modules: { has: () => true, lateFor: () => this.isLate } },
+    selfId: 1,
+    machine: { makers: { current: 0 }, modules: { has: () => true, lateFor: () => this.isLate } },
   }
   readonly share: Throttle
   /** The time that calls and queries have taken, by `NAME calls` and `NAME queries`. */
@@ -229,4 +230,19 @@ test('a call that never comes out of the log is forgotten, at once by a member t
   member.memberStatus.isLeader = false
   member.runFor(100)
   expect(member.share.tryAdmit('a')).toBe(true)
+})
+
+test("on BFT the calls of another member halve the share, but don't use it up", () => {
+  const member = new Member()
+  const { makers } = member.memberStatus.machine
+  const foreignCall = () => {
+    makers.current = 2
+    member.share.seen('a')
+    member.share.charge('a', spin.ms, spin.fuel, 0, spin.failure, false)
+    makers.current = 1
+    member.after(10, foreignCall)
+  }
+  foreignCall()
+  member.press('a', spin, 1)
+  expect(member.parts()).toEqual({ 'a calls': between(0.2, 0.27) })
 })

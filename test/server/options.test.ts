@@ -143,7 +143,6 @@ test('every setting can be given in each of its three ways', () => {
 })
 
 test.each([
-  [{ services: true, consensus: 'bft' }, '--services: a cluster with --consensus bft runs no services'],
   [{ servicesListen: '127.0.0.1:1' }, '--services-listen: only a server with --services'],
   [{ services: true, servicesListen: '0.0.0.0:1' }, 'the gateway needs --cert-file'],
   [{ services: true, servicesListen: '127.0.0.1:8082' }, 'calls and the dashboard need a port each'],

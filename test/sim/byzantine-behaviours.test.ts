@@ -10,9 +10,11 @@ import {
   maxEntryCommands,
   readEntryHeader,
 } from '../../execution/index.ts'
+import { clientHello, encodeHello } from '../../net/index.ts'
 import type { Link } from '../../net/index.ts'
 import { simulatedKeys } from '../../src/testing/ports/keys.ts'
 import { ByzantineMember, messagesIn, payloadKinds } from '../../src/testing/byzantine/byzantine-member.ts'
+import { encodeCosignFrame } from '../../src/replica/cosigning/frames.ts'
 import { decodeFrame, encodeFrame } from '../../src/replica/divergence/frames.ts'
 import { byzantineBehaviours } from '../../src/testing/byzantine/behaviours.ts'
 import { SeededRandom } from '../../src/testing/runtime/random.ts'
@@ -44,20 +46,24 @@ class Scene {
   lies = 0
   readonly postponed: (() => void)[] = []
   readonly adversary = {
+    members: new Map(),
     isActive: true,
     nowMs: 0,
+    draws: { has: () => false, ceremony: { cluster: clusterId, keys: 1, rounds: 1, schedule: { members: [2] } } },
     honestAfter: () => peers,
     favourLiars: () => undefined,
     after: (_delayMs: number, run: () => void) => this.postponed.push(run),
   }
   /** The sent messages, by receiver. */
   readonly told = new Map<string, Message[]>(peers.map((name) => [name, []]))
+  readonly active: string[] = []
   readonly given = new Map<string, Uint8Array[]>(peers.map((name) => [name, []]))
-  private readonly liar: ByzantineMember
+  readonly liar: ByzantineMember
   private readonly links: readonly Link[]
 
   constructor(name: BehaviourName) {
-    const status = (): never => ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1 }) as never
+    const status = (): never =>
+      ({ clusterId: Buffer.from(clusterId).toString('hex'), id: 1, active: this.active }) as never
     this.liar = new ByzantineMember(
       { adversary: this.adversary as never, random: new SeededRandom(name), status, lied: () => this.lies++ },
       byzantineBehaviours[name],
@@ -243,6 +249,25 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
     expect(given.length).toBeGreaterThan(64)
     expect(readEntryHeader(given[1].subarray(16)).count).toBeGreaterThan(maxEntryCommands)
   },
+  'draw forger'(scene) {
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
+    const [given] = scene.given.get('n2') ?? []
+    expect(decodeCommand(given.subarray(16 + entryHeaderBytes + 4)).program).toMatch(/draws/)
+  },
+  spender(scene) {
+    scene.active.push('flag 12')
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
+    expect(readEntryHeader(scene.given.get('n2')[0].subarray(16))).toMatchObject({ count: maxEntryCommands, maker: 1 })
+  },
+  'false maker'(scene) {
+    scene.active.push('flag 12')
+    for (let view = 5; view < 30; view++) {
+      scene.adversary.nowMs += 500
+      scene.hear({ type: 'vote', vote: scene.vote('notarize', view, undefined, 2) })
+    }
+    const makers = scene.given.get('n2').map((given) => readEntryHeader(given.subarray(16)).maker)
+    expect(new Set(makers)).toEqual(new Set([1, 2, 1_000, undefined]))
+  },
   activator(scene) {
     scene.hear({ type: 'vote', vote: scene.vote('notarize', 5, undefined, 2) })
     const [given] = scene.given.get('n2') ?? []
@@ -251,12 +276,42 @@ const scenes: Readonly<Record<BehaviourName, (scene: Scene) => void>> = {
       method: 'activate',
     })
   },
+  impostor(scene) {
+    const plans = []
+    scene.adversary.impersonate = (plan) => plans.push(plan)
+    for (const name of ['n2', 'n3'])
+      scene.liar.onReceive(encodeHello({ ...clientHello(name, new Uint8Array(8)), role: 'peer' }))
+    scene.hear({ type: 'vote', vote: scene.vote('notarize', 1) })
+    expect(plans.flatMap(({ to, victim }) => [to, victim.name]).toSorted((a, b) => a.localeCompare(b))).toEqual([
+      'n2',
+      'n3',
+    ])
+  },
   'false hashes'(scene) {
     const samples = [{ index: 5, hash: 'h'.repeat(16) }]
     scene.send(encodeFrame({ type: 'report', samples }), Uint8Array.of(1, frameKinds.divergence))
     const told = decodeFrame(scene.given.get('n2')[0])
     expect(told).toMatchObject({ samples: [{ index: 5 }], choice: { member: 'n2' } })
     expect(told.samples).not.toEqual(samples)
+  },
+  'false documents'(scene) {
+    scene.send(Uint8Array.of(payloadKinds.state, 1, 100, 0, 0, 0, 0, 0, 0, 0))
+    expect(new ByteReader(scene.given.get('n2')[0], 1).u64()).toBeLessThan(100)
+  },
+  'false folds'(scene) {
+    Object.assign(scene.adversary, { memberCount: 4 })
+    const command = { method: 'fold', membersVersion: 4, stateVersion: 1, args: Uint8Array.of(1) } as const
+    for (let id = 0; id < 5; id++)
+      scene.send(encodeCosignFrame({ id, appliedIndex: 1, command }), Uint8Array.of(1, frameKinds.cosign))
+    for (const run of scene.postponed) run()
+    expect(
+      decodeCommand(
+        scene.given
+          .get('n2')
+          .at(-1)
+          .subarray(16 + entryHeaderBytes + 4),
+      ).method,
+    ).toBe('cosigned')
   },
   'false snapshots'(scene) {
     const honest = new ByteWriter()

@@ -64,12 +64,12 @@ test('until somebody draws, a cluster runs no code of draws and has no timer, fr
   expect(signs()).toEqual(['code', 'file', 'frame', 'timer'])
 })
 
-test('few seeds draw, and none where members may lie', () => {
+test('few seeds draw, and all in which a member forges draws', () => {
   const drawing = Array.from({ length: 30 }, (_, seed) => seed).filter(
     (seed) => knobsOf(seed, { sessions: 10_000 }).drawers > 0,
   )
   expect(drawing).toEqual([1, 14, 27])
-  expect(knobsOf(1, { consensus: 'bft', drawers: 2, sessions: 10_000 }).drawers).toBe(0)
+  expect(knobsOf(2, { consensus: 'bft', liars: { n1: 'draw forger' }, sessions: 10_000 }).drawers).toBe(2)
 })
 
 test('a run with a member that cheats in all ways keeps every promise', async () => {

@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
 import picocolors from 'picocolors'
-import { NitroError } from '../../../base/index.ts'
 import { makeOperatorKey, readOperatorKey } from '../../identity/index.ts'
 import { protocols } from '../../replica/index.ts'
 import { homePath, shellLine } from '../../server/index.ts'
@@ -92,7 +91,7 @@ export function devCommand(context: CliContext): Command {
         tls: true,
       }),
     )
-    .option('--no-services', 'start no runner and no gateway, as with --consensus bft')
+    .option('--no-services', 'start no runner and no gateway')
     .addOption(
       new Option('--services-port <port>', 'port of the gateway; a free one if it is in use, or 0')
         .argParser(integer(0, 65_535))
@@ -107,11 +106,7 @@ export function devCommand(context: CliContext): Command {
     .option('--no-dashboard', 'serve no dashboard')
     .addHelpText('after', examples)
     .action(async (given: GivenOptions) => {
-      if (given.consensus === 'bft' && given.tls === true) {
-        throw new NitroError('InvalidArgument', 'a cluster that runs BFT has no encryption: leave --tls out')
-      }
-      const isBft = given.consensus === 'bft'
-      const options = { ...given, nodes: given.nodes ?? (isBft ? 4 : 3), services: given.services && !isBft }
+      const options = { ...given, nodes: given.nodes ?? (given.consensus === 'bft' ? 4 : 3) }
       await assertPortsFree(host, clusterPorts(options.nodes, options.port))
       const directory = await openDevDirectory(options.dataDir, options)
       try {

@@ -7,11 +7,13 @@ import { NitroError, hex, isNitroError, sharedSignatureBytes } from '../../../ba
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
-import { addSharedOptions, withClient } from '../shared-options.ts'
+import { addSharedOptions, sharedOptions, withClient } from '../shared-options.ts'
+import { operatorKeyOption, signedKeyOrder } from '../signed-membership.ts'
 
 interface Options {
   readonly key?: true
   readonly newKey?: true
+  readonly operatorKey?: string
 }
 
 const examples = `
@@ -33,11 +35,13 @@ export function drawCommand(context: CliContext): Command {
     .argument('[name]', 'name to draw for; it needs write permission on the key of that name')
     .option('--key', 'print the public key that checks draws; it is made if there is none')
     .option('--new-key', 'discard the current key permanently, and print a new one; for root')
+    .addOption(operatorKeyOption())
     .addHelpText('after', examples)
-    .action(async (name: string | undefined, { key, newKey }: Options, command: Command) => {
+    .action(async (name: string | undefined, { key, newKey, operatorKey }: Options, command: Command) => {
       if ([name, key, newKey].filter((given) => given !== undefined).length !== 1)
         throw new NitroError('InvalidArgument', 'give exactly one of a name, --key and --new-key')
-      await withClient(context, command, async ({ admin, draws }, { output = 'value', timeoutMs }) => {
+      await withClient(context, command, async (client, { output = 'value', timeoutMs }) => {
+        const { admin, draws } = client
         if (name !== undefined) {
           const { value, proof } = await draws.draw(name, { timeoutMs })
           const row = { name, value: hex(value), proof: hex(proof), key: hex(proof.subarray(sharedSignatureBytes)) }
@@ -45,7 +49,10 @@ export function drawCommand(context: CliContext): Command {
           if (name !== 'key' && name !== 'new-key') return
           return note(context, `This is the value of the name "${name}", not a key. Did you mean --${name}?`)
         }
-        if (newKey === true) await admin.newDrawKey({ timeoutMs }).catch(explainUnknownOutcome)
+        if (newKey === true) {
+          const signed = await signedKeyOrder(client, sharedOptions(context, command), operatorKey)
+          await admin.newDrawKey({ signed, timeoutMs }).catch(explainUnknownOutcome)
+        }
         await printRecord(context, output, { key: await draws.key({ timeoutMs }) }, 'key')
         if (newKey === true) await note(context, afterNewKey)
       })

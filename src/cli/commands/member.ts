@@ -1,15 +1,26 @@
 /** `nitrostate member list|add|promote|update|remove|replace|choose-state`: shows and changes the cluster's membership. */
 import { Argument, Command } from 'commander'
 import { NitroError, isNitroError, messageOf } from '../../../base/index.ts'
+import { runsBft } from '../../api/codec.ts'
 import type { MemberInfo, RequestOptions, Trust } from '../../api/index.ts'
 import type { Client } from '../../client/index.ts'
 import { shellLine } from '../../server/index.ts'
 import { endpoint } from '../arguments.ts'
+import { evidenceNotes, quorumNote } from '../bft-notes.ts'
+import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord, printRows } from '../output.ts'
 import { sharedOptions, addSharedOptions, withClient, withNode } from '../shared-options.ts'
-import { changeMembers, operatorKeyOption, signedChoice, type NewMember } from '../signed-membership.ts'
+import {
+  changeMembers,
+  fingerprintOption,
+  operatorKeyOption,
+  signedChoice,
+  type NewMember,
+} from '../signed-membership.ts'
+import { fuelCommand } from './member-fuel.ts'
+import { survey } from './status-survey.ts'
 
 const examples = `
 A new member is first a learner: it receives all data, but does not vote. When it has caught up, it
@@ -28,6 +39,8 @@ Examples:
 With BFT, start the new node first, and give the operator's key:
   nitrostate member add n5 127.0.0.1:7405 --operator-key operator.key`
 
+const forceHelp = 'with BFT: go on even if the key of draws may be lost'
+
 export function memberCommand(context: CliContext): Command {
   return new Command('member')
     .description('list and change the members of the cluster')
@@ -39,6 +52,7 @@ export function memberCommand(context: CliContext): Command {
     .addCommand(removeCommand(context))
     .addCommand(replaceCommand(context))
     .addCommand(chooseStateCommand(context))
+    .addCommand(fuelCommand(context))
 }
 
 function listCommand(context: CliContext): Command {
@@ -47,6 +61,8 @@ function listCommand(context: CliContext): Command {
     .action((_options: unknown, command: Command) =>
       withClient(context, command, async ({ admin }, { output = 'table', timeoutMs }) => {
         const members = await membersOf(context, command, await admin.members({ timeoutMs }))
+        const isBftTable = output === 'table' && runsBft(await admin.status({ timeoutMs }))
+        if (isBftTable) return printBftMembers(context, command, members)
         const hasZones = members.some(({ zone }) => zone !== undefined)
         const rows = members.map(({ name, id, address, role, leader, connected, match, incarnation, zone }) => {
           const facts = { name, id, address, role, leader, connected, match, ...(hasZones ? { zone } : {}) }
@@ -55,6 +71,20 @@ function listCommand(context: CliContext): Command {
         await printRows(context, output, rows, 'name')
       }),
     )
+}
+
+/** No member of a BFT cluster knows the progress of the others, so each is asked. */
+async function printBftMembers(context: CliContext, command: Command, listed: readonly MemberInfo[]): Promise<void> {
+  const { probes, members, bft } = await survey(context, command, 'present')
+  const rows = (members.length > 0 ? members : listed).map(({ name, id, address, role, connected }) => {
+    const status = probes.find(({ endpoint }) => endpoint === address)?.answer
+    const evidence = bft?.evidence.some(({ member }) => member === name)
+    return { name, id, address, role, quorum: status && status.leader !== '', connected, view: status?.term, evidence }
+  })
+  await printRows(context, 'table', rows, 'name')
+  if (bft === undefined) return
+  const answers = probes.map(({ answer }) => answer)
+  for (const line of [quorumNote(bft), ...evidenceNotes(bft, answers)]) await note(context, escapeText(line))
 }
 
 /** Only the leader knows the progress of each member. If another node answered, asks the leader, too, and uses its answer if it comes. */
@@ -76,30 +106,41 @@ function addCommand(context: CliContext): Command {
     .argument('<name>', 'name of the new node')
     .addArgument(new Argument('<address>', 'host:port at which others reach it').argParser(endpoint))
     .argument('[more...]', 'with BFT: names and addresses of further nodes for the same change')
+    .option('--force', forceHelp)
     .addOption(operatorKeyOption())
-    .action(
-      (name: string, address: string, more: readonly string[], { operatorKey }: OperatorKeyFlag, command: Command) =>
-        change(context, command, { added: name, address }, async (client, options, endpoints) => {
-          const { admin, trust } = client
-          if (operatorKey !== undefined) {
-            const joining = [{ name, address }, ...pairsOf(more)]
-            await changeMembers(context, client, sharedOptions(context, command), operatorKey, { joining })
-            return undefined
-          }
-          if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
-          await admin.addMember(name, address, options)
-          const invite = await inviteFor(trust, options)
-          return joinNote(context, { name, address, directory: `data/${name}`, invite }, endpoints)
-        }),
+    .addOption(fingerprintOption())
+    .action((name: string, address: string, more: readonly string[], flags: ChangeFlags, command: Command) =>
+      change(context, command, { added: name, address }, async (client, options, endpoints) => {
+        const { admin, trust } = client
+        const { force, operatorKey, fingerprint: fingerprints } = flags
+        if (operatorKey !== undefined) {
+          const joining = [{ name, address }, ...pairsOf(more)]
+          await changeMembers(context, client, sharedOptions(context, command), operatorKey, {
+            joining,
+            fingerprints,
+            force,
+          })
+          return undefined
+        }
+        if (more.length > 0) throw new NitroError('InvalidArgument', 'several nodes at once need --operator-key')
+        await admin.addMember(name, address, options)
+        const invite = await inviteFor(trust, options)
+        return joinNote(context, { name, address, directory: `data/${name}`, invite }, endpoints)
+      }),
     )
 }
 
-interface ReplaceFlags extends OperatorKeyFlag {
+interface RemoveFlags extends ChangeFlags {
+  readonly stolen?: true
+}
+
+interface ChangeFlags extends OperatorKeyFlag {
   readonly force?: true
 }
 
 interface OperatorKeyFlag {
   readonly operatorKey?: string
+  readonly fingerprint?: readonly string[]
 }
 
 /** Parses `name address name address`. Throws `InvalidArgument`. */
@@ -150,16 +191,18 @@ function removeCommand(context: CliContext): Command {
       '--stolen',
       'somebody else may have its data directory: make a new authority, so that all identities are void',
     )
+    .option('--force', forceHelp)
     .addOption(operatorKeyOption())
-    .action((name: string, { operatorKey, stolen }: OperatorKeyFlag & { readonly stolen?: true }, command: Command) =>
+    .action((name: string, { force, operatorKey, stolen }: RemoveFlags, command: Command) =>
       change(context, command, { removed: name }, async (client, options) => {
         const { admin, trust } = client
-        if (operatorKey !== undefined) {
-          await changeMembers(context, client, sharedOptions(context, command), operatorKey, { leaving: [name] })
-          return undefined
-        }
         try {
-          await admin.removeMember(name, options)
+          if (operatorKey === undefined) await admin.removeMember(name, options)
+          else
+            await changeMembers(context, client, sharedOptions(context, command), operatorKey, {
+              leaving: [name],
+              force,
+            })
         } catch (error) {
           // `--stolen` accepts a member that is already removed: its directory may have been stolen afterwards, or an
           // earlier attempt may have stopped halfway.
@@ -167,10 +210,20 @@ function removeCommand(context: CliContext): Command {
           await note(context, `${error.message}. If ${name} is mistyped, run this again with the right name.`)
         }
         if (stolen !== true) return undefined
+        if (operatorKey !== undefined && !(await hasAuthority(trust, options))) return undefined
         await trust.replaceAuthority(options)
-        return `The cluster has a new authority. Everybody but the members must be invited anew: ${context.invocation} invite`
+        return (
+          `The cluster has a new authority. Everybody but the members must be invited anew: ${context.invocation} invite --user NAME --data-dir DIR\n` +
+          `Restart runners and gateways with new invites, and then each service: ${context.invocation} service update NAME --restart`
+        )
       }),
     )
+}
+
+/** An authority that a Byzantine member has made may have no id, or no holder, so a cluster that requires TLS always counts. */
+async function hasAuthority(trust: Trust, options: RequestOptions): Promise<boolean> {
+  const { isRequired, members, trust: id } = await trust.status(options)
+  return id !== '' || isRequired || members.some(({ hasSecret }) => hasSecret)
 }
 
 function replaceCommand(context: CliContext): Command {
@@ -180,14 +233,16 @@ function replaceCommand(context: CliContext): Command {
     .addArgument(
       new Argument('[address]', 'host:port of the new node (default: the address of the old one)').argParser(endpoint),
     )
-    .option('--force', 'on a terminal: replace it even if it is connected, which shuts it down')
+    .option('--force', `on a terminal: replace it even if it is connected, which shuts it down; ${forceHelp}`)
     .addOption(operatorKeyOption())
-    .action((name: string, address: string | undefined, { force, operatorKey }: ReplaceFlags, command: Command) =>
+    .addOption(fingerprintOption())
+    .action((name: string, address: string | undefined, flags: ChangeFlags, command: Command) =>
       change(context, command, { replaced: name, address }, async (client, options, endpoints) => {
         const { admin, trust } = client
+        const { force, operatorKey, fingerprint: fingerprints } = flags
         if (operatorKey !== undefined) {
           if (address === undefined) throw new NitroError('InvalidArgument', 'give the address of the new node, too')
-          const request = { joining: [{ name, address }], leaving: [name] }
+          const request = { joining: [{ name, address }], leaving: [name], fingerprints, force }
           await changeMembers(context, client, sharedOptions(context, command), operatorKey, request)
           return undefined
         }
@@ -213,7 +268,7 @@ function chooseStateCommand(context: CliContext): Command {
         const { evidence, name: asked } = await client.admin.status(options)
         const isBft = evidence !== undefined
         await client.admin.chooseState(name, { ...options, signed }).catch((error: unknown) => {
-          // The usual hint asks for a login, but BFT has no users.
+          // The usual hint asks for a login, which is not enough on BFT.
           if (!isBft || !isNitroError(error, 'PermissionDenied')) throw error
           throw withHint(
             error,

@@ -161,7 +161,11 @@ function startNote({ invocation }: CliContext, { name, dataDir, listen, peers }:
   const own = ['--name', name, '--data-dir', dataDir, '--listen', listen]
   const others = list.length === 0 ? [] : ['--peers', list.join(',')]
   const line = shellLine(['server', ...own, ...others])
-  return `Add --tls on and --services if the old servers had them. If they had --programs, add that too. Now start the node:\n  ${invocation} ${line}`
+  const together =
+    list.length > 1
+      ? 'With TLS, give all the same --founding-secret. For BFT, add --consensus bft and --operator.\n'
+      : ''
+  return `${together}Add --tls on and --services if the old servers had them. If they had --programs, add that too. Now start the node:\n  ${invocation} ${line}`
 }
 
 function peerList(value: string): Readonly<Record<string, string>> {

@@ -3,21 +3,24 @@
  * faults.
  */
 import { Command, Option } from 'commander'
-import type { Admin, MemberInfo, NodeStatus } from '../../api/index.ts'
+import { bftRole, clipped } from '../../api/codec.ts'
+import type { NodeStatus } from '../../api/index.ts'
 import { asTyped } from '../../server/index.ts'
+import { evidenceNotes, quorumNote } from '../bft-notes.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { exitCodes, ExitWith } from '../exit-codes.ts'
 import { shortTime } from '../measures.ts'
-import { followMove } from '../endpoint-update.ts'
 import { printRows, type Row } from '../output.ts'
 import { shareNotes } from '../draw-status.ts'
 import { resourceNotes, resourceRow } from '../resource-status.ts'
 import { sharedOptions, addSharedOptions } from '../shared-options.ts'
-import { hintIfUnreachable, probeNodes, type Probe } from './node-probe.ts'
+import { hintIfUnreachable, type Probe } from './node-probe.ts'
+import { survey, type Survey } from './status-survey.ts'
 
 const examples = `
 KEYS and REVISION include the product's own keys, which "range" hides.
+With BFT, QUORUM and VIEW take the place of LEADER and TERM.
 On a terminal, the table of --resources follows the first one.
 The exit code is 5 if no node answers.
 
@@ -28,6 +31,9 @@ Examples:
   nitrostate status --resources  # size against the quota, disk, memory, pending write and lag
   nitrostate status --methods    # calls, failures and time of the programs' methods
   nitrostate status -o json      # more than the table shows`
+
+/** A column is as wide as its longest cell, which a Byzantine member could choose. */
+const bftCellMax = 200
 
 interface Options {
   readonly cluster?: true
@@ -48,48 +54,33 @@ export function statusCommand(context: CliContext): Command {
     .addHelpText('after', examples)
     .action(async ({ cluster, check, resources, methods }: Options, command: Command) => {
       const shared = sharedOptions(context, command)
-      let members: readonly MemberInfo[] = []
-      const scope = cluster === true ? 'present' : 'endpoints'
-      const probes = await probeNodes(context, command, scope, async (client, timeoutMs) => {
-        const { admin } = client
-        await followMove(context, command, client, shared.login?.identity)
-        const status = await admin.status({ timeoutMs })
-        // Members are listed only to name nodes that don't answer. A user who may not list members gets everything else.
-        if (members.length === 0) members = await membersOf(admin, timeoutMs)
-        return status
-      })
+      const found = await survey(context, command, cluster === true ? 'present' : 'endpoints')
+      const { probes, members } = found
       const output = shared.output ?? 'table'
       const anyAnswered = probes.some(answered)
       if (output !== 'table') await printRows(context, output, probes.map(fullRow), 'role')
       else if (anyAnswered && methods === true) await printMethods(context, probes)
-      else if (anyAnswered) await printTables(context, probes, members, resources === true)
+      else if (anyAnswered) await printTables(context, found, resources === true)
       for (const { endpoint, error } of probes) {
         if (error !== '') await note(context, `${endpoint}: ${error}`)
       }
-      for (const line of resourceNotes(probes.flatMap(({ answer }) => answer ?? [])))
-        await note(context, asTyped(line, context.invocation))
-      for (const line of evidenceLines(probes)) await note(context, line)
-      for (const line of drawNotes(probes, members)) await note(context, asTyped(escapeText(line), context.invocation))
+      for (const line of notesOf(found, output === 'table')) await note(context, asTyped(line, context.invocation))
       const others = members.filter(({ address }) => !probes.some(({ endpoint }) => endpoint === address))
       const step = output === 'table' ? upgradeStep(probes, others.length === 0) : undefined
-      if (step !== undefined) await note(context, step)
+      if (step !== undefined) await note(context, escapeText(step))
       await hintIfUnreachable(context, shared, probes)
       if (others.length > 0 && members.length > others.length)
-        await note(context, `Not asked: ${namesOf(others)}; --cluster asks all members.`)
+        await note(context, `Not asked: ${escapeText(namesOf(others))}; --cluster asks all members.`)
       const isHealthy = check === true ? probes.every(({ answer }) => answer?.ready) : anyAnswered
       if (!isHealthy) throw new ExitWith(exitCodes.unavailable)
     })
 }
 
 /** Scripts count on one line for each node, so only a terminal gets both tables. */
-async function printTables(
-  context: CliContext,
-  probes: readonly Probe<NodeStatus>[],
-  members: readonly MemberInfo[],
-  onlyResources: boolean,
-): Promise<void> {
+async function printTables(context: CliContext, found: Survey, onlyResources: boolean): Promise<void> {
+  const { probes, members } = found
   if (!onlyResources) {
-    await printRows(context, 'table', tableRows(probes, members), 'role')
+    await printRows(context, 'table', tableRows(found), 'role')
     if (!context.stdout.isTerminal || probes.every(({ answer }) => answer?.space === undefined)) return
     await context.stdout.write('\n')
   }
@@ -139,33 +130,17 @@ function upgradeStep(probes: readonly Probe<NodeStatus>[], areAllAsked: boolean)
   return `${when}, restart the members one by one without --flags-up-to.`
 }
 
-/** Returns one line for each Byzantine member against which any node has evidence. */
-function evidenceLines(probes: readonly Probe<NodeStatus>[]): Iterable<string> {
-  const lines = new Map<string, string>()
-  for (const { answer } of probes) {
-    for (const { member, view, votes } of answer?.evidence ?? []) {
-      const what = votes[0] === votes[1] ? `${votes[0]} for two blocks` : votes.join(' and ')
-      lines.set(member, `${member} lies: in view ${view} it has signed ${what}.`)
-    }
-  }
-  return lines.values()
-}
-
-function drawNotes(probes: readonly Probe<NodeStatus>[], members: readonly MemberInfo[]): readonly string[] {
-  const away = members.filter(({ address }) => probes.some((one) => one.endpoint === address && !answered(one)))
-  const answers = probes.flatMap(({ answer }) => answer ?? [])
-  return shareNotes(
-    answers,
-    away.map(({ name }) => name),
-  )
-}
-
-async function membersOf(admin: Admin, timeoutMs: number): Promise<readonly MemberInfo[]> {
-  try {
-    return await admin.members({ timeoutMs })
-  } catch {
-    return []
-  }
+function notesOf({ probes, members, bft }: Survey, isTable: boolean): readonly string[] {
+  const answers = probes.map(({ answer }) => answer)
+  const statuses = bft?.statuses ?? answers.filter((answer) => answer !== undefined)
+  const away = members
+    .filter(({ address }) => probes.some((one) => one.endpoint === address && !answered(one)))
+    .map(({ name }) => name)
+  return [
+    ...(bft !== undefined && isTable && statuses.length > 0 ? [quorumNote(bft)] : []),
+    ...resourceNotes(statuses),
+    ...[...(bft === undefined ? [] : evidenceNotes(bft, answers)), ...shareNotes(statuses, away)].map(escapeText),
+  ]
 }
 
 /** The names of programs, without the state machine's flags. */
@@ -190,27 +165,29 @@ function numbersOf(flags: readonly string[]): readonly number[] {
 }
 
 /** The rows of the table. They have columns for programs, versions and flags only if there is something to show. */
-function tableRows(probes: readonly Probe<NodeStatus>[], members: readonly MemberInfo[]): Row[] {
+function tableRows({ probes, members, bft }: Survey): Row[] {
   const answers = probes.flatMap(({ answer }) => (answer === undefined ? [] : [answer]))
   const hasPrograms = answers.some(({ offered }) => programsOf(offered).length > 0)
   const hasFlags = answers.some((answer) => flagsOf(answer) !== '')
   const hasVersions = new Set(answers.map(({ version }) => version)).size > 1
+  const cell = (text = ''): string => (bft === undefined ? text : clipped(text, bftCellMax))
   return probes.map((one) => ({
-    ...tableRow(one, members.find(({ address }) => address === one.endpoint)?.name),
-    ...(hasPrograms ? { active: programsOf(one.answer?.active ?? []).join(', ') } : {}),
-    ...(hasVersions ? { version: one.answer?.version } : {}),
-    ...(hasFlags ? { flags: one.answer === undefined ? '' : flagsOf(one.answer) } : {}),
+    ...tableRow(one, members.find(({ address }) => address === one.endpoint)?.name, bft !== undefined),
+    ...(hasPrograms ? { active: cell(programsOf(one.answer?.active ?? []).join(', ')) } : {}),
+    ...(hasVersions ? { version: cell(one.answer?.version) } : {}),
+    ...(hasFlags ? { flags: cell(one.answer && flagsOf(one.answer)) } : {}),
   }))
 }
 
-function tableRow({ endpoint, answer }: Probe<NodeStatus>, name: string | undefined): Row {
+function tableRow({ endpoint, answer }: Probe<NodeStatus>, name: string | undefined, isBft: boolean): Row {
   return {
     endpoint,
     name: answer?.name ?? name,
-    role: answer?.role ?? 'away',
+    role: answer === undefined ? 'away' : isBft ? bftRole(answer) : answer.role,
     ready: answer?.ready ?? false,
-    leader: answer?.leader,
-    term: answer?.term,
+    ...(isBft
+      ? { quorum: answer && answer.leader !== '', view: answer?.term }
+      : { leader: answer?.leader, term: answer?.term }),
     commit: answer?.commitIndex,
     applied: answer?.appliedIndex,
     revision: answer?.revision,

@@ -1,4 +1,5 @@
 /** Prints the summary that `nitrostate dev` shows once its nodes are ready. */
+import { bftRole, runsBft } from '../../api/codec.ts'
 import { probe } from '../commands/node-probe.ts'
 import { note, type CliContext } from '../context.ts'
 import { identityOf } from '../identity.ts'
@@ -23,10 +24,11 @@ export async function printSummary(
   const known = identity === undefined ? undefined : await identityOf(context, identity)
   const shared = { endpoints, output: undefined, timeoutMs: 5000, login: { identity: known } }
   const probes = await probe(context, shared, endpoints, ({ admin }, timeoutMs) => admin.status({ timeoutMs }))
+  const roles = probes.map(({ answer }) => answer && (runsBft(answer) ? bftRole(answer) : answer.role))
   const rows = nodes.map(({ address, child }, at) => ({
     name: child.name,
     address,
-    role: probes[at]?.answer?.role,
+    role: roles[at],
     pid: child.pid,
   }))
   await printRows(context, 'table', rows, 'address')

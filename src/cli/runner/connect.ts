@@ -81,8 +81,12 @@ async function connectOnce(
   try {
     return await connectAs(context, { ...flags, invite }, options, 'kept')
   } catch (error) {
-    const isRejected = isNitroError(error, 'CertificateInvalid') || isNitroError(error, 'CertificateRevoked')
-    if (!isRejected || invite === undefined) throw error
+    if (!isNitroError(error) || invite === undefined) throw error
+    if (error.details['isCertificateRefused'] === true) {
+      // Other endpoints are down, as that of a removed member is. They may yet accept the identity, so a useless invite is no reason to end.
+      return connectAs(context, { ...flags, invite }, options, 'new').catch(() => Promise.reject(error))
+    }
+    if (error.code !== 'CertificateInvalid' && error.code !== 'CertificateRevoked') throw error
     options.logger.warn({ reason: messageOf(error) }, `the identity is refused, so the ${options.who} uses its invite`)
     return connectAs(context, { ...flags, invite }, options, 'new')
   }

@@ -12,6 +12,8 @@ import { sidecarSpawner } from './process.ts'
 export interface SidecarOptions {
   readonly member: Member
   readonly endpoints: readonly string[]
+  /** Takes the place of `endpoints`, and of those in its identity, for the gateway. */
+  readonly gatewayEndpoints?: readonly string[] | undefined
   /** Holds the runner's data directory and both identity files. */
   readonly directory: string
   /** The name of the runner's host. */
@@ -81,7 +83,8 @@ export function startSidecars(context: CliContext, options: SidecarOptions): Sid
           if (!isPlain) throw error
         })
         isPlain = identity === undefined
-        const endpoints = [...new Set([...options.endpoints, ...(identity?.endpoints ?? [])])].slice(0, endpointsMax)
+        const all = [...new Set([...options.endpoints, ...(identity?.endpoints ?? [])])].slice(0, endpointsMax)
+        const endpoints = name === 'gateway' ? (options.gatewayEndpoints ?? all) : all
         return [...args(), '--endpoints', endpoints.join(','), ...(identity === undefined ? [] : ['--identity', path])]
       },
     })

@@ -13,9 +13,11 @@ import type { Consistency, Engine } from '../../api/index.ts'
 import type { StoreEngine } from '../../store/index.ts'
 import { CommandSession, QueryRetrier } from '../../wire/index.ts'
 import type { CommandChannel, CommandOwner, QueryChannel } from '../../wire/index.ts'
-import { areEqualOrBothOk, comparisonFor } from './comparisons.ts'
+import { agreedError, areEqualOrBothOk, comparisonFor } from './comparisons.ts'
 import { Connector } from '../connector.ts'
 import { shuffled } from '../dialing.ts'
+import { ClientLogin } from '../login/login.ts'
+import { MemberLogins } from './logins.ts'
 import type { ClientSettings } from '../options.ts'
 import { Poll } from './poll.ts'
 import type { PollRequest } from './poll.ts'
@@ -31,8 +33,12 @@ export class Agreement implements CommandChannel, QueryChannel {
   private readonly needed: number
   /** Members that were recently silent or disagreed come last. */
   private members: readonly Connector[]
-  /** Called when another member has connected. */
-  private up: () => void = () => undefined
+  private readonly logins: MemberLogins
+  private readonly refusedLogins = new Map<Connector, NitroError>()
+  /** Called when another member has connected, or has refused the login. */
+  private changed: () => void = () => undefined
+  /** Ends the wait of {@link ready}. */
+  private abandon: () => void = () => undefined
 
   /** Begins to connect to all members. Throws `InvalidArgument`. */
   constructor(settings: ClientSettings) {
@@ -41,45 +47,62 @@ export class Agreement implements CommandChannel, QueryChannel {
     this.settings = settings
     this.needed = Math.floor((endpoints.length - 1) / 3) + 1
     const common = { ...ports, defaultTimeoutMs: timeoutMs, channel: this }
-    this.commands = new CommandSession(common)
+    this.logins = new MemberLogins(settings, this.needed)
+    this.commands = new CommandSession({ ...common, caller: () => this.logins.principal })
     this.queries = new QueryRetrier(common)
-    const up = (): void => {
-      this.up()
-      this.commands.retryNow()
-      this.queries.retryNow()
-    }
-    this.members = shuffled(endpoints, ports.random).map(
-      (endpoint) =>
-        new Connector(
-          // Answers are compared as bytes, so they must come without messages, which may differ between honest members.
-          { ...settings, endpoints: [endpoint], followLeader: false, capabilities: [] },
-          { up, roundFailed: () => undefined },
-        ),
-    )
+    this.members = shuffled(endpoints, ports.random).map((endpoint) => this.connectorTo(endpoint))
     for (const member of this.members) void member.dial()
   }
 
-  /** Resolves when enough members can be asked. Throws `ProtocolMismatch` if they run Raft, `Unavailable`, or the signal's reason. */
+  private connectorTo(endpoint: string): Connector {
+    const { settings } = this
+    const login = settings.credentials && new ClientLogin(settings, settings.credentials)
+    const member: Connector = new Connector(
+      // Answers are compared as bytes, so they must come without messages, which may differ between honest members.
+      { ...settings, endpoints: [endpoint], followLeader: false, capabilities: [] },
+      {
+        up: () => {
+          this.refusedLogins.delete(member)
+          this.changed()
+          this.commands.retryNow()
+          this.queries.retryNow()
+        },
+        roundFailed: () => undefined,
+        login: login && ((connection) => login.on(connection)),
+        loginRefused: (error) => {
+          this.refusedLogins.set(member, error)
+          this.changed()
+        },
+      },
+    )
+    if (login !== undefined) this.logins.add(member, login)
+    return member
+  }
+
+  /** Resolves when enough members can be asked. Throws `ProtocolMismatch` if they run Raft, their refusal of the login, `Unavailable`, or the signal's reason. */
   ready(): Promise<void> {
     const { connectTimeoutMs, ports, signal } = this.settings
     return new Promise((resolve, reject) => {
       const end = (settle: () => void): void => {
         timer.cancel()
         signal?.removeEventListener('abort', abort)
-        this.up = () => undefined
+        this.changed = () => undefined
         settle()
       }
       const abort = (): void => end(() => reject(signal?.reason))
       const timer = ports.scheduler.after(connectTimeoutMs, () => end(() => reject(this.unavailable())))
       signal?.addEventListener('abort', abort)
-      this.up = () => {
+      this.abandon = () => end(() => reject(new NitroError('Closed', 'the client was closed')))
+      this.changed = () => {
         const all = this.members.flatMap(({ current }) => current?.session.remote ?? [])
         const able = all.filter((remote) => remote.capabilities?.includes(capabilities.bft) === true).length
+        const refusal = agreedError([...this.refusedLogins.values()], this.needed)
         if (able >= this.needed) end(resolve)
+        else if (refusal !== undefined) end(() => reject(refusal))
         else if (all.length - able >= this.needed) end(() => reject(onRaft()))
       }
       if (signal?.aborted === true) abort()
-      else this.up()
+      else this.changed()
     })
   }
 
@@ -122,21 +145,29 @@ export class Agreement implements CommandChannel, QueryChannel {
    * `single`.
    */
   over(single: Engine): Required<StoreEngine> {
-    const { commands, queries } = this
+    const { commands, logins, queries } = this
     const explained = (error: unknown): never => {
       throw this.explain(error)
     }
     return {
       watch: (request, listener) => single.watch(request, listener),
-      command: (...args) => commands.command(...args).catch(explained),
-      commandAs: (...args) => commands.commandAs(...args).catch(explained),
+      command: (program, method, args, options) =>
+        logins.request('change', options, (given) => commands.command(program, method, args, given)).catch(explained),
+      commandAs: (program, method, args, options, read) =>
+        logins
+          .request('change', options, (given) => commands.commandAs(program, method, args, given, read))
+          .catch(explained),
       query: async (program, method, args, options) => {
         if ((options?.consistency ?? 'linearizable') !== 'linearizable')
           return single.query(program, method, args, options)
         if (program !== 'kv' || (method !== 'get' && method !== 'range'))
-          return queries.query(program, method, args, options).catch(explained)
+          return logins
+            .request('read', options, (given) => queries.query(program, method, args, given))
+            .catch(explained)
         const range = method === 'get' ? encodeRangeArgs({ start: args }) : args
-        const answer = commands.command('kv', 'txn', readingOnly(range), options).then(rangeIn)
+        const answer = logins
+          .request('read', options, (given) => commands.command('kv', 'txn', readingOnly(range), given))
+          .then(rangeIn)
         return (method === 'get' ? answer.then(getOfRange) : answer).catch(explained)
       },
     }
@@ -151,19 +182,19 @@ export class Agreement implements CommandChannel, QueryChannel {
   }
 
   async close(): Promise<void> {
+    this.abandon()
+    this.logins.close()
     this.commands.close()
     this.queries.close()
     await Promise.all(this.members.map((member) => member.close()))
   }
 }
 
-function checkSettings({ credentials, endpoints, storage }: ClientSettings): void {
+function checkSettings({ endpoints }: ClientSettings): void {
   if (endpoints.length < membersMin) {
     const message = `agree needs the addresses of all members in endpoints, at least ${membersMin}, not ${endpoints.length}`
     throw new NitroError('InvalidArgument', message)
   }
-  if (credentials === undefined && storage === undefined) return
-  throw new NitroError('InvalidArgument', 'agree is for BFT clusters, which have no logins and no documents')
 }
 
 function onRaft(): NitroError {

@@ -3,6 +3,7 @@
  * the fields in which honest members may differ.
  */
 import { equalBytes, isBytes, isNitroError } from '../../../base/index.ts'
+import type { NitroError } from '../../../base/index.ts'
 import {
   decodeCellResult,
   decodeHistoryResult,
@@ -11,6 +12,7 @@ import {
   decodeTimeToLiveResult,
   okStatus,
 } from '../../../execution/codec.ts'
+import { decodeDocumentState, decodeDocuments } from '../../../execution/format/document-codec.ts'
 
 export type Comparison = (one: Uint8Array, other: Uint8Array) => boolean
 
@@ -25,6 +27,8 @@ type Decode = (payload: Uint8Array) => object
 const timeDependent: Readonly<Record<string, Decode>> = {
   'kv history': decodeHistoryResult,
   'lease timeToLive': decodeTimeToLiveResult,
+  'nitro documents list': decodeDocuments,
+  'nitro documents read': decodeDocumentState,
   'sync cell': decodeCellResult,
   'sync inspect': decodeInspectResult,
   'sync list': decodeSyncListResult,
@@ -53,6 +57,11 @@ export function comparisonFor(program: string, method: string): Comparison {
  */
 export function areEqualOrBothOk(one: Uint8Array, other: Uint8Array): boolean {
   return equalBytes(one, other) || (one[0] === okStatus && other[0] === okStatus)
+}
+
+/** Returns an error whose code at least `needed` members have given. */
+export function agreedError(errors: readonly NitroError[], needed: number): NitroError | undefined {
+  return errors.find(({ code }) => errors.filter((one) => one.code === code).length >= needed)
 }
 
 function areAlike(one: unknown, other: unknown, name = ''): boolean {

@@ -6,6 +6,7 @@ import { NitroError } from '../../../base/index.ts'
 import type { Scheduler, Timer } from '../../../base/index.ts'
 import { decodeResult } from '../../../execution/codec.ts'
 import type { CommandOwner } from '../../wire/index.ts'
+import { agreedError } from './comparisons.ts'
 import type { Comparison } from './comparisons.ts'
 import type { Connection } from '../connection.ts'
 import type { Connector } from '../connector.ts'
@@ -122,15 +123,21 @@ export class Poll implements CommandOwner {
     const result = decodeResult(bytes)
     if (result.ok || isUnanimous || !leavesOpen(result.error)) return done.completed(tag, bytes)
     const { error: cause } = result
-    done.failed(tag, new NitroError('Unavailable', cause.message, { executed: 'maybe', cause }))
+    const code = cause.code === 'InvalidAuthToken' ? cause.code : 'Unavailable'
+    done.failed(tag, new NitroError(code, cause.message, { executed: 'maybe', cause }))
   }
 
-  private giveUp({ done, needed, tag }: PollRequest): void {
+  private giveUp({ done, members, needed, tag }: PollRequest): void {
     const { asked, lastError: cause } = this
     this.end()
+    const executed = asked === 0 ? 'no' : 'maybe'
+    // A revoked certificate, for instance.
+    const lasting = members.flatMap((one) => (one.current ? [] : one.unavailable())).filter((one) => !one.retryable)
+    const refusal = agreedError(lasting, needed)
+    if (refusal !== undefined) return done.failed(tag, new NitroError(refusal.code, refusal.message, { executed }))
     const message = `fewer than ${needed} members have given the same answer`
     const text = cause === undefined ? message : `${message}; ${cause.message}`
-    done.failed(tag, new NitroError('Unavailable', text, { executed: asked === 0 ? 'no' : 'maybe', cause }))
+    done.failed(tag, new NitroError('Unavailable', text, { executed, cause }))
   }
 
   private end(): void {
@@ -142,5 +149,5 @@ export class Poll implements CommandOwner {
 
 /** Whether the error means only that this copy of a command had no effect, while another copy may still execute. */
 function leavesOpen({ code, retryable }: NitroError): boolean {
-  return retryable || code === 'SessionEvicted' || code === 'LimitExceeded'
+  return retryable || code === 'SessionEvicted' || code === 'LimitExceeded' || code === 'InvalidAuthToken'
 }

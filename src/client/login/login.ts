@@ -11,7 +11,7 @@ import type { CallParams, CallValue, OwnerProof } from '../../wire/index.ts'
 import type { Connection } from '../connection.ts'
 import { DeviceLogin } from './device.ts'
 import type { DeviceCredentials } from './device.ts'
-import { loginAttemptsMax, retryWithNewLogin } from './retry.ts'
+import { requestWithLogin } from './retry.ts'
 import type { RequestKind } from './retry.ts'
 import type { ClientSettings } from '../options.ts'
 
@@ -133,22 +133,16 @@ export class ClientLogin {
     current: () => Connection | undefined,
     run: (options: RequestOptions | undefined) => Promise<T>,
   ): Promise<T> {
-    const { clock } = this.settings.ports
-    const untilMs = clock.monotonicMs() + (options?.timeoutMs ?? this.settings.timeoutMs)
-    // Nearly every request succeeds at once: an async function around it would cost as much as its encryption.
-    return run(options).catch((failure: unknown) => {
-      const logIn = (refusal: NitroError, attempt: number): Promise<void> => {
-        if (attempt === loginAttemptsMax || clock.monotonicMs() >= untilMs) throw refusal
-        if (refusal.code === 'AuthOldRevision')
-          this.minAuthRevision = Math.max(this.minAuthRevision, Number(refusal.details['authRevision']) || 0)
-        // Authentication is enabled. A lagging node must learn that before it identifies the client.
-        if (refusal.code === 'UserEmpty') this.minAuthRevision = Math.max(this.minAuthRevision, 1)
-        return this.renew(current())
-      }
-      return retryWithNewLogin(kind, failure, logIn, () =>
-        run({ ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) }),
-      )
-    })
+    return requestWithLogin(this.settings, kind, options, (refusal) => this.renewAfter(refusal, current()), run)
+  }
+
+  /** Logs in anew, because a request was refused. */
+  renewAfter(refusal: NitroError, connection: Connection | undefined): Promise<void> {
+    if (refusal.code === 'AuthOldRevision')
+      this.minAuthRevision = Math.max(this.minAuthRevision, Number(refusal.details['authRevision']) || 0)
+    // Authentication is enabled. A lagging node must learn that before it identifies the client.
+    if (refusal.code === 'UserEmpty') this.minAuthRevision = Math.max(this.minAuthRevision, 1)
+    return this.renew(connection)
   }
 
   /** Logs in once for all requests that were refused together. Without a connection it does nothing: the next one begins with a login. */

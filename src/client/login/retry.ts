@@ -1,6 +1,8 @@
 /** Repeats a request that a node has refused because its login is out of date, for ordinary and for shared clients. */
 import { isNitroError } from '../../../base/index.ts'
 import type { NitroError } from '../../../base/index.ts'
+import type { RequestOptions } from '../../api/index.ts'
+import type { ClientSettings } from '../options.ts'
 
 export type RequestKind = 'read' | 'change'
 
@@ -29,4 +31,25 @@ export async function retryWithNewLogin<T>(
       error = thrown
     }
   }
+}
+
+/** Runs a request, and continues as {@link retryWithNewLogin} does within the request's time limit. */
+export function requestWithLogin<T>(
+  { ports: { clock }, timeoutMs }: ClientSettings,
+  kind: RequestKind,
+  options: RequestOptions | undefined,
+  renew: (refusal: NitroError) => Promise<void>,
+  run: (options: RequestOptions | undefined) => Promise<T>,
+): Promise<T> {
+  const untilMs = clock.monotonicMs() + (options?.timeoutMs ?? timeoutMs)
+  // Nearly every request succeeds at once: an async function around it would cost as much as its encryption.
+  return run(options).catch((failure: unknown) => {
+    const logIn = (refusal: NitroError, attempt: number): Promise<void> => {
+      if (attempt === loginAttemptsMax || clock.monotonicMs() >= untilMs) throw refusal
+      return renew(refusal)
+    }
+    return retryWithNewLogin(kind, failure, logIn, () =>
+      run({ ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) }),
+    )
+  })
 }

@@ -29,11 +29,13 @@ import {
   planRemove,
   planReplace,
   planUpdate,
+  newKeyOrderText,
   signChoice,
 } from '../../replica/index.ts'
 import type { Group, Replica } from '../../replica/index.ts'
 import { nextTurn, pause } from '../../waiting/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
+import { noAddressChanges, noLearners } from '../bft-refusals.ts'
 import { joinCluster } from './joining.ts'
 import type { UseInvite } from './joining.ts'
 import { count, movedTo, newAddress, newName, optionalText, targetOf, text, wholeNumber } from './params.ts'
@@ -209,6 +211,9 @@ export class AdminService {
 
   private async change(group: Group, method: string, params: CallParams): Promise<CallValue> {
     const { ordering } = group
+    const isForLearner = method === 'promoteMember' || (method === 'addMember' && targetOf(params) === 'learner')
+    // The code is that of every other change without a signature.
+    if (ordering.isBft && isForLearner) throw noLearners(ordering.operator && 'PermissionDenied')
     const takeOut: typeof ordering.change = (plan) =>
       group.draws.removeMember(count(params, 'id'), () => ordering.change(plan))
     switch (method) {
@@ -216,6 +221,7 @@ export class AdminService {
         await ordering.change((view) => planAdd(view, newName(params), newAddress(params), targetOf(params)))
         return null
       case 'updateMember':
+        if (ordering.operator !== undefined) throw noAddressChanges()
         await ordering.change((view) => planUpdate(view, text(params, 'name'), newAddress(params)))
         return null
       case 'promoteMember':
@@ -229,8 +235,8 @@ export class AdminService {
         await takeOut((view) => planReplace(view, text(params, 'name'), movedTo(params), count(params, 'id')))
         return null
       case 'newDrawKey':
-        group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.begin }))
-        await group.draws.renew()
+        group.intake.requireAvailable(builtinCommand({ program: builtins.draws, method: drawMethods.want }))
+        await group.draws.renew(isBytes(params['signed']) ? params['signed'] : undefined)
         return null
       case 'transferLeadership':
         return ordering.transfer(optionalText(params, 'to'))
@@ -259,6 +265,15 @@ export class AdminService {
     return signChoice(configuration.clusterId, choice, (bytes) => this.replica.dataDirectory.keys.pair.sign(bytes))
   }
 
+  /** Signs the order to give up a key of draws with this node's own key. */
+  signKeyOrder(key: string): Uint8Array {
+    return this.replica.dataDirectory.keys.pair.sign(newKeyOrderText(this.group.configuration.clusterId, key))
+  }
+
+  get isBft(): boolean {
+    return this.replica.options.consensus === 'bft'
+  }
+
   /**
    * Returns the identifiers and keys of this node and its cluster, which the operator needs to sign a membership
    * change.
@@ -267,7 +282,15 @@ export class AdminService {
     const { group, dataDirectory } = this.replica
     const { clusterId = emptyBytes, incarnation, name } = dataDirectory.identity
     const epoch = group?.ordering.signed?.epoch ?? 0
-    return { name, incarnation, clusterId, epoch, keys: dataDirectory.keys.pair.publicKeys }
+    const { operator } = this.replica.options
+    return {
+      name,
+      incarnation,
+      clusterId,
+      epoch,
+      keys: dataDirectory.keys.pair.publicKeys,
+      ...(operator && { operator }),
+    }
   }
 
   /** Facts of this node that are very cheap to get. */
@@ -291,6 +314,7 @@ export class AdminService {
     const machine = group?.applier.machine
     const offer = decodeOffer(replica.own.bytes)
     const evidence = group?.ordering.evidence
+    const quorum = group?.ordering.quorumStatus
     const certificateEndMs = this.certificateEndMs()
     const draws = group?.draws.status()
     const divergence = group?.divergence.status
@@ -315,8 +339,7 @@ export class AdminService {
       sessions: machine?.sessionCount ?? 0,
       active: namesOf(machine?.activation.active ?? emptyProgramSet),
       offered: namesOf(offer),
-      // The flags that a BFT member does not offer are unsupported on BFT, not held back.
-      heldBack: options.consensus === 'bft' ? [] : lacking({ programs: [], flags: flagsUpTo() }, offer),
+      heldBack: lacking({ programs: [], flags: flagsUpTo(Infinity, options.consensus) }, offer),
       stateHash: machine === undefined || group?.applier.atBoundary !== true ? '' : hashText(machine.stateHash()),
       logBytes: group?.parts.log.retainedBytes ?? 0,
       lateMs: Math.round(group?.lateness.lastMs ?? 0),
@@ -328,6 +351,7 @@ export class AdminService {
       waiting: this.waitingFor,
       ...(certificateEndMs === undefined ? {} : { certificateEndMs }),
       ...(evidence === undefined ? {} : { evidence }),
+      ...(quorum === undefined ? {} : { quorum }),
       ...(methods.length === 0 ? {} : { methods }),
       ...(draws === undefined ? {} : { draws }),
       ...(divergence === undefined ? {} : { divergence }),

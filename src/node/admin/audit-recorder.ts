@@ -12,6 +12,7 @@ import {
   deployedName,
   moduleFields,
   moduleMethods,
+  readFuelOrder,
   trustMethods,
 } from '../../../execution/index.ts'
 import type { CommandHeader } from '../../../execution/index.ts'
@@ -80,6 +81,7 @@ const commands: ReadonlyMap<number, ReadonlyMap<number, string>> = new Map([
 export function auditedCommand(command: Uint8Array, { program, method, argsAt }: CommandHeader): Deed | undefined {
   const act = commands.get(program)?.get(method)
   if (act === undefined) return undefined
+  if (act === 'cluster.setFuel') return { act, object: rateNamed(command.subarray(argsAt)) }
   if (program === builtins.cluster) return { act, object: changesNamed(() => decodeValue(command.subarray(argsAt))) }
   return { act, object: program === builtins.modules ? programNamed(command.subarray(argsAt)) : '' }
 }
@@ -90,6 +92,15 @@ export function changesNamed(read: () => unknown): string {
     return Object.entries(checkedChanges(read()))
       .map(([name, value]) => `${name}=${value ?? 'default'}`)
       .join(' ')
+  } catch {
+    return ''
+  }
+}
+
+/** Describes an order about fuel. Returns an empty text for a malformed one, which is refused. */
+export function rateNamed(signed: Uint8Array): string {
+  try {
+    return `rate=${readFuelOrder(signed).rate ?? 'default'}`
   } catch {
     return ''
   }

@@ -1,9 +1,9 @@
 /** Implements `node.admin` for a node in this process, by calling its admin service directly. */
 import { NitroError } from '../../../base/index.ts'
-import { addMemberRules, checkLocalRequest, chooseStateRules } from '../../api/codec.ts'
-import type { Admin, Deployments, RequestOptions, SettingsAdmin } from '../../api/index.ts'
+import { addMemberRules, checkLocalRequest, chooseStateRules, newDrawKeyRules } from '../../api/codec.ts'
+import type { Admin, Deployments, Draws, RequestOptions, SettingsAdmin } from '../../api/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
-import { auditedCall, changesNamed, runUnaudited } from './audit-recorder.ts'
+import { auditedCall, changesNamed, rateNamed, runUnaudited } from './audit-recorder.ts'
 import type { RunAudited } from './audit-recorder.ts'
 import type { AdminService } from './admin-service.ts'
 
@@ -13,20 +13,30 @@ export type ClusterAdmin = Omit<Admin, keyof Deployments | keyof SettingsAdmin>
 /** The {@link Admin} of a node's own process. */
 export function createNodeAdmin(
   service: AdminService,
+  draws: Draws,
   deployments: Deployments,
   settings: SettingsAdmin,
   runAudited: RunAudited,
 ): Admin {
   const audited = <T>(method: string, name: string, work: () => Promise<T>): Promise<T> =>
     runAudited({ act: `modules.${method}`, object: typeof name === 'string' ? name : '' }, work)
+  const local = localAdmin(service, runAudited, (name) => service.signChoice(name))
   return {
-    ...localAdmin(service, runAudited, (name) => service.signChoice(name)),
+    ...local,
+    newDrawKey: async (options) => {
+      newDrawKeyRules.check(options, 'newDrawKey')
+      const { signed, ...request } = options ?? {}
+      if (signed !== undefined || !service.isBft) return local.newDrawKey(options)
+      return local.newDrawKey({ ...request, signed: service.signKeyOrder(await draws.key(request)) })
+    },
     ...deployments,
     ...settings,
     configure: (changes, options) =>
       runAudited({ act: 'cluster.configure', object: changesNamed(() => changes) }, () =>
         settings.configure(changes, options),
       ),
+    setFuel: (signed, options) =>
+      runAudited({ act: 'cluster.setFuel', object: rateNamed(signed) }, () => settings.setFuel(signed, options)),
     deployProgram: (name, ...rest) => audited('deploy', name, () => deployments.deployProgram(name, ...rest)),
     rollbackProgram: (name, options) => audited('rollback', name, () => deployments.rollbackProgram(name, options)),
     removeProgram: (name, options) => audited('remove', name, () => deployments.removeProgram(name, options)),
@@ -66,7 +76,11 @@ export function localAdmin(
       if (typeof leader !== 'string') throw new NitroError('MalformedFrame', 'the leader gave no name')
       return leader
     },
-    newDrawKey: async (options) => void (await change('newDrawKey', {}, options)),
+    newDrawKey: async (options) => {
+      newDrawKeyRules.check(options, 'newDrawKey')
+      const { signed, ...request } = options ?? {}
+      await change('newDrawKey', signed === undefined ? {} : { signed }, request)
+    },
     chooseState: async (name, options) => {
       chooseStateRules.check(options, 'chooseState')
       const { signed = signChoice?.(name), ...request } = options ?? {}

@@ -291,7 +291,7 @@ export class ConnectionLogin {
       throw notOwner(this.auth.whyNotOwner(member))
     }
     this.isOwner = true
-    return { token: this.auth.memberToken() ?? '' }
+    return { token: this.auth.ownerToken() }
   }
 }
 

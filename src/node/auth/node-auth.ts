@@ -22,6 +22,7 @@ import type {
 import type { Replica } from '../../replica/index.ts'
 import { EngineAuth } from '../../store/index.ts'
 import type { CredentialMaker } from '../../store/index.ts'
+import { atMost } from '../../waiting/index.ts'
 import { ownerMessage } from '../../wire/index.ts'
 import type { OwnerChallenge } from '../../wire/index.ts'
 import type { OidcVerifier } from '../../identity/index.ts'
@@ -67,6 +68,7 @@ export interface NodeAuthOptions {
 
 const signingKeyBytes = 32
 const challengeBytes = 32
+const authorityWaitMs = 5_000
 /** The capacity of the cache of principals of certificate holders. */
 const certifiedUsersMax = 10_000
 /** The lifetime of the token with which a member forwards calls that it has authorized. */
@@ -146,6 +148,7 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
       untilMs === undefined ? { ...options } : { ...options, timeoutMs: Math.max(1, untilMs - clock.monotonicMs()) }
     for (;;) {
       await this.catchUp(left())
+      if (this.options.tokenIssuer.awaitsAuthority(this.machine())) await this.authorityFounded(left())
       const credential = this.credentialOf(user)
       const isRight = await this.passwords.matches(user, credential, password, left())
       // The credential has changed meanwhile, so the result of the comparison means nothing.
@@ -155,6 +158,16 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
         throw wrongLogin()
       }
       return { token: this.tokenOf(user) }
+    }
+  }
+
+  /** Waits briefly for the authority that members create as soon as authentication is enabled. */
+  private async authorityFounded({ signal, timeoutMs = authorityWaitMs }: RequestOptions): Promise<void> {
+    const { clock, replica, scheduler, tokenIssuer } = this.options
+    const untilMs = clock.monotonicMs() + Math.min(timeoutMs, authorityWaitMs)
+    while (tokenIssuer.awaitsAuthority(this.machine()) && !replica.ended && clock.monotonicMs() < untilMs) {
+      signal?.throwIfAborted()
+      await atMost(scheduler, untilMs - clock.monotonicMs(), replica.nextChange(), signal)
     }
   }
 
@@ -359,6 +372,16 @@ export class LocalAuth extends EngineAuth implements NodeAuth {
     if (!this.enabled) return undefined
     const machine = this.machine()
     return this.options.tokenIssuer.issueForMember(machine, this.logTime() + memberTokenMs)
+  }
+
+  /**
+   * The token for an owner who has logged in, or an empty one. A Byzantine member can withhold the cluster secret, and the owner must
+   * still be able to log in and remove that member.
+   */
+  ownerToken(): string {
+    const { replica, tokenIssuer } = this.options
+    if (replica.options.consensus === 'bft' && this.enabled && !tokenIssuer.canIssue(this.machine())) return ''
+    return this.memberToken() ?? ''
   }
 
   /** Returns a random challenge for an owner login. */

@@ -18,6 +18,8 @@ const format = 1
 const saltBytes = 16
 const hashBytes = 32
 const cost: ScryptCost = { logN: 14, r: 8, p: 5 }
+/** A Byzantine member can store any credential. Verifying it may take 128 MiB, and some seconds. */
+const costMax = { blocks: 2 ** 20, p: 8 }
 /** How many passwords may be queued for hashing: per user, and in total. */
 const waiting = { waitingPerUserMax: 256, waitingMax: 4_096 }
 /** How long a right password is remembered, and for how many credentials. */
@@ -127,6 +129,9 @@ export class Passwords {
     const reader = new ByteReader(credential)
     if (reader.u8() !== format) throw new NitroError('UnsupportedFormat', 'a credential of a later version')
     const made = { logN: reader.u8(), r: reader.u8(), p: reader.u8() }
+    if (2 ** made.logN * made.r > costMax.blocks || made.p > costMax.p || made.r === 0) {
+      throw new NitroError('UnsupportedFormat', 'this password would cost too much to verify: root must set another')
+    }
     const salt = reader.raw(saltBytes)
     const hash = reader.raw(hashBytes)
     reader.finish()

@@ -2,7 +2,7 @@
  * Issues and verifies the login tokens of users and members, choosing their format and key. Once the cluster has a
  * certificate authority, user tokens are JWTs and all keys are derived from the cluster secret. Before that, tokens are
  * signed with a key from the log, which every backup contains. After the switch, such a token is therefore accepted
- * only if its expiry shows that it could predate the authority.
+ * only if its expiry shows that it could predate the authority. BFT never issues or accepts such a token.
  */
 import { NitroError, trustPurposes } from '../../../base/index.ts'
 import type { Clock, Crypto, Secrets, Signatures } from '../../../base/index.ts'
@@ -25,6 +25,8 @@ export interface TokenIssuerOptions {
   readonly clock: Clock
   /** How long a token is valid, in milliseconds of log time. */
   readonly tokenTtlMs: number
+  /** Whether there are no tokens without an authority. */
+  readonly needsAuthority?: boolean
   /** The cluster secret; undefined while this member has none. */
   readonly secret: () => KeySource | undefined
   /** The id of the authority with this certificate. */
@@ -39,10 +41,25 @@ export class TokenIssuer {
     this.options = options
   }
 
+  /** Whether tokens are signed with the key in the log alone. */
+  private usesLogKey({ trust }: Machine): boolean {
+    return trust.authority === undefined && this.options.needsAuthority !== true
+  }
+
+  /** Whether authentication is enabled, but tokens have to wait for the first authority. */
+  awaitsAuthority({ auth, trust }: Machine): boolean {
+    return this.options.needsAuthority === true && auth.enabled && trust.authority === undefined
+  }
+
+  /** Whether this member has the key that signs tokens. */
+  canIssue(machine: Machine): boolean {
+    return this.usesLogKey(machine) || this.options.secret() !== undefined
+  }
+
   /** Issues a user token that expires after `ttlMs`. Throws `Unavailable`. */
   issue(machine: Machine, claims: TokenClaims, ttlMs: number): string {
     const { secrets, clock } = this.options
-    if (machine.trust.authority === undefined) return signToken(secrets, machine.auth.signingKey, claims)
+    if (this.usesLogKey(machine)) return signToken(secrets, machine.auth.signingKey, claims)
     const nowMs = clock.wallMs()
     return signJwt(this.keyOf(machine) ?? noSecret(), claims, { nowMs, endMs: nowMs + ttlMs })
   }
@@ -55,8 +72,9 @@ export class TokenIssuer {
     return signToken(this.options.secrets, this.memberKey(machine), claims)
   }
 
-  private memberKey({ auth: { signingKey }, trust }: Machine): Uint8Array {
-    if (trust.authority === undefined) return signingKey
+  private memberKey(machine: Machine): Uint8Array {
+    const { signingKey } = machine.auth
+    if (this.usesLogKey(machine)) return signingKey
     return this.options.secrets.mac((this.options.secret() ?? noSecret()).derive(trustPurposes.members), signingKey)
   }
 
@@ -71,6 +89,7 @@ export class TokenIssuer {
   }
 
   private readOld({ auth, trust }: Machine, token: string): TokenClaims | undefined {
+    if (this.options.needsAuthority === true) return undefined
     const claims = trust.authority && readToken(this.options.secrets, auth.signingKey, token)
     const isOld = claims !== undefined && claims.endMs <= (trust.authority?.sinceMs ?? 0) + this.options.tokenTtlMs
     return isOld ? claims : undefined

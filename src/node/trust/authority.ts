@@ -2,7 +2,7 @@
  * One member's part of the cluster's certificate authority: creates the authority, distributes the cluster secret, and
  * issues and verifies certificates.
  */
-import { NitroError, certificateBackdateMs, emptyBytes } from '../../../base/index.ts'
+import { NitroError, certificateBackdateMs, emptyBytes, latin1 } from '../../../base/index.ts'
 import type { CertificateInfo, Certificates, CertificateWithKey, KeyPair, Keys, Random } from '../../../base/index.ts'
 import { encodeTrustArgs, trustFields } from '../../../execution/index.ts'
 import type { Machine, SealedSecret } from '../../../execution/index.ts'
@@ -16,6 +16,7 @@ const dayMs = 24 * hourMs
 /** How long an authority lasts. */
 const authorityMs = 20 * 365 * dayMs
 const signingKeyBytes = 32
+const unreadableCopy = Uint8Array.of(0)
 
 export interface AuthorityOptions {
   readonly replica: Replica
@@ -42,6 +43,8 @@ export interface CertifiedUser {
 export class Authority {
   private readonly options: AuthorityOptions
   private known: ClusterSecret | undefined
+  /** This member's copy in the state when it was last opened, and whether it held the secret of a usable authority. */
+  private opened: { readonly sealed: Uint8Array; readonly isValid: boolean } | undefined
 
   constructor(options: AuthorityOptions) {
     this.options = options
@@ -77,8 +80,37 @@ export class Authority {
     const machine = this.machine()
     const epoch = machine.trust.authority?.epoch
     if (epoch === undefined) return undefined
-    if (this.known?.epoch !== epoch) this.known = ClusterSecret.of(this.options.keys, this.keyPair, machine)
-    return this.known
+    if (this.known?.epoch !== epoch) this.openOwnCopy(machine)
+    return this.known?.epoch === epoch ? this.known : undefined
+  }
+
+  /** Whether the state has a copy for this member that is not the secret of a usable authority. Only a Byzantine member writes one. */
+  get hasFalseCopy(): boolean {
+    this.openOwnCopy(this.machine())
+    return this.opened?.isValid === false
+  }
+
+  /** Opens and verifies this member's copy if that has changed. A secret that is known already is kept. */
+  private openOwnCopy(machine: Machine): void {
+    const { certificates, keys, replica } = this.options
+    const sealed = machine.trust.seals.get(latin1(this.keyPair.publicKeys))
+    if (sealed === this.opened?.sealed) return
+    const secret = ClusterSecret.of(keys, this.keyPair, machine)
+    const issuer = secret?.authority(machine)
+    const isValid =
+      replica.options.consensus === 'raft' || (issuer !== undefined && certificates.isAuthority?.(issuer) !== false)
+    this.opened = sealed && { sealed, isValid }
+    if (isValid && this.known?.epoch !== secret?.epoch) this.known = secret ?? this.known
+  }
+
+  /** The fingerprint of the authority; empty if there is none, or a Byzantine member has made one that can't be read. */
+  get id(): string {
+    const { authority } = this.machine().trust
+    try {
+      return authority === undefined ? '' : this.options.certificates.trustOf(authority.certificate)
+    } catch {
+      return ''
+    }
   }
 
   /** Throws `Unavailable` while this member can't issue. */
@@ -126,7 +158,21 @@ export class Authority {
 
   sealFor(secret: ClusterSecret, holders: readonly Uint8Array[]): readonly SealedSecret[] {
     const { keys, random } = this.options
-    return holders.map((one) => ({ keys: one, secret: keys.seal(one, secret.bytes, random.bytes(secretBytes)) }))
+    return holders.map((one) => {
+      try {
+        return { keys: one, secret: keys.seal(one, secret.bytes, random.bytes(secretBytes)) }
+      } catch {
+        // A member whose key is a point of low order must not keep the others from getting their copies.
+        return { keys: one, secret: unreadableCopy }
+      }
+    })
+  }
+
+  /** Deletes this member's copy, so that a member that has the secret writes another. */
+  async dropOwnCopy(): Promise<void> {
+    const epoch = this.machine().trust.authority?.epoch ?? 0
+    const seals = [{ keys: this.keyPair.publicKeys, secret: emptyBytes }]
+    await this.options.engine.command('nitro trust', 'seal', encodeTrustArgs({ epoch, seals }))
   }
 
   /** Proposes encrypted copies of the secret for members that lack one, and deletes the copies of removed members. */

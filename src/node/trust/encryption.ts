@@ -27,6 +27,9 @@ export interface NodeEncryptionOptions {
   readonly listen: string | undefined
   readonly insecure: boolean
   readonly isInvited: boolean
+  readonly isBft?: boolean
+  /** False for a custom transport without TLS. */
+  readonly canEncrypt?: boolean
   readonly wallMs: () => number
   readonly certificates: Certificates
   /** Undefined if the operator has given none. */
@@ -48,7 +51,7 @@ export class NodeEncryption implements Encryption {
   pinned: string | undefined
   readonly isMember = true
   private readonly options: NodeEncryptionOptions
-  private readonly mode: TlsMode | 'local'
+  private mode: TlsMode | 'local'
   /** This member's credentials from the cluster's authority, or a self-signed placeholder. */
   private ofCluster: ListenerCredentials | undefined
   /** The credentials that the listener presents, with all trusted authorities. */
@@ -94,20 +97,34 @@ export class NodeEncryption implements Encryption {
     return this.mode === 'local' && this.options.isInvited && this.trust()?.authority === undefined
   }
 
-  /** Whether enabling authentication also creates an authority, to sign login tokens. */
+  /** Whether enabling authentication also creates an authority, to sign login tokens. BFT has no other tokens. */
   get signsLogins(): boolean {
-    return this.mode !== 'off'
+    return this.mode !== 'off' || this.options.isBft === true
+  }
+
+  /** Whether the log requires TLS. A Byzantine member must not be able to require it of a transport that has none. */
+  private get isRequired(): boolean {
+    const { isBft, canEncrypt } = this.options
+    return this.trust()?.isRequired === true && !(isBft === true && canEncrypt === false)
+  }
+
+  /**
+   * On BFT, prefers TLS from now on, because some member refuses plain text. A Byzantine member can switch the requirement on and off
+   * at any time. That must neither shut out a member that has missed the entry, nor end the links more than once.
+   */
+  plainRefused(): void {
+    if (this.options.isBft === true && this.mode !== 'on') this.mode = 'both'
   }
 
   readonly accepts = (): PlainText => {
-    if (this.trust()?.isRequired === true || this.mode === 'on') return 'never'
+    if (this.isRequired || this.mode === 'on') return 'never'
     if (this.mode === 'both' || this.isNew) return 'also'
     const hasCertificate = this.options.operator !== undefined || this.trust()?.authority !== undefined
     return this.mode === 'local' && hasCertificate ? 'also' : 'only'
   }
 
   readonly dials = (): PlainText => {
-    if (this.trust()?.isRequired === true || this.mode === 'on' || this.pinned !== undefined) return 'never'
+    if (this.isRequired || this.mode === 'on' || this.pinned !== undefined) return 'never'
     return this.mode === 'both' || this.isNew ? 'also' : 'only'
   }
 
@@ -162,7 +179,9 @@ export class NodeEncryption implements Encryption {
 
   /** Ends connections that are plain although the log requires encryption. */
   endPlain(): void {
-    if (this.accepts() === 'never') this.port?.endPlain()
+    if (this.accepts() !== 'never') return
+    this.plainRefused()
+    this.port?.endPlain()
   }
 
   readonly listener = (): ListenerCredentials => this.presented as ListenerCredentials

@@ -2,14 +2,14 @@
  * A member's background loop for certificates. It creates the cluster's certificate authority when one is needed, gives
  * each member an encrypted copy of the cluster secret, and renews this member's certificate.
  */
-import { concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../../../base/index.ts'
+import { capabilities, concatBytes, equalBytes, latin1, messageOf, trustPurposes } from '../../../base/index.ts'
 import type { Certificates, Files, Logger, Scheduler } from '../../../base/index.ts'
 import { trustFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import { isLoopback, isWildcard, parseAddress } from '../../../net/index.ts'
 import type { Credentials } from '../../../net/index.ts'
 import { isClaimed } from '../../replica/index.ts'
-import type { Configuration, Replica } from '../../replica/index.ts'
+import type { Configuration, Group, Replica } from '../../replica/index.ts'
 import { atMost, pause } from '../../waiting/index.ts'
 import type { Authority } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
@@ -37,6 +37,8 @@ const dayMs = 24 * hourMs
 const memberTtlMs = 30 * dayMs
 const intervalMs = 10_000
 const afterFailureMs = 200
+/** Keeps a command small, however many copies a Byzantine member has written for strangers. */
+const deletionsMax = 64
 const ticketKeysBytes = 48
 /** Where `snapshot restore --keys` leaves the secret, sealed for this member. */
 export const restoredSecretName = 'secret'
@@ -57,6 +59,9 @@ export class TrustReconciler {
   private own: MemberCertificate | undefined
   private shown = ''
   private isAlone = false
+  private isRepairDue = false
+  private isRepairing = false
+  private warnedEpoch = 0
 
   constructor(options: TrustReconcilerOptions) {
     this.options = options
@@ -94,16 +99,63 @@ export class TrustReconciler {
     if (machine.trust.authority === undefined) {
       const { beginsEncrypted, signsLogins } = encryption
       if (!group.isLeader || !machine.activation.flagOn(trustFlag)) return
-      if (beginsEncrypted) await authority.found({ required: true, permissions: true })
+      if (beginsEncrypted && this.isEncryptionIntended(group))
+        await authority.found({ required: true, permissions: true })
       else if (signsLogins && machine.auth.enabled) await authority.found({ required: false, permissions: false })
       return
     }
     encryption.endPlain()
     review()
     const secret = authority.secret()
+    if (group.ordering.isBft) return this.stepOnBft(secret, machine)
     if (secret === undefined) return this.withoutSecret(machine)
     await this.share(secret, machine)
     await this.refreshCredentials(secret, machine)
+  }
+
+  /** On BFT every member proposes. One that was restarted without `insecure` by mistake must not lock all clients out. */
+  private isEncryptionIntended({ configuration: { members }, ordering, peers }: Group): boolean {
+    if (!ordering.isBft) return true
+    const others = members.filter(({ id }) => peers.helloOf(id)?.capabilities?.includes(capabilities.requiresTls))
+    return 2 * (others.length + 1) > members.length
+  }
+
+  /**
+   * Every member repairs the copies of the secret, because a Byzantine member can overwrite or delete them. Neither certificates nor
+   * revocations wait for the repairs, and their rate is limited, so that such a member can't use up this member's fuel.
+   */
+  private async stepOnBft(secret: ClusterSecret | undefined, machine: Machine): Promise<void> {
+    this.isRepairDue = true
+    if (!this.isRepairing) void this.repairCopies()
+    if (secret !== undefined) await this.refreshCredentials(secret, machine)
+  }
+
+  private async repairCopies(): Promise<void> {
+    const { logger, replica, scheduler } = this.options
+    this.isRepairing = true
+    while (this.isRepairDue && !replica.ended) {
+      this.isRepairDue = false
+      await this.repairOnce().catch((error: unknown) => {
+        logger.debug({ reason: messageOf(error) }, 'certificate maintenance failed and will be retried')
+        this.isRepairDue = true
+      })
+      await pause(scheduler, afterFailureMs)
+    }
+    this.isRepairing = false
+  }
+
+  private async repairOnce(): Promise<void> {
+    const { authority, logger, replica } = this.options
+    if (replica.group?.isLeader !== true) return
+    const machine = authority.machine()
+    const epoch = machine.trust.authority?.epoch
+    if (epoch === undefined) return
+    const secret = authority.secret()
+    if (secret !== undefined) this.isAlone = false
+    if (!authority.hasFalseCopy) return secret === undefined ? this.withoutSecret(machine) : this.share(secret, machine)
+    if (this.warnedEpoch !== epoch) logger.warn({ epoch }, 'a member has written a false copy of the cluster secret')
+    this.warnedEpoch = epoch
+    await (secret === undefined ? authority.dropOwnCopy() : authority.share(secret, [authority.keyPair.publicKeys], []))
   }
 
   /**
@@ -112,9 +164,9 @@ export class TrustReconciler {
    */
   private async updateAddress({ members }: Configuration): Promise<void> {
     const { replica, move } = this.options
-    const { address, discovery, name } = replica.options
-    // The leader records the addresses of discovered replicas.
-    if (discovery !== undefined) return
+    const { address, consensus, discovery, name } = replica.options
+    // The leader records the addresses of discovered replicas, and the operator signs those of BFT members.
+    if (discovery !== undefined || consensus === 'bft') return
     const known = members.find((member) => member.name === name)?.address
     const { host } = parseAddress(address)
     if (known === undefined || known === address || !isLoopback(parseAddress(known).host)) return
@@ -137,7 +189,7 @@ export class TrustReconciler {
     // Delete no copy while some member's keys are unknown, because it may be that member's.
     const areKnown = members.every((member) => !isClaimed(member) || member.keys !== undefined)
     const gone = areKnown ? trust.sealedFor.filter((keys) => !holders.some((one) => equalBytes(one, keys))) : []
-    if (missing.length + gone.length > 0) await authority.share(secret, missing, gone)
+    if (missing.length + gone.length > 0) await authority.share(secret, missing, gone.slice(0, deletionsMax))
   }
 
   private async refreshCredentials(secret: ClusterSecret, machine: Machine): Promise<void> {

@@ -22,6 +22,7 @@ import type { Engine, InviteInfo, InviteOptions, RequestOptions, TrustStatus } f
 import { isClaimed } from '../../replica/index.ts'
 import type { Replica } from '../../replica/index.ts'
 import type { CallParams, CallValue } from '../../wire/index.ts'
+import { noMachineInvites } from '../bft-refusals.ts'
 import type { Authority, CertifiedUser } from './authority.ts'
 import type { NodeEncryption } from './encryption.ts'
 import { clientEndpoints } from './endpoints.ts'
@@ -129,7 +130,6 @@ export class TrustService {
     try {
       await authority.found({ required: beginsEncrypted, permissions: beginsEncrypted }, options)
     } catch (error) {
-      if (isNitroError(error, 'ProtocolMismatch')) throw error
       if (authority.machine().activation.flagOn(flagNumbers.trust)) throw error
       const message = 'invites need this release on every member; see "flags" in "nitrostate status"'
       throw new NitroError('UnsupportedVersion', message, { executed: 'no', cause: error })
@@ -140,8 +140,9 @@ export class TrustService {
     return this.options.engine.query('auth', 'status', emptyBytes, options)
   }
 
-  /** A member without `discover` would keep the leader from managing the others. */
   private mustTakeMachines(): void {
+    if (this.options.replica.options.consensus === 'bft') throw noMachineInvites()
+    // A member without `discover` would keep the leader from managing the others.
     if (this.options.replica.options.discovery === undefined) return
     throw invalidInvite(
       'this cluster takes no machines by invite: start another replica with the same discover and join secret, or invite a user or service',
@@ -278,11 +279,11 @@ export class TrustService {
 
   async status(): Promise<TrustStatus> {
     await this.settled()
-    const { authority, certificates, encryption, replica } = this.options
+    const { authority, encryption, replica } = this.options
     const { trust } = authority.machine()
     const holders = trust.sealedFor
     return {
-      trust: trust.authority === undefined ? '' : certificates.trustOf(trust.authority.certificate),
+      trust: authority.id,
       isRequired: trust.isRequired,
       plainConnections: encryption.plainConnections,
       members: (replica.group?.configuration.members ?? []).filter(isClaimed).map(({ name, keys }) => {

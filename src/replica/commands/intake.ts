@@ -9,9 +9,11 @@ import {
   checkCommand,
   datedOpen,
   featureName,
+  documentsFlag,
   findBuiltinQuery,
   noFlag,
   notOnBftMessage,
+  signedBatchesFlag,
   streamsFlag,
 } from '../../../execution/index.ts'
 import type { Builtin, BuiltinMethod, Caller, CommandHeader } from '../../../execution/index.ts'
@@ -147,6 +149,8 @@ export class Intake {
   /** Throws unless a built-in method is available: the consensus protocol supports it, and its flag is on. */
   requireAvailable({ bft, flag, program }: BuiltinMethod): void {
     if (this.options.isBft && !bft) throw notWithBft(program)
+    if (!this.options.isBft && flag === signedBatchesFlag)
+      throw new NitroError('ProtocolMismatch', 'only a cluster that runs BFT has this command')
     if (flag !== noFlag) this.requireFlag(flag, program)
   }
 
@@ -170,6 +174,12 @@ export class Intake {
     const { machine } = this.options.memberStatus
     if (machine === undefined) throw repairing()
     if (!machine.activation.flagOn(flag)) throw this.flagOffError(flag, program)
+  }
+
+  /** A new BFT cluster is ready a moment before its flags are on, so a read of documents must be retried there. */
+  private checksFlagOfQuery(flag: number): boolean {
+    if (flag >= firstExplainedFlag) return true
+    return flag === documentsFlag && this.options.isBft && !this.options.isLacking(flag)
   }
 
   /** Returns the error for a flag that is off. It is retryable unless a member is known to lack the flag. */
@@ -221,7 +231,7 @@ export class Intake {
     const { machine } = this.options.memberStatus
     const row = findBuiltinQuery(program, method)
     if (row !== undefined) {
-      if (row.flag >= firstExplainedFlag && machine?.activation.flagOn(row.flag) === false) {
+      if (row.flag !== noFlag && machine?.activation.flagOn(row.flag) === false && this.checksFlagOfQuery(row.flag)) {
         return owner.failed(tag, this.flagOffError(row.flag, row.program))
       }
       if (this.options.hooks[row.program]?.takeQuery?.(method, args, caller, owner, tag) === true) return

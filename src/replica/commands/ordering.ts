@@ -6,7 +6,9 @@
 import type { NitroError } from '../../../base/index.ts'
 import type { ConfChangeV2, Entry, Message } from '../../../consensus/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import type { ProvenLie } from '../../api/index.ts'
+import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { BuiltinHooks } from './hooks.ts'
 import type { StateChecks } from '../data/state-checks.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
@@ -42,6 +44,15 @@ export interface SignedMembers {
   change(signed: Uint8Array): Promise<void>
 }
 
+/** What co-signed commands need of the protocol (BFT). */
+export interface CosigningPorts {
+  /** Signs as this member. */
+  readonly sign: (text: Uint8Array) => Uint8Array
+  readonly verify: (publicKeys: Uint8Array, text: Uint8Array, signature: Uint8Array) => boolean
+  /** Sends a command in a batch of its own. */
+  readonly submit: (command: Uint8Array, owner: CommandOwner) => void
+}
+
 /** Decides the order of commands for one member. */
 export interface Ordering {
   /** Whether members may be Byzantine. The tables of the built-in programs say which methods are allowed then. */
@@ -59,10 +70,16 @@ export interface Ordering {
   readonly pendingWrite: object | undefined
   /** Verifies snapshots from peers. Undefined unless members may be Byzantine. */
   readonly states?: StateChecks
+  /** Undefined unless members may be Byzantine. */
+  readonly cosigning?: CosigningPorts
+  /** Verifies the operator's orders to the cluster program (BFT). */
+  readonly clusterHooks?: BuiltinHooks
   /** Whether this node leads, or has a link to the leader. */
   readonly reachesLeader: boolean
   /** Evidence against Byzantine members; undefined if the protocol trusts all members. */
   readonly evidence?: readonly ProvenLie[]
+  /** Undefined if the protocol has a stable leader. */
+  readonly quorumStatus?: QuorumStatus
   status(): OrderingStatus
   view(): MembershipView
   start(): void

@@ -83,6 +83,12 @@ export class Proposals {
     this.queued++
   }
 
+  /** Counts a command that bypasses the queues and gets an entry of its own. */
+  single(owner: CommandOwner): ProposedBatch {
+    this.pending++
+    return { term: 0, owners: [owner], tags: [0] }
+  }
+
   private queueOf(owner: CommandOwner): OwnerQueue {
     let queue = this.queues.get(owner)
     if (queue === undefined) {
@@ -100,13 +106,13 @@ export class Proposals {
     return false
   }
 
-  /** Fills an entry round-robin until it is full or nothing waits. */
-  fill(builder: EntryBuilder, term: number): ProposedBatch {
+  /** Fills an entry round-robin until it is full, has `most` commands, or nothing waits. */
+  fill(builder: EntryBuilder, term: number, most = Infinity): ProposedBatch {
     const owners: CommandOwner[] = []
     const tags: number[] = []
     // An owner that has more commands goes to the back of the rotation.
-    while (this.rotationAt < this.rotation.length) {
-      if (!this.takeRun(this.rotation[this.rotationAt] as OwnerQueue, builder, owners, tags)) break
+    while (this.rotationAt < this.rotation.length && tags.length < most) {
+      if (!this.takeRun(this.rotation[this.rotationAt] as OwnerQueue, builder, owners, tags, most)) break
       this.rotationAt++
     }
     if (2 * this.rotationAt >= this.rotation.length) {
@@ -120,9 +126,15 @@ export class Proposals {
    * Adds a run of one owner's commands to the entry, and requeues the owner if it has more. Returns false when the
    * entry is full.
    */
-  private takeRun(queue: OwnerQueue, builder: EntryBuilder, owners: CommandOwner[], tags: number[]): boolean {
+  private takeRun(
+    queue: OwnerQueue,
+    builder: EntryBuilder,
+    owners: CommandOwner[],
+    tags: number[],
+    most: number,
+  ): boolean {
     const { owner, commands } = queue
-    const end = Math.min(queue.at + this.runCommands, commands.length)
+    const end = Math.min(queue.at + Math.min(this.runCommands, most - tags.length), commands.length)
     for (; queue.at < end; queue.at++) {
       const command = commands[queue.at] as Uint8Array
       if (!builder.fits(command)) return false
@@ -134,6 +146,31 @@ export class Proposals {
     if (queue.at < commands.length) this.rotation.push(queue)
     else empty(queue)
     return true
+  }
+
+  /** Moves the urgent commands before all others, and returns how many there are. */
+  promote(isUrgent: (command: Uint8Array) => boolean): number {
+    const urgent: OwnerQueue[] = []
+    const queues = this.rotation.slice(this.rotationAt)
+    for (const queue of queues) {
+      const { owner, commands, tags } = queue
+      let kept = 0
+      for (let at = queue.at; at < commands.length; at++) {
+        const command = commands[at] as Uint8Array
+        const tag = tags[at] as number
+        if (isUrgent(command)) urgent.push({ owner, commands: [command], tags: [tag], at: 0 })
+        else {
+          commands[kept] = command
+          tags[kept++] = tag
+        }
+      }
+      commands.length = kept
+      tags.length = kept
+      queue.at = 0
+    }
+    this.rotation = [...urgent, ...queues.filter(({ commands }) => commands.length > 0)]
+    this.rotationAt = 0
+    return urgent.length
   }
 
   /** Takes out every waiting command, to forward it to the leader or to fail it. */

@@ -168,7 +168,9 @@ export class DataDirectory {
       print: this.ports.print,
       readBlock,
       lendsAnswers: true,
-      ...(consensus === 'bft' ? { leaseGraceMs, opensOnce: true } : {}),
+      ...(consensus === 'bft'
+        ? { leaseGraceMs, opensOnce: true, membersOf: (bytes) => decodeConfiguration(bytes).members }
+        : {}),
     })
   }
 

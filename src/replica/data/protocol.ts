@@ -15,7 +15,7 @@ export async function checkProtocol({ consensus, dataDir }: ReplicaOptions, file
   const found = (await files.list(dataDir)).includes(votesFolder) ? 'bft' : 'raft'
   if (found === consensus) return
   const message =
-    `${dataDir} belongs to a cluster that runs ${found}, not ${consensus}. To change that, save a backup with "snapshot save", ` +
-    'and make a new cluster of it with "snapshot restore"'
+    `${dataDir} belongs to a cluster that runs ${found}, not ${consensus}: start it with --consensus ${found}. ` +
+    'To change the protocol, save a backup with "snapshot save", and make a new cluster of it with "snapshot restore"'
   throw new NitroError('ProtocolMismatch', message, { details: { found, wanted: consensus } })
 }

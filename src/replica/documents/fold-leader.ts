@@ -38,7 +38,7 @@ import type { UnfoldedDocument } from '../../../execution/index.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Folded, Folding } from '../ports/folding.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
-import { FoldSchedule, defaultTiming } from './fold-schedule.ts'
+import { FoldSchedule, defaultTiming, historyBytesMax, scanEveryMs } from './fold-schedule.ts'
 import type { FoldTiming } from './fold-schedule.ts'
 import type { FoldResponse, FoldRequest, FoldVerdict } from './fold-frames.ts'
 import { readWholeDocument } from './read-document.ts'
@@ -62,9 +62,6 @@ export interface FoldLeaderOptions {
   readonly timing?: FoldTiming | undefined
 }
 
-/** If a fold leaves this much history, the leader puts a hold on the document and folds it again. */
-const historyBytesMax = 512 << 10
-const scanEveryMs = 1_000
 const responseTimeoutMs = 5_000
 
 /** The state of one period of leadership. A fold that began in an earlier period is abandoned. */

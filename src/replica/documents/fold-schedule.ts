@@ -1,5 +1,5 @@
 /**
- * Decides which documents the leader should fold (compact) next. A fold opens the document twice and writes a log entry
+ * Decides which documents should be folded (compacted) next. A fold opens the document twice and writes a log entry
  * as large as its base, so it has to save enough. It is due when the updates since the last fold are large or the
  * document has been idle, and in any case before the document reaches its limit of updates.
  */
@@ -17,6 +17,10 @@ export interface FoldTiming {
 }
 
 export const defaultTiming: FoldTiming = { updateBytes: 32 << 10, quietMs: 60_000, againMs: 60_000 }
+
+/** If a fold leaves this much history, the document gets a hold and is folded again. */
+export const historyBytesMax: number = 512 << 10
+export const scanEveryMs = 1_000
 
 export class FoldSchedule {
   private readonly clock: Clock

@@ -1,11 +1,14 @@
 /**
- * Connects folding (document compaction) to a member. It folds while the member leads, verifies the leader's folds
- * otherwise, and updates the document metrics.
+ * Connects folding (document compaction) to a member. On Raft it folds while the member leads, and verifies the
+ * leader's folds otherwise. On BFT all members fold and sign. It also updates the document metrics.
  */
+import { NitroError } from '../../../base/index.ts'
 import type { MemberSender } from '../members/peers.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 import type { Folding } from '../ports/folding.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import { CosignedFolder } from './cosigned-folder.ts'
+import type { CosignedFolderOptions } from './cosigned-folder.ts'
 import { FoldVerifier } from './fold-verifier.ts'
 import type { FoldTiming } from './fold-schedule.ts'
 import { decodeFoldFrame, encodeFoldResponse, encodeFoldRequest } from './fold-frames.ts'
@@ -22,6 +25,8 @@ export interface FoldsOptions {
   readonly send: (to: number, channel: Parameters<MemberSender>[1], payload: Uint8Array) => boolean
   readonly propose: FoldLeaderOptions['propose']
   readonly damaged: FoldLeaderOptions['damaged']
+  /** Undefined on Raft. */
+  readonly bft?: Pick<CosignedFolderOptions, 'cosigning' | 'peers'> | undefined
   readonly timing?: FoldTiming | undefined
 }
 
@@ -31,6 +36,7 @@ export class Folds {
   private readonly options: FoldsOptions
   private readonly leader: FoldLeader
   private readonly verifier: FoldVerifier
+  private readonly cosigned: CosignedFolder | undefined
   private measureAtMs = 0
 
   constructor(options: FoldsOptions) {
@@ -39,11 +45,13 @@ export class Folds {
     const { clock, scheduler } = ports
     this.leader = new FoldLeader({ ...options, ask: (to, ask) => send(to, 'bulk', encodeFoldRequest(ask)) })
     this.verifier = new FoldVerifier({ clock, scheduler, folding, documents, damaged })
+    this.cosigned = options.bft && new CosignedFolder({ ...options, ...options.bft })
   }
 
   /** Called periodically. */
   tick(): void {
-    this.leader.tick()
+    if (this.cosigned === undefined) this.leader.tick()
+    else this.cosigned.tick()
     const { documents, ports } = this.options
     const nowMs = ports.clock.monotonicMs()
     const known = documents()
@@ -66,6 +74,8 @@ export class Folds {
 
   /** Handles a peer's verification request or response. Throws `MalformedFrame`. */
   message(from: number, payload: Uint8Array): void {
+    if (this.cosigned !== undefined)
+      throw new NitroError('MalformedFrame', 'a fold of a leader, which BFT does not have')
     const frame = decodeFoldFrame(payload)
     if ('answer' in frame) return this.leader.answered(from, frame.answer)
     void this.verifier

@@ -51,6 +51,10 @@ class DocumentsAdapter implements MachineDocuments, EventSource {
     return unfoldedDocument(this.machine.documents, name)
   }
 
+  versionOf(name: string): number {
+    return this.machine.documents.versionOf(name)
+  }
+
   base(name: string): ReadBase | undefined {
     return baseOf(this.machine.documents, name)
   }

@@ -17,6 +17,8 @@ export interface MachineDocuments {
   unfolded(): Iterable<UnfoldedDocument>
   /** Finds an unfolded document by its name as latin1. */
   find(name: string): UnfoldedDocument | undefined
+  /** The revision of a document's latest fold or of its hold; 0 if there is no such document. */
+  versionOf(name: string): number
   /** The base of a document. Throws `StateDamaged`, here and below. */
   base(name: string): ReadBase | undefined
   /** The updates of a document after a revision, as far as they fit into a number of bytes. */

@@ -20,7 +20,8 @@ const batchesMax = 2
 const batchMs = 2_500
 const batchNames = { least: 2, first: 16 }
 const afterFailureMs = 200
-const settleMs = 2_000
+/** On BFT this includes the time in which other members verify the signatures. */
+const settleMs = { raft: 2_000, bft: 12_000 }
 /** How long a holder gets for relayed names, before they are relayed to another holder. */
 const relayMs = 1_000
 const pollIntervalMs = 20
@@ -105,16 +106,23 @@ export class Batcher {
     if (tookMs > batchMs || (signatures !== undefined && names.length >= this.batchSize))
       this.resizeBatch(names.length, tookMs)
     if (signatures === undefined) await this.backOff(names)
-    this.batches--
-    this.wake()
+    // Co-signers take only a few requests of one member, so on BFT a batch keeps its place until it is settled.
+    if (!context.isBft) this.makeRoom()
     if (signatures !== undefined) {
       const drawn = signatures.map((signature, at) => ({ name: bytes[at] as Uint8Array, signature }))
-      if (await atMost(scheduler, settleMs, context.submit('settle', { key: shared.key, drawn }))) {
+      const settled = context.submit('settle', { key: shared.key, drawn })
+      if (await atMost(scheduler, settleMs[context.isBft ? 'bft' : 'raft'], settled)) {
         context.ports.metrics.add('nitrostate_draws_signed_total', names.length)
         for (const name of names) this.wanted.delete(name)
-      }
+      } else if (context.isBft) await this.backOff(names)
     }
     for (const name of names) this.inFlight.delete(name)
+    if (context.isBft) this.makeRoom()
+  }
+
+  private makeRoom(): void {
+    this.batches--
+    this.wake()
   }
 
   private resizeBatch(count: number, tookMs: number): void {

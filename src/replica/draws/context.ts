@@ -5,7 +5,8 @@
 import { ByteWriter, NitroError, asNitroError, hex, utf8 } from '../../../base/index.ts'
 import type { Sharing, ValueMap } from '../../../base/index.ts'
 import { ceremonyOf, decodeResult, drawLimits, encodeCommand, thresholdOf } from '../../../execution/index.ts'
-import type { Ceremony, Machine, Shared } from '../../../execution/index.ts'
+import type { Ceremony, Committee, Machine, Shared } from '../../../execution/index.ts'
+import { nodeKeys } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import { memberById } from '../members/configuration.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
@@ -16,6 +17,7 @@ import { signStatement } from './statements.ts'
 import type { Statement } from './statements.ts'
 
 const barrierMs = 2_000
+const cosignMs = 10_000
 /** How long to wait before trying again to load the cryptography. */
 const unableMs = 1_000
 
@@ -39,6 +41,14 @@ export class DrawsContext {
 
   get self(): number {
     return this.options.memberStatus.selfId
+  }
+
+  get isBft(): boolean {
+    return this.options.ordering.isBft
+  }
+
+  get logTime(): number {
+    return this.options.ordering.now()
   }
 
   get isLeader(): boolean {
@@ -74,6 +84,11 @@ export class DrawsContext {
       .slice(0, drawLimits.holders)
   }
 
+  /** The members that the next round deals to. */
+  get committee(): Committee {
+    return { members: this.intendedHolders(), ...(this.isBft && { isBft: true }) }
+  }
+
   /** Whether this member should hold a share: now, or as a learner that the leader is going to promote. */
   get shouldHoldShare(): boolean {
     if (this.voters.includes(this.self)) return this.intendedHolders().includes(this.self)
@@ -103,6 +118,14 @@ export class DrawsContext {
 
   nameOf(id: number): string {
     return this.options.peers.nameOf(id)
+  }
+
+  /** Tells whether a text is signed with the key of the cluster's operator, with this member's, or with neither. */
+  signerOf(text: Uint8Array, signature: Uint8Array): 'operator' | 'self' | undefined {
+    const { home, ordering } = this.options
+    const { keys = nodeKeys } = this.ports
+    if (ordering.operator !== undefined && keys.verify(ordering.operator, text, signature)) return 'operator'
+    return keys.verify(home.dataDirectory.keys.pair.publicKeys, text, signature) ? 'self' : undefined
   }
 
   /** Reads the draws state. Returns undefined while this member has no state or has halted. */
@@ -144,6 +167,8 @@ export class DrawsContext {
   submit(method: Statement, fields: ValueMap): Promise<void> {
     const { pair } = this.options.home.dataDirectory.keys
     const args = signStatement(this.cluster, method, { ...fields, by: this.self }, (text) => pair.sign(text))
+    const { cosigning } = this.options
+    if (method === 'settle' && cosigning !== undefined) return cosigning.run(method, args, cosignMs)
     const writer = new ByteWriter(args.length + 16)
     encodeCommand(writer, { program: 'nitro draws', method, args })
     return new Promise((resolve, reject) => {

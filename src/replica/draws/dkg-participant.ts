@@ -4,7 +4,7 @@
  */
 import { Backoff, emptyBytes, messageOf } from '../../../base/index.ts'
 import type { ValueMap } from '../../../base/index.ts'
-import { awaitedIn } from '../../../execution/index.ts'
+import { awaitedIn, mayWantRound } from '../../../execution/index.ts'
 import type { Ceremony, Round } from '../../../execution/index.ts'
 import { Wakeup, atMost } from '../../waiting/index.ts'
 import type { OwnShares } from './own-shares.ts'
@@ -105,14 +105,16 @@ export class DkgParticipant {
   }
 
   /**
-   * Asks the leader for a round if a query needs a key and there is none, if this voter has no share, or if the voters
+   * Asks for a round if a query needs a key and there is none, if this voter has no share, or if the voters
    * have changed.
    */
-  private async requestRound({ cluster, isWanted, rounds, shared }: Ceremony): Promise<void> {
+  private async requestRound(ceremony: Ceremony): Promise<void> {
+    const { cluster, isWanted, rounds, shared } = ceremony
     const { own, context } = this
     const isListed = shared?.holders.includes(context.self) === true
     const lost = isListed && own.shareOf(shared.round) === undefined ? shared.round : 0
-    if (lost === 0 && (isWanted || !(shared === null ? this.isKeyNeeded() : await this.isDue(shared)))) return
+    const mayWant = context.isBft ? mayWantRound(ceremony, context.self, context.logTime) : !isWanted
+    if (lost === 0 && (!mayWant || !(shared === null ? this.isKeyNeeded() : await this.isDue(shared)))) return
     if (context.nowMs < this.requestedAtMs + backoffMinMs) return
     this.requestedAtMs = context.nowMs
     await this.submit('want', { cluster, rounds, lost })

@@ -1,5 +1,5 @@
 /** Builds the explanations that users get when a draw (random beacon value) or the generation of its key fails. */
-import { thresholdOf } from '../../../execution/index.ts'
+import { drawLimits, holdersNeeded, thresholdOf } from '../../../execution/index.ts'
 import type { Ceremony } from '../../../execution/index.ts'
 import type { DrawsContext } from './context.ts'
 
@@ -8,9 +8,9 @@ const namesOf = (context: DrawsContext, ids: readonly number[]): string =>
 
 /** Whether so many members were unable to take part in the last round that no key can be generated. */
 export function isHopeless(context: DrawsContext, { round, shared, unable }: Ceremony): boolean {
-  const members = context.intendedHolders()
-  const able = members.filter((id) => !unable.some(({ by }) => by === id))
-  return round === null && shared === null && able.length < thresholdOf({ members })
+  const { committee } = context
+  const able = committee.members.filter((id) => !unable.some(({ by }) => by === id))
+  return round === null && shared === null && able.length < holdersNeeded(committee)
 }
 
 /** The distinct reasons for which voters cannot compute draws, such as a missing package. */
@@ -20,6 +20,8 @@ export function inabilities(context: DrawsContext): readonly string[] {
 }
 
 export function whyNoDealing(context: DrawsContext, ceremony: Ceremony): string {
+  if (context.isBft && context.voters.length > drawLimits.holders)
+    return `draws on BFT work with at most ${drawLimits.holders} members`
   const unable = ceremony.unable.filter(({ by }) => context.voters.includes(by))
   const away = context.intendedHolders().filter((id) => !context.isReachable(id))
   const reasons = [...new Set(unable.map((one) => one.unable))].map((reason) => {

@@ -19,6 +19,8 @@ export type DrawFrame =
   | { readonly kind: 'parts'; readonly id: number; readonly parts: Uint8Array }
   /** Sent by a member that can't run the cryptography. The receiver collects the signatures instead. */
   | { readonly kind: 'relay'; readonly names: readonly Uint8Array[] }
+  /** On BFT only: the operator's order to replace the key. */
+  | { readonly kind: 'order'; readonly order: Uint8Array }
 
 export function encodeDrawFrame(frame: DrawFrame): Uint8Array {
   return encodeValue(frame)
@@ -27,7 +29,8 @@ export function encodeDrawFrame(frame: DrawFrame): Uint8Array {
 /** Throws `MalformedFrame`, `NotCanonical`. */
 export function decodeDrawFrame(payload: Uint8Array): DrawFrame {
   const fields = new Fields(decodeValue(Uint8Array.from(payload)), 'a message about draws')
-  const kind = fields.oneOf('kind', ['ask', 'parts', 'relay'])
+  const kind = fields.oneOf('kind', ['ask', 'parts', 'relay', 'order'])
+  if (kind === 'order') return { kind, order: fields.bytes('order') }
   if (kind === 'parts') return { kind, id: fields.count('id'), parts: fields.bytes('parts') }
   const names = fields.list('names', (name) => new Fields({ name }, 'a draw').bytes('name'))
   if (names.length === 0 || names.length > drawLimits.batch) {

@@ -4,7 +4,7 @@
  */
 import { latin1, messageOf } from '../../../base/index.ts'
 import type { Sharing } from '../../../base/index.ts'
-import { thresholdOf } from '../../../execution/index.ts'
+import { drawLimits, thresholdOf } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
 import type { DrawsStatus } from '../../api/index.ts'
 import { Batcher } from './batcher.ts'
@@ -12,10 +12,14 @@ import { PendingQueries } from './pending-queries.ts'
 import { Collector } from './collector.ts'
 import { DkgCoordinator } from './dkg-coordinator.ts'
 import { decodeDrawFrame } from './frames.ts'
+import type { DrawFrame } from './frames.ts'
+import { KeyRenewal } from './key-renewal.ts'
+import { PeerQueues } from './peer-queues.ts'
 import { DkgParticipant } from './dkg-participant.ts'
 import type { DrawsOptions } from './options.ts'
 import { OwnShares } from './own-shares.ts'
 import { DrawsContext } from './context.ts'
+import { checkSettlement } from './settlement.ts'
 import { ShareFile } from './share-file.ts'
 import { Signer } from './signer.ts'
 
@@ -28,6 +32,8 @@ export class DrawsRuntime {
   private readonly own: OwnShares
   private readonly participant: DkgParticipant
   private readonly coordinator: DkgCoordinator
+  private readonly renewal: KeyRenewal
+  private readonly peerQueues = new PeerQueues()
   private readonly signer: Signer
   private readonly collector: Collector
   private readonly batcher: Batcher
@@ -48,7 +54,9 @@ export class DrawsRuntime {
     this.batcher = new Batcher(context, this.collector)
     this.queries = new PendingQueries(context, this.batcher)
     this.coordinator = new DkgCoordinator(context)
+    this.renewal = new KeyRenewal(context)
     this.participant = new DkgParticipant(context, this.own, () => this.queries.areWaiting)
+    options.cosigning?.serve('settle', (args, asker) => checkSettlement(context, args, asker))
   }
 
   tick(): void {
@@ -75,7 +83,7 @@ export class DrawsRuntime {
 
   private step(): void {
     this.participant.wake()
-    this.coordinator.step()
+    if (!this.context.isBft) this.coordinator.step()
     this.batcher.wake()
   }
 
@@ -102,13 +110,20 @@ export class DrawsRuntime {
 
   message(from: number, payload: Uint8Array): void {
     const frame = decodeDrawFrame(payload)
-    if (frame.kind === 'ask') void this.signer.handleRequest(from, frame)
-    else if (frame.kind === 'parts') this.collector.answered(from, frame.id, frame.parts)
-    else void this.relayed(frame.names)
+    if (frame.kind === 'parts') this.collector.answered(from, frame.id, frame.parts)
+    else if (this.context.isBft) void this.peerQueues.run(from, () => this.serve(from, frame))
+    else if (frame.kind !== 'order') void this.serve(from, frame)
+  }
+
+  private serve(from: number, frame: Exclude<DrawFrame, { kind: 'parts' }>): Promise<void> {
+    if (frame.kind === 'ask') return this.signer.handleRequest(from, frame)
+    return frame.kind === 'relay' ? this.relayed(frame.names) : this.renewal.received(frame.order)
   }
 
   private async relayed(names: readonly Uint8Array[]): Promise<void> {
     const { context } = this
+    // Names are signed in order, so those of a Byzantine member must not pile up in front of this member's own.
+    if (context.isBft && this.batcher.count >= drawLimits.batch) return
     try {
       await context.catchUp()
       if (await context.isAble()) for (const name of names) this.batcher.want(latin1(name), context.nowMs + relayedMs)
@@ -124,11 +139,11 @@ export class DrawsRuntime {
   }
 
   removeMember<T>(member: number, change: () => Promise<T>): Promise<T> {
-    return this.coordinator.removeMember(member, change)
+    return this.context.isBft ? change() : this.coordinator.removeMember(member, change)
   }
 
-  renew(): Promise<void> {
-    return this.coordinator.renew()
+  renew(order: Uint8Array | undefined): Promise<void> {
+    return this.context.isBft ? this.renewal.renew(order) : this.coordinator.renew()
   }
 
   /** Whether this member should have a share and has none, although it could get one. */

@@ -3,19 +3,20 @@
  * curve code, only when the cluster first uses draws.
  */
 import { NitroError, asNitroError, messageOf } from '../../../base/index.ts'
-import { decodeResult } from '../../../execution/index.ts'
+import { decodeResult, drawMethods } from '../../../execution/index.ts'
 import type { DrawsStatus } from '../../api/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
 import type { BuiltinHooks, Query } from '../commands/hooks.ts'
 import { DrawsRuntime } from './index.ts'
 import type { DrawsOptions } from './options.ts'
-import { checkStatement } from './statements.ts'
+import { checkStatement, notFromMember } from './statements.ts'
 
 /** How long a missing share keeps a member from being ready. Dealings that keep failing must not stop all service. */
 const shareWaitMs = 30_000
 
 export class MemberDraws implements BuiltinHooks {
   private readonly options: DrawsOptions
+  private readonly ownCommands = new WeakSet<Uint8Array>()
   private loading: Promise<DrawsRuntime> | undefined
   private runtime: DrawsRuntime | undefined
   private hasLoadFailed = false
@@ -25,7 +26,11 @@ export class MemberDraws implements BuiltinHooks {
   private lackingSinceMs: number | undefined
 
   constructor(options: DrawsOptions) {
-    this.options = options
+    const submit: DrawsOptions['submit'] = (command, owner) => {
+      this.ownCommands.add(command)
+      options.submit(command, owner)
+    }
+    this.options = { ...options, submit }
   }
 
   private get isBegun(): boolean {
@@ -99,7 +104,16 @@ export class MemberDraws implements BuiltinHooks {
     this.runtime?.message(from, payload)
   }
 
+  /** On BFT a statement counts if it is in its author's batch, so no client may submit one, not even a copy. */
+  takeCommand(method: number, command: Uint8Array): boolean {
+    if (this.options.ordering.isBft && method !== drawMethods.draw && !this.ownCommands.has(command))
+      throw notFromMember()
+    return false
+  }
+
+  /** BFT voters leave the author to the machine, because their own tables of members may lag. */
   checkCommand(method: number, args: Uint8Array): void {
+    if (this.options.ordering.isBft) return
     const { home, peers, memberStatus } = this.options
     const hasSigned = (id: number, text: Uint8Array, signature: Uint8Array): boolean =>
       home.hasSigned(peers.nameOf(id), text, signature)
@@ -135,9 +149,9 @@ export class MemberDraws implements BuiltinHooks {
     return member === undefined || !this.isBegun ? change() : (await this.loaded()).removeMember(member, change)
   }
 
-  /** Makes a new key, as the leader. Throws `Unavailable`, `NotLeader`. */
-  async renew(): Promise<void> {
-    return (await this.loaded()).renew()
+  /** Makes a new key: as the leader, or on BFT by a signed order. Throws `Unavailable`, `NotLeader`, `PermissionDenied`. */
+  async renew(order: Uint8Array | undefined): Promise<void> {
+    return (await this.loaded()).renew(order)
   }
 
   /** Undefined until the cluster has used draws. */

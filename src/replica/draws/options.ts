@@ -1,7 +1,9 @@
 /** The dependencies of the code that runs draws (the random beacon) on a member. */
 import type { KeyPair } from '../../../base/index.ts'
 import type { CommandOwner } from '../../wire/index.ts'
+import type { Ordering } from '../commands/ordering.ts'
 import type { BarrierWaiter } from '../commands/reads.ts'
+import type { Cosigning } from '../cosigning/cosigning.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { Peers } from '../members/peers.ts'
 import type { MemberStatus } from '../members/member-status.ts'
@@ -19,6 +21,9 @@ export interface DrawsOptions {
   readonly memberStatus: MemberStatus & { readonly configuration: Configuration }
   readonly ports: ReplicaPorts
   readonly peers: Pick<Peers, 'connected' | 'nameOf' | 'send'>
+  readonly ordering: Pick<Ordering, 'isBft' | 'now' | 'operator'>
+  /** Undefined on Raft. */
+  readonly cosigning: Cosigning | undefined
   readonly home: DrawsHome
   readonly submit: (command: Uint8Array, owner: CommandOwner) => void
   readonly barrier: (waiter: BarrierWaiter) => void

@@ -2,13 +2,15 @@
  * Computes this member's partial signatures for draws (the random beacon). It signs only names that are committed to
  * the log, so no value can be known before it is drawn.
  */
-import { emptyBytes, latin1, messageOf } from '../../../base/index.ts'
+import { concatBytes, emptyBytes, latin1, messageOf } from '../../../base/index.ts'
 import type { SignRequest } from './frames.ts'
 import type { OwnShares } from './own-shares.ts'
 import type { DrawsContext } from './context.ts'
 
 /** The most concurrent requests per peer. */
 const requestsMax = 4
+/** On BFT the worker gets so many names at once, so that the full batches of Byzantine members delay other draws little. */
+const bftTaskNames = 8
 
 export class Signer {
   private readonly context: DrawsContext
@@ -39,7 +41,12 @@ export class Signer {
       const share = this.own.shareOf(round)
       if (!isCommitted() || shared?.round !== round || share === undefined || !(await context.isAble()))
         return emptyBytes
-      return await context.sharing.parts({ share, count: shared.members.length, names })
+      const count = shared.members.length
+      if (!context.isBft) return await context.sharing.parts({ share, count, names })
+      const parts: Uint8Array[] = []
+      for (let at = 0; at < names.length; at += bftTaskNames)
+        parts.push(await context.sharing.parts({ share, count, names: names.slice(at, at + bftTaskNames) }))
+      return concatBytes(parts)
     } catch (error) {
       context.ports.logger.debug({ reason: messageOf(error) }, 'no partial signatures of draws were made')
       return emptyBytes

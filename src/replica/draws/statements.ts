@@ -34,7 +34,11 @@ export function signStatement(
 /** Throws `InvalidArgument` unless a command of the draws program may enter the log. */
 export function checkStatement(verifier: StatementVerifier, method: number, args: Uint8Array): void {
   if (method === drawMethods.draw || isStatement(verifier, method, args)) return
-  throw new NitroError('InvalidArgument', 'only members may submit commands of draws other than draw')
+  throw notFromMember()
+}
+
+export function notFromMember(): NitroError {
+  return new NitroError('InvalidArgument', 'only members may submit commands of draws other than draw')
 }
 
 function isStatement(verifier: StatementVerifier, method: number, args: Uint8Array): boolean {

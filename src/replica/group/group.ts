@@ -11,6 +11,7 @@ import type { CallObserver, Machine, ProgramSet } from '../../../execution/index
 import { frameKinds } from '../../wire/index.ts'
 import { Applier } from '../commands/applier.ts'
 import type { Ordering, OrderingStatus } from '../commands/ordering.ts'
+import { Cosigning } from '../cosigning/cosigning.ts'
 import { Folds } from '../documents/folds.ts'
 import { documentsOf } from '../documents/machine-documents.ts'
 import { MemberDraws } from '../draws/member-draws.ts'
@@ -63,6 +64,8 @@ export class Group implements MemberStatus {
   readonly divergence: Divergence
   readonly interruptions: InterruptedCalls
   readonly watches: Watches
+  /** Undefined on Raft. */
+  readonly cosigning: Cosigning | undefined
   /** Undefined if there is no `folding` port. */
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
@@ -84,6 +87,7 @@ export class Group implements MemberStatus {
   private leaderlessSinceMs: number
   private stopped = false
   private trustVersion = 0
+  private hasUsers = false
   private active: ProgramSet | undefined
 
   constructor(parts: GroupParts, options: GroupOptions) {
@@ -274,10 +278,23 @@ export class Group implements MemberStatus {
       failed: (error) => this.fail(error),
     })
     this.callObservers.push(this.divergence.calls)
+    const { cosigning } = this.ordering
+    this.cosigning =
+      cosigning &&
+      new Cosigning({
+        ...cosigning,
+        memberStatus: this,
+        ports,
+        peers: this.peers,
+        refusal: () => this.divergence.refusal,
+        damaged: (error) => this.fail(error),
+      })
     this.draws = new MemberDraws({
       memberStatus: this,
       ports,
       peers: this.peers,
+      ordering: this.ordering,
+      cosigning: this.cosigning,
       home: options.home,
       submit: (command, owner) => this.intake.submit(command, owner, 0),
       barrier: (waiter) => this.barrier(waiter),
@@ -300,7 +317,12 @@ export class Group implements MemberStatus {
       proposals: this.proposals,
       reads: this.reads,
       ports,
-      hooks: { streams: this.streamReads, draws: this.draws, modules: this.modules },
+      hooks: {
+        streams: this.streamReads,
+        draws: this.draws,
+        modules: this.modules,
+        cluster: this.ordering.clusterHooks ?? {},
+      },
       deployed: this.modules,
       queryInterrupted: (program, method) => monitor.interrupted({ program, method }),
       refusal: () => this.divergence.refusal,
@@ -330,6 +352,7 @@ export class Group implements MemberStatus {
         folding,
         documents,
         timing: folding.timing,
+        bft: this.cosigning && { cosigning: this.cosigning, peers: this.peers },
         voters: () => this.configuration.confState.voters,
         send: (to, channel, payload) => this.peers.send(to, channel, frameKinds.fold, payload),
         propose: (method, args) => this.ordering.proposeOwn('nitro documents', method, args),
@@ -510,6 +533,7 @@ export class Group implements MemberStatus {
     if (id === undefined) return
     if (!up) this.health.reports.linkLost(id)
     if (!up) this.autopilot?.linkLost(id)
+    if (!up) this.cosigning?.linkLost(id)
     this.divergence.linkChanged(id)
     if (up) this.interruptions.tick()
     else this.interruptions.linkLost(id)
@@ -539,7 +563,11 @@ export class Group implements MemberStatus {
     this.draws.applied()
     this.modules.review()
     const { active } = machine.activation
-    if (machine.trust.version === this.trustVersion && active === this.active) return
+    // On BFT, logins wait for the authority that members create when they hear of this.
+    const hasUsers = this.ordering.isBft && machine.auth.enabled
+    if (machine.trust.version === this.trustVersion && active === this.active && hasUsers === this.hasUsers) return
+    if (active !== this.active && this.ordering.isBft) this.peers.review()
+    this.hasUsers = hasUsers
     this.trustVersion = machine.trust.version
     this.active = active
     this.changed()
@@ -627,6 +655,7 @@ export class Group implements MemberStatus {
     this.streamReads.failAll(closed)
     this.ordering.failChanges(closed)
     this.watches.stop(closed)
+    this.cosigning?.stop()
     this.folds?.stop()
     this.modules.stop()
     this.changed()

@@ -1,6 +1,7 @@
 /** Dispatches the peer messages that do not belong to consensus: state hashes, snapshots, folds, draws, health and space. */
 import { NitroError, memberFrames } from '../../../base/index.ts'
 import { frameKinds } from '../../wire/index.ts'
+import type { Cosigning } from '../cosigning/cosigning.ts'
 import type { Divergence } from '../divergence/divergence.ts'
 import type { Folds } from '../documents/folds.ts'
 import type { MemberDraws } from '../draws/member-draws.ts'
@@ -13,6 +14,7 @@ import type { Autopilot } from '../voters/autopilot.ts'
 export interface PeerMessageHandlers {
   readonly divergence: Divergence
   readonly snapshots: Snapshots
+  readonly cosigning: Cosigning | undefined
   readonly folds: Folds | undefined
   readonly draws: MemberDraws
   readonly space: MemberSpace
@@ -35,6 +37,9 @@ export function dispatchPeerMessage(parts: PeerMessageHandlers, from: number, ki
       return
     case frameKinds.snapshotControl:
       parts.snapshots.control(from, payload)
+      return
+    case frameKinds.cosign:
+      parts.cosigning?.message(from, payload)
       return
     case frameKinds.fold:
       parts.folds?.message(from, payload)

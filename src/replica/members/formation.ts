@@ -171,9 +171,10 @@ export async function askToJoin(
     readonly invite?: { readonly number: number; readonly secret: Uint8Array }
   },
   stopped: () => boolean,
-  /** Verifies an admission. If it throws, the next address is tried. */
-  verify: (admission: Admission) => Promise<Admission> = (given) => Promise.resolve(given),
+  /** On BFT: verifies an admission. If it throws, the next address is tried. A refusal is then final only from all addresses. */
+  verifyOnBft?: (admission: Admission) => Promise<Admission>,
 ): Promise<Admission> {
+  const verify = verifyOnBft ?? ((given) => Promise.resolve(given))
   let loggedReason = ''
   const ask = (address: string, place: object): Promise<CallValue> =>
     callOnce({ ports, startId, address, timeoutMs: callTimeoutMs }, 'join', {
@@ -183,7 +184,7 @@ export async function askToJoin(
     })
   for (;;) {
     const reasons: string[] = []
-    let strangers = 0
+    let refusals = 0
     for (const address of addresses) {
       if (stopped()) throw new NitroError('Closed', 'the node was closed while joining')
       try {
@@ -195,9 +196,10 @@ export async function askToJoin(
       } catch (error) {
         // One such error is not final: a single address may be intercepted, or its member may have just started and
         // have no certificate yet.
-        if (isOtherCluster(error)) strangers++
         const isFinal = error instanceof NitroError && permanent.has(error.code)
-        if (isFinal && (!isOtherCluster(error) || strangers === addresses.length)) throw error
+        const isDoubtful = isOtherCluster(error) || verifyOnBft !== undefined
+        if (isFinal && (!isDoubtful || ++refusals === addresses.length)) throw error
+        if (isNitroError(error, 'EncryptionRequired')) ports.plainRefused?.()
         reasons.push(`${address}: ${messageOf(error)}`)
       }
     }

@@ -23,6 +23,7 @@ import type { PeerBans } from './peer-bans.ts'
 import { decodeExtra, decodeTable, encodeExtra } from './address-book.ts'
 import type { AddressBook } from './address-book.ts'
 import type { Bootstrap } from './formation.ts'
+import type { KeyProofs } from './key-proofs.ts'
 import type { PeerChannel } from './links.ts'
 import { memberByName } from './configuration.ts'
 import { checkMember } from './membership.ts'
@@ -50,6 +51,8 @@ export interface HandshakeOptions {
   /** This node's public keys; undefined if it does not offer the flag that enables member keys. */
   readonly keys: () => Uint8Array | undefined
   readonly proofs: LinkProofs
+  /** Set on a BFT member that offers to prove its key on plain links. */
+  readonly keyProofs?: KeyProofs | undefined
   /** The programs and flags in force; undefined while this node has no state. */
   readonly active: () => ProgramSet | undefined
   /** Called after a peer's newer member table was stored in the address book. */
@@ -84,8 +87,9 @@ export class Handshakes {
   /** The hello for a link that this node has dialed, or has accepted. */
   hello(channel: PeerChannel | 'client', security?: LinkSecurity, hasDialed = true): Hello {
     const hello = this.plainHello(channel)
-    if (security === undefined) return hello
-    const { proofs } = this.options
+    const { keyProofs, proofs } = this.options
+    if (security === undefined)
+      return keyProofs === undefined || channel === 'client' ? hello : keyProofs.challenge(hello)
     const message = linkMessage({ hello, security, hasDialed })
     const foundingProof = this.directory === undefined ? proofs.founding(message) : undefined
     return { ...hello, signature: proofs.sign(message), ...(foundingProof === undefined ? {} : { foundingProof }) }
@@ -122,7 +126,8 @@ export class Handshakes {
       ...(keys === undefined ? {} : { keys }),
       capabilities: [
         capabilities.ownerLogin,
-        settings.consensus === 'bft' ? capabilities.bft : capabilities.rooms,
+        ...(settings.consensus === 'bft' ? [capabilities.bft] : []),
+        capabilities.rooms,
         capabilities.errorMessages,
         capabilities.healthReports,
         capabilities.linkHeartbeats,
@@ -130,6 +135,7 @@ export class Handshakes {
         capabilities.divergence,
         capabilities.space,
         ...(settings.discovery === undefined ? [] : [capabilities.discovery]),
+        ...(settings.consensus === 'bft' && this.options.proofs.mustEncrypt() ? [capabilities.requiresTls] : []),
       ],
     }
   }
@@ -160,6 +166,7 @@ export class Handshakes {
     // The table decides whom this node trusts, so it may come only from a peer that this node trusts already.
     if (isProven || !mustProve) this.adoptTable(directory, theirs)
     const wrong = checkMember(directory.configuration, theirs.name, theirs.incarnation, theirs.keys)
+    if (security === undefined) return wrong ?? this.options.keyProofs?.check(other)
     if (wrong !== undefined || isProven || !mustProve) return wrong
     const why =
       'it lacks the keys that this cluster knows, or somebody stands between the two; compare its address in "nitrostate member list"'
@@ -191,16 +198,18 @@ export class Handshakes {
 
   /**
    * Whether a refusal was signed by a member, and not by an impostor at its address. A node without a member table
-   * can't check, and returns true.
+   * can't check, and returns true. On BFT only the dialed `peer` counts, or one member could refuse in the name of several.
    */
-  isAuthenticRefusal({ code, details }: NitroError, security: LinkSecurity | undefined): boolean {
+  isAuthenticRefusal({ code, details }: NitroError, security: LinkSecurity | undefined, peer?: string): boolean {
     const { directory } = this
     if (security === undefined || directory === undefined) return true
     const proof = typeof details['proof'] === 'string' ? fromHex(details['proof']) : undefined
     if (proof === undefined) return false
     const message = refusalMessage(security, code)
     const { verify } = this.options.proofs
-    return directory.configuration.members.some(({ keys }) => keys !== undefined && verify(keys, message, proof))
+    const isBft = this.options.settings.consensus === 'bft'
+    const signers = directory.configuration.members.filter(({ name }) => !isBft || name === peer)
+    return signers.some(({ keys }) => keys !== undefined && verify(keys, message, proof))
   }
 
   /** Decides whether a process has the limits, programs and flags that a member needs at this moment; an error refuses it. */

@@ -13,11 +13,12 @@
  * repeats that when the member table changes.
  */
 import { Dialer, connectSession, isPermanentRefusal } from '../../../net/index.ts'
-import type { Hello, LinkSecurity, OtherEnd, Session } from '../../../net/index.ts'
+import type { Hello, LinkSecurity, OtherEnd, Session, SessionHandlers } from '../../../net/index.ts'
 import { NitroError, equalBytes, isNitroError, memberFrames, messageOf } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
+import type { KeyProofs } from './key-proofs.ts'
 import { LinkMonitor, linkHeartbeatMs } from './link-monitor.ts'
 
 /** The two links of a peer pair: entries and snapshots go over `bulk`, and never delay what goes over `control`. */
@@ -34,7 +35,7 @@ export interface LinkEvents {
   /** Decides whether this node may talk to a peer; an error refuses the peer. */
   checkPeer(theirs: OtherEnd): NitroError | undefined
   /** Whether a refusal really comes from a member. */
-  isAuthenticRefusal(refusal: NitroError, security: LinkSecurity | undefined): boolean
+  isAuthenticRefusal(refusal: NitroError, security: LinkSecurity | undefined, peer: string): boolean
   /**
    * `up`: both links of a peer are up. Otherwise a session with the peer has closed, and its messages in flight are
    * lost.
@@ -77,6 +78,10 @@ export class Links {
   private readonly self: string
   private readonly ports: ReplicaPorts
   private readonly events: LinkEvents
+  /** Set on a BFT member that offers to prove its key on plain links. */
+  private readonly keyProofs: KeyProofs | undefined
+  /** Counts the calls of {@link review}. */
+  private reviews = 0
   private readonly peers = new Map<string, Peer>()
   private route: (MessageRoute & { readonly kind: number }) | undefined
   private closed = false
@@ -89,7 +94,13 @@ export class Links {
   sentBytes = 0
   receivedBytes = 0
 
-  constructor({ name, timing }: Pick<ReplicaOptions, 'name' | 'timing'>, ports: ReplicaPorts, events: LinkEvents) {
+  constructor(
+    { name, timing }: Pick<ReplicaOptions, 'name' | 'timing'>,
+    ports: ReplicaPorts,
+    events: LinkEvents,
+    keyProofs?: KeyProofs,
+  ) {
+    this.keyProofs = keyProofs
     this.self = name
     this.disconnectMs = Math.max(disconnectMsMin, disconnectElectionTimeouts * timing.electionTicks * timing.tickMs)
     this.ports = ports
@@ -147,11 +158,13 @@ export class Links {
       .dial(peer.address, { timeoutMs: probeEveryMs })
       .then((link) => {
         const hello = { ...this.events.hello('control', link.security, peer.name), channel: 'client' as const }
-        const believes = (refusal: NitroError): boolean => this.events.isAuthenticRefusal(refusal, link.security)
+        const believes = (refusal: NitroError): boolean =>
+          this.events.isAuthenticRefusal(refusal, link.security, peer.name)
         return connectSession(link, hello, { scheduler, timeoutMs: probeEveryMs, verify: () => undefined, believes })
       })
       .then(
         (session) => {
+          if (session.remote.name === peer.name) this.keyProofs?.heard(session.remote)
           session.start({ message: () => undefined, close: () => undefined })
           session.close()
         },
@@ -224,7 +237,7 @@ export class Links {
       slowRetryMs: 1_000,
       overlapMs: 500,
       hello: ({ security }) => this.events.hello(channel, security, peer.name),
-      believes: (refusal, { security }) => this.events.isAuthenticRefusal(refusal, security),
+      believes: (refusal, { security }) => this.events.isAuthenticRefusal(refusal, security, peer.name),
       verify: (theirs, { security }) => {
         ours =
           theirs.name === peer.name
@@ -254,8 +267,20 @@ export class Links {
 
   /** Takes a session, dialed or accepted; the newest session of a channel replaces the one before. */
   adopt(session: Session, channel: PeerChannel): void {
-    const theirs = session.remote
     if (this.closed || this.held !== undefined) return session.close()
+    const { keyProofs, reviews } = this
+    if (keyProofs?.isDue(session.otherEnd) !== true)
+      return this.install(session, channel, (handlers) => session.start(handlers))
+    keyProofs.exchange(session, (start) => {
+      // The member table may have changed while the proof was under way.
+      const error = reviews === this.reviews ? undefined : this.events.checkPeer(session.otherEnd)
+      if (error === undefined) this.install(session, channel, start)
+      else session.close(error)
+    })
+  }
+
+  private install(session: Session, channel: PeerChannel, start: (handlers: SessionHandlers) => void): void {
+    const theirs = session.remote
     const peer = this.peer(theirs.name)
     const monitor = peer.monitors[channel]
     if (monitor.isSilent) {
@@ -274,7 +299,7 @@ export class Links {
     peer.startId = theirs.startId
     peer.sessions[channel] = session
     peer.end = session.otherEnd
-    session.start({
+    start({
       message: (kind, payload) => {
         if (peer.sessions[channel] !== session) return
         if (kind === memberFrames.linkHeartbeat) return monitor.receive(payload)
@@ -380,9 +405,12 @@ export class Links {
 
   /** Validates every linked peer again, after the member table changed. */
   review(): void {
+    this.reviews++
     for (const peer of this.peers.values()) {
       if (peer.end === undefined) continue
-      const error = this.events.checkPeer(peer.end)
+      // On BFT, the older one of a peer's two links may belong to an impostor.
+      const ends = this.keyProofs ? Object.values(peer.sessions).map(({ otherEnd }) => otherEnd) : [peer.end]
+      const error = ends.map((end) => this.events.checkPeer(end)).find((one) => one !== undefined)
       if (error === undefined) continue
       peer.end = undefined
       this.discardAll(peer, error)
@@ -397,6 +425,7 @@ export class Links {
 
   close(): void {
     this.closed = true
+    this.keyProofs?.close()
     this.probing?.cancel()
     this.ticking?.cancel()
     for (const peer of [...this.peers.values()]) this.drop(peer, undefined)

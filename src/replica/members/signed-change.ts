@@ -7,7 +7,8 @@
  *
  * A change names the epoch that it ends, so it can't be replayed.
  */
-import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, concatBytes, equalBytes, isNitroError, hex } from '../../../base/index.ts'
+import type { Crypto } from '../../../base/index.ts'
 import { isMemberName } from '../ports/options.ts'
 import { memberByName, wasRemoved } from './configuration.ts'
 import type { Configuration, Founder, Member } from './configuration.ts'
@@ -61,6 +62,7 @@ export function readChange(
     throw new NitroError(
       'PermissionDenied',
       "this change of members is not signed with the key of the cluster's operator",
+      { details: { reason: 'operator' } },
     )
   const reader = new ByteReader(text)
   if (reader.string() !== domain) throw new NitroError('MalformedFrame', 'this is no change of members')
@@ -133,7 +135,7 @@ function checkNew(before: Configuration, members: readonly Member[], one: Member
 function checkSize(before: number, staying: number, after: number): void {
   const why =
     after === 0 || after === 2 || after === 3
-      ? `${after} members can't tolerate a Byzantine member: BFT needs four, or one for trying. Add others first, or in the same change`
+      ? `${after} members can't tolerate a Byzantine member: BFT needs four, or one for trying. Add others first, several in one change if need be`
       : after > membersMax
         ? `${after} members are more than ${membersMax}`
         : staying <= 2 * Math.floor((before - 1) / 3)
@@ -157,4 +159,9 @@ export function isRefusal(error: unknown): boolean {
       'ProtocolMismatch',
     ].includes(error.code)
   )
+}
+
+/** The short form of a node's public keys, by which the operator recognizes the node before signing for it. */
+export function fingerprintOf(crypto: Crypto, keys: Uint8Array): string {
+  return hex(crypto.sha256(keys).subarray(0, 16))
 }

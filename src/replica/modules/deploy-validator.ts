@@ -27,7 +27,6 @@ const waitingMax = 16
  * members can compile the module.
  */
 const delayFactor = 5
-const delayMsLeast = 1_000
 
 type DeployArguments = ValidModule & {
   readonly name: string
@@ -78,7 +77,10 @@ export class DeployValidator {
     const work = this.last.then(async () => {
       const startedMs = ports.clock.monotonicMs()
       const found = await this.compiler.validate(fields.bytes('module'), machine.modules.initializeFuel)
-      const wantedMs = Math.max(delayMsLeast, Math.ceil(delayFactor * (ports.clock.monotonicMs() - startedMs)))
+      const wantedMs = Math.max(
+        moduleLimits.delayMsLeast,
+        Math.ceil(delayFactor * (ports.clock.monotonicMs() - startedMs)),
+      )
       return { ...found, name, delayMs: members().length === 1 ? 1 : Math.min(wantedMs, moduleLimits.delayMs) }
     })
     this.last = work.catch(() => undefined).then(() => this.waiting--)

@@ -75,7 +75,8 @@ export class ModuleRuntime implements ModuleWatcher {
     const [version] = modules.unprepared
     if (version === undefined) return
     const { name: program, origin, bytes, fromMs, initializeFuel } = version
-    if (bytes > atOnceBytes) await this.stagger(fromMs)
+    // On BFT a member could use the pause for one module to make the next one late.
+    if (bytes > atOnceBytes && !machine.makers.isBft) await this.stagger(fromMs)
     if (
       this.options.memberStatus.halted ||
       this.options.memberStatus.machine !== machine ||

@@ -9,10 +9,13 @@
  * `Overloaded`.
  *
  * For example, one program with a debt of 10 ms waits 20 ms on an otherwise idle member, and 80 ms on a busy one.
+ *
+ * On BFT every member admits calls. Each counts only its own, so that none can use up another's time, and the members
+ * that are sending calls split the share.
  */
 import { NitroError } from '../../../base/index.ts'
 import type { Timer } from '../../../base/index.ts'
-import { moduleLimits } from '../../../execution/index.ts'
+import { crashes, moduleLimits } from '../../../execution/index.ts'
 import type { ModulesOptions, Waiter } from './options.ts'
 import type { ProgramMetrics } from './program-metrics.ts'
 import { stopping } from './wasm-compiler.ts'
@@ -32,7 +35,6 @@ const free = { ms: 0.01, fuel: 8_000, bytes: 4096 } as const
 const msPerFuel = { least: 0.1e-6, most: 20e-6 } as const
 /** A trap uses almost no fuel, but costs a JavaScript exception on every member. */
 const crashMs = 2
-const crashes: ReadonlySet<string | undefined> = new Set(['Trap', 'TooDeep', 'OutOfBounds'])
 /** The later cost of flushing a call's writes: a multiple of the call's time for its keys, and a rate for its bytes. */
 const flushCost = { times: 2, msPerByte: 25e-6 } as const
 const burstMs = 10
@@ -82,6 +84,8 @@ export class Throttle {
   private readonly programMetrics: Pick<ProgramMetrics, 'refused' | 'waits'>
   private paidMs: number
   private contendedUntilMs = 0
+  /** On BFT, when a call of each other member was last applied. */
+  private readonly otherCallers = new Map<number, number>()
   private timer: Timer | undefined
   private isScheduled = false
   /** The time spent on queries since {@link serve} last ran. */
@@ -148,8 +152,20 @@ export class Throttle {
     waiter.fail(new NitroError('Overloaded', `${name} has used up its share of time`, { details }))
   }
 
+  /** The other BFT member whose entry is being applied. */
+  private get otherMaker(): number | undefined {
+    const { machine, selfId } = this.options.memberStatus
+    const maker = machine?.makers.current ?? 0
+    return maker === 0 || maker === selfId ? undefined : maker
+  }
+
   /** Records that a call is being applied. */
   seen(name: string): void {
+    const { otherMaker } = this
+    if (otherMaker !== undefined) {
+      this.otherCallers.set(otherMaker, this.paidMs)
+      return
+    }
     const account = this.accountOf(name)
     account.isOwn = account.inFlight > 0
     if (account.isOwn) account.inFlight--
@@ -171,6 +187,7 @@ export class Throttle {
     failure: string | undefined,
     isQuery: boolean,
   ): void {
+    if (!isQuery && this.otherMaker !== undefined) return
     const account = this.accountOf(name)
     const countedMs = Math.max(tookMs, fuel * msPerFuel.least)
     const beyondMs = Math.max(0, Math.min(countedMs - free.ms, (fuel - free.fuel) * msPerFuel.most))
@@ -190,7 +207,9 @@ export class Throttle {
   private payOff(): number {
     const { nowMs } = this
     const debtors = [...this.accounts.values()].filter(({ debtMs }) => debtMs > 0)
-    const part = (nowMs < this.contendedUntilMs ? shares.contended : shares.alone) / Math.max(1, debtors.length)
+    for (const [id, seenMs] of this.otherCallers) if (nowMs - seenMs > contentionMs) this.otherCallers.delete(id)
+    const share = (nowMs < this.contendedUntilMs ? shares.contended : shares.alone) / (1 + this.otherCallers.size)
+    const part = share / Math.max(1, debtors.length)
     for (const account of debtors) account.debtMs = Math.max(0, account.debtMs - part * (nowMs - this.paidMs))
     this.paidMs = nowMs
     return part

@@ -1,6 +1,6 @@
 /** The options with which a replica is opened. They are validated once, here, with errors that say what to change. */
-import { flagNumbers, fromHex } from '../../../base/index.ts'
-import { manifestOf } from '../../../execution/index.ts'
+import { fromHex } from '../../../base/index.ts'
+import { flagsUpTo, manifestOf } from '../../../execution/index.ts'
 import type { MachineLimits, Program } from '../../../execution/index.ts'
 import { parseAddress } from '../../../net/index.ts'
 import { bad } from './discovery-options.ts'
@@ -149,7 +149,7 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     consensus: settings.consensus ?? 'raft',
     operator: operatorKey(settings),
     programs,
-    flags: settings.consensus === 'bft' ? bftFlags(settings.flags) : settings.flags,
+    flags: settings.flags ?? flagsUpTo(Infinity, settings.consensus),
     checkPrograms: settings.checkPrograms === true,
     acceptChangedResults: settings.acceptChangedResults,
     isInMemory: settings.isInMemory,
@@ -160,15 +160,6 @@ export function resolveOptions(settings: ReplicaSettings): ReplicaOptions {
     sizes,
     minFreeDiskBytes,
   }
-}
-
-/**
- * Returns the flags of a BFT member, which has no users or documents. Member keys are required, so their flag can't be
- * withheld.
- */
-function bftFlags(given: readonly number[] | undefined): readonly number[] {
-  const optional = [flagNumbers.streams, flagNumbers.programOptions, flagNumbers.settings, flagNumbers.programs]
-  return [flagNumbers.ground, ...optional.filter((flag) => given?.includes(flag) !== false)]
 }
 
 function operatorKey({ consensus, join = [], operator }: ReplicaSettings): Uint8Array | undefined {

@@ -83,6 +83,8 @@ export interface ReplicaPorts {
   readonly observer?: ReplicaObserver | undefined
   /** Whether links between members must be encrypted. Default: plain-text links are accepted. */
   readonly mustEncrypt?: (() => boolean) | undefined
+  /** Called when a member has refused a plain link of this node. */
+  readonly plainRefused?: (() => void) | undefined
   /** Folds documents and compares folds. Without it this member does neither, so a member that may lead needs one. */
   readonly folding?: Folding | undefined
   /**

@@ -7,7 +7,16 @@
  */
 import { ByteWriter, isNitroError } from '../../../base/index.ts'
 import type { Clock } from '../../../base/index.ts'
-import { EntryBuilder, decodeCommand, encodeCommand, lacking, newIn, nextActivation } from '../../../execution/index.ts'
+import {
+  EntryBuilder,
+  decodeCommand,
+  encodeCommand,
+  flagsNeedingSignatures,
+  lacking,
+  newIn,
+  nextActivation,
+  signedBatchesFlag,
+} from '../../../execution/index.ts'
 import type { ProgramSet } from '../../../execution/index.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { decodeOffer, encodeOffer, offersOf } from '../members/offers.ts'
@@ -76,7 +85,15 @@ export class Activations {
     }
     const changes = activationIn(command)
     if (changes === undefined) return 'never'
+    if (this.omitsSignatures(changes)) return 'wait'
     return this.isOfferedByAll(changes) ? 'conditional' : 'wait'
+  }
+
+  /** Whether a change would switch a feature on without the rules that protect it from a Byzantine member. */
+  private omitsSignatures({ flags }: ProgramSet): boolean {
+    const active = this.options.memberStatus.machine?.activation.active.flags ?? []
+    if (active.includes(signedBatchesFlag) || flags.includes(signedBatchesFlag)) return false
+    return flags.some((flag) => flagsNeedingSignatures.includes(flag) && !active.includes(flag))
   }
 
   /** Whether the hellos of all members offer everything that a change would switch on. A member that lacks a part of it would halt. */

@@ -7,12 +7,19 @@
  *
  *   batch   u64 last view, u32 salt, u32 kind, an entry without timestamps        its id is the SHA-256 of these bytes
  *
- * Kind 1 is a checkpoint mark (`checkpoint-marks.ts`), kind 0 anything else.
+ * Kind 1 is a checkpoint mark (`checkpoint-marks.ts`), kind 0 anything else. The entry may be signed (`batch-signatures.ts`).
  */
-import { ByteReader, ByteWriter, NitroError, isNitroError, latin1 } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, concatBytes, isNitroError, latin1 } from '../../../base/index.ts'
 import type { Crypto } from '../../../base/index.ts'
 import type { Block, Content, Validity } from '../../../consensus/simplex/index.ts'
-import { EntryBuilder, forEachCommandOf, isWithinEntryLimits, readEntryHeader } from '../../../execution/index.ts'
+import {
+  EntryBuilder,
+  bodyOf,
+  entryHeaderBytes,
+  forEachCommandOf,
+  isWithinEntryLimits,
+  readEntryHeader,
+} from '../../../execution/index.ts'
 import { Marks } from './checkpoint-marks.ts'
 import type { MarkTiming } from './checkpoint-marks.ts'
 
@@ -51,13 +58,22 @@ export interface Batch {
   readonly commands: number
   readonly lastView: number
   readonly isMark: boolean
-  /** The member that made it. */
+  /** The member that sent it here. */
   readonly from: number
+  /** The member that signed it. */
+  readonly maker: number | undefined
   /** Whether honest voters may refuse it. Then it is checked again before it is proposed. */
   readonly isConditional?: boolean
 }
 
-const headBytes = 16
+export interface BatchRules extends MarkTiming {
+  /** Judges the signature of a batch. */
+  readonly checkMaker?: (batch: Batch) => Verdict
+  /** Whether to take a batch that no block has named. */
+  readonly takesUnasked?: (batch: Batch) => boolean
+}
+
+export const headBytes = 16
 /**
  * A sentinel among the recently ordered ids. Its view is the last one whose ordered batches this member does not know.
  */
@@ -70,13 +86,14 @@ export function makeBatch(
   salt: number,
   from: number,
   crypto: Crypto,
+  signed = (_head: Uint8Array, unsigned: Uint8Array): Uint8Array => unsigned,
 ): Batch {
-  const writer = new ByteWriter(headBytes + (entry?.length ?? 0))
+  const writer = new ByteWriter(headBytes)
   writer.u64(lastView)
   writer.u32(salt)
   writer.u32(entry === undefined ? 1 : 0)
-  writer.raw(entry ?? new EntryBuilder().finish(0, 0))
-  return readBatch(writer.take(), from, crypto)
+  const head = writer.take()
+  return readBatch(concatBytes([head, signed(head, entry ?? new EntryBuilder().finish(0, 0))]), from, crypto)
 }
 
 /** Reads a batch. Throws `MalformedFrame`, and what a damaged entry throws. */
@@ -86,10 +103,10 @@ export function readBatch(bytes: Uint8Array, from: number, crypto: Crypto): Batc
   reader.pass(4)
   const kind = reader.u32()
   const entry = bytes.subarray(headBytes)
-  const { count, logTime, wallTime } = readEntryHeader(entry)
+  const { count, logTime, wallTime, maker } = readEntryHeader(entry)
   if (logTime !== 0 || wallTime !== 0) throw new NitroError('MalformedFrame', 'a batch has a timestamp')
   if (kind > 1 || (kind === 1 && count > 0)) throw new NitroError('MalformedFrame', 'a batch of an unknown kind')
-  return { id: latin1(crypto.sha256(bytes)), bytes, entry, commands: count, lastView, isMark: kind === 1, from }
+  return { id: latin1(crypto.sha256(bytes)), bytes, entry, commands: count, lastView, isMark: kind === 1, from, maker }
 }
 
 export class Batches implements Omit<Content, 'change'> {
@@ -102,8 +119,9 @@ export class Batches implements Omit<Content, 'change'> {
   /** Batches that are missing here. */
   readonly missing = new Map<string, Stage>()
   private readonly crypto: Crypto
-  private readonly admit: (command: Uint8Array) => Verdict
+  private readonly admit: (command: Uint8Array, isAlone: boolean) => Verdict
   private readonly marks: Marks
+  private readonly rules: BatchRules
   /** The limit on the total size of a block's batches. */
   private readonly blockBytes: number
   private readonly held: typeof defaultPeerQuota
@@ -111,14 +129,15 @@ export class Batches implements Omit<Content, 'change'> {
   /** `admit` validates each command, because one that the machine cannot decode would halt all members. */
   constructor(
     crypto: Crypto,
-    admit: (command: Uint8Array) => Verdict,
-    timing: MarkTiming,
+    admit: (command: Uint8Array, isAlone: boolean) => Verdict,
+    rules: BatchRules,
     blockBytes = 4 << 20,
     held = defaultPeerQuota,
   ) {
     this.held = held
     this.blockBytes = blockBytes
-    this.marks = new Marks(timing)
+    this.marks = new Marks(rules)
+    this.rules = rules
     this.crypto = crypto
     this.admit = admit
   }
@@ -163,8 +182,10 @@ export class Batches implements Omit<Content, 'change'> {
     // asked.
     if (!this.hasRoom(batch, stage === undefined ? 1 : 2)) return false
     if (stage === undefined && batch.isMark && !this.marks.isDue) return false
+    if (stage === undefined && this.rules.takesUnasked?.(batch) === false) return false
     const verdict = this.verdictOn(batch)
-    if (verdict === 'never') throw new NitroError('MalformedFrame', 'a batch has a command that may not be in the log')
+    if (verdict === 'never')
+      throw new NitroError('MalformedFrame', 'a batch has a wrong signature, or a command that may not be in the log')
     // A dropped batch is fetched again while a block needs it. Once a quorum has approved it, refusing it would block all later blocks.
     if (verdict === 'wait' && stage !== 'certified') return false
     this.missing.delete(id)
@@ -172,13 +193,16 @@ export class Batches implements Omit<Content, 'change'> {
     return true
   }
 
-  /** The worst verdict on any command of a batch. */
-  private verdictOn({ commands, entry }: Batch): Verdict {
+  /** The worst verdict on the signature and the commands of a batch. */
+  private verdictOn(batch: Batch): Verdict {
+    const { commands, entry } = batch
     // This is no reason to end a link: honest members of release 0.2.0 pass such batches on.
-    if (!isWithinEntryLimits(commands, entry.length)) return 'wait'
-    let worst: Verdict = 'yes'
+    if (!isWithinEntryLimits(commands, entryHeaderBytes + bodyOf(entry).length)) return 'wait'
+    let worst = this.rules.checkMaker?.(batch) ?? 'yes'
     forEachCommandOf(entry, (command) => {
-      const verdict = this.admit(command)
+      // A check may verify a signature, so a batch must not make a voter fail many of them.
+      if (worst === 'never') return
+      const verdict = this.admit(command, commands === 1)
       if (verdict !== worst && verdictsBestFirst.indexOf(verdict) > verdictsBestFirst.indexOf(worst)) worst = verdict
     })
     return worst
@@ -363,8 +387,10 @@ export class Batches implements Omit<Content, 'change'> {
 function interleaveBySender(batches: readonly Batch[]): readonly Batch[] {
   const counts = new Map<number, number>()
   const ranked = batches.map((batch) => {
-    const rank = counts.get(batch.from) ?? 0
-    counts.set(batch.from, rank + 1)
+    // A signed batch counts for its maker, or a member could delay it by relaying it behind its own.
+    const sender = batch.maker ?? batch.from
+    const rank = counts.get(sender) ?? 0
+    counts.set(sender, rank + 1)
     return { batch, rank }
   })
   return ranked.sort((a, b) => a.rank - b.rank).map(({ batch }) => batch)

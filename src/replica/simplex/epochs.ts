@@ -30,7 +30,7 @@ import {
   operatorEntry,
   operatorOf,
 } from '../members/configuration.ts'
-import type { Configuration, Founder } from '../members/configuration.ts'
+import type { Configuration, Founder, Member } from '../members/configuration.ts'
 import { readChange, tableAfter } from '../members/signed-change.ts'
 import { baseAfter, readBlockProof, writeBlockProof } from './block-proof.ts'
 import type { BlockProof } from './block-proof.ts'
@@ -133,8 +133,22 @@ export class Epochs {
 
   /** Returns the name of a current or former member; empty for an unknown id. */
   nameOf(id: number): string {
+    return this.memberOf(id)?.name ?? ''
+  }
+
+  /** Returns the public keys of a current or former member. */
+  keysOf(id: number): Uint8Array | undefined {
+    return this.memberOf(id)?.keys
+  }
+
+  private memberOf(id: number): Member | undefined {
     const table = this.tables.findLast((one) => memberById(one, id) !== undefined)
-    return (table && memberById(table, id)?.name) ?? ''
+    return table && memberById(table, id)
+  }
+
+  /** Whether this id belongs to a member of the newest epoch. */
+  isMember(id: number): boolean {
+    return memberById(this.tables.at(-1) as Configuration, id) !== undefined
   }
 
   get clusterId(): Uint8Array {

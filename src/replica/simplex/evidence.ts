@@ -19,7 +19,7 @@ const deferredMax = 16
 export interface EvidenceOptions {
   readonly ports: Pick<ReplicaPorts, 'files' | 'logger' | 'metrics'>
   readonly dataDir: string
-  readonly epochs: () => Pick<Epochs, 'hasSigned' | 'nameOf' | 'newest'>
+  readonly epochs: () => Pick<Epochs, 'hasSigned' | 'isMember' | 'nameOf' | 'newest'>
   /** Sends a proof to a member; false if that is not possible now. */
   readonly send: (to: MemberId, proof: Uint8Array) => boolean
   /** A member has sent a wrong signature. */
@@ -101,7 +101,9 @@ export class Evidence {
   }
 
   private count(): void {
-    this.options.ports.metrics.set('nitrostate_bft_members_accused', this.proofs.size)
+    const { epochs, ports } = this.options
+    const accused = [...this.proofs.keys()].filter((member) => epochs().isMember(member))
+    ports.metrics.set('nitrostate_bft_members_accused', accused.length)
   }
 
   private encode(): Uint8Array {
@@ -118,6 +120,8 @@ export class Evidence {
   sendTo(members: readonly MemberId[]): void {
     for (const { from, proof } of this.deferred.splice(0)) this.verifyOrDefer(from, proof)
     if (this.proofs.size === 0) return
+    // The removal of an accused member ends the alert.
+    this.count()
     const proofs = [...this.proofs.values()]
     for (const member of members) {
       let sent = this.sent.get(member) ?? 0
@@ -137,7 +141,9 @@ export class Evidence {
 
   get found(): readonly ProvenLie[] {
     return [...this.proofs.values()].map(([one, other]) => {
-      return { member: this.options.epochs().nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
+      const epochs = this.options.epochs()
+      const lie: ProvenLie = { member: epochs.nameOf(one.signer), view: one.view, votes: [one.kind, other.kind] }
+      return epochs.isMember(one.signer) ? lie : { ...lie, removed: true }
     })
   }
 

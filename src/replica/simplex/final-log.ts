@@ -14,13 +14,12 @@ import { nextIndexOf } from '../../../consensus/simplex/index.ts'
 import type { Block, Certificate, FinalBlock } from '../../../consensus/simplex/index.ts'
 import { stampEntry } from '../../../execution/index.ts'
 import type { DurableLog } from '../../storage/index.ts'
-import { viewsAllowed } from './batches.ts'
+import { headBytes, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
 import { readBlockProof, writeBlockProof } from './block-proof.ts'
 import type { BlockProof } from './block-proof.ts'
 import type { RecoveryPoint } from './notes.ts'
 
-const headBytes = 16
 /** The minimum interval between writes. */
 const writeIntervalMs = 50
 /** The target size of one response to a peer that lags. */

@@ -34,7 +34,10 @@ export abstract class Leaderless {
 
   transfer(_name: string | undefined): Promise<string> {
     return Promise.reject(
-      new NitroError('InvalidArgument', 'a BFT cluster has no leadership that could be handed over'),
+      new NitroError(
+        'InvalidArgument',
+        'a BFT cluster has no leadership that could be handed over, because its members take turns in proposing: a member can be stopped without a transfer',
+      ),
     )
   }
 

@@ -5,12 +5,16 @@
 import { NitroError } from '../../../base/index.ts'
 import type { Clock, Crypto, Metrics, Random } from '../../../base/index.ts'
 import { EntryBuilder } from '../../../execution/index.ts'
+import type { CommandOwner } from '../../wire/index.ts'
 import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
 import { makeBatch, viewsAllowed } from './batches.ts'
 import type { Batch } from './batches.ts'
+import type { Pacer } from './pacer.ts'
 
 /** While this many batches are in flight, commands accumulate for the next one. */
 const inFlightMax = 2
+/** The limit for the member's own commands, which have a batch each. With the others they must fit a peer's quota. */
+const singlesMax = 8
 
 interface BatchContent {
   readonly entry: Uint8Array
@@ -18,6 +22,7 @@ interface BatchContent {
   /** The reads that use this batch's log index as their read index. */
   readonly reads: readonly Uint8Array[]
   readonly madeAtMs: number
+  readonly isSingle?: true
 }
 
 interface SentBatch extends BatchContent {
@@ -29,8 +34,11 @@ export interface OwnBatchesOptions {
   readonly clock: Clock
   readonly selfId: number
   readonly proposals: Proposals
+  readonly pacer: Pick<Pacer, 'fill'>
   readonly crypto: Crypto
   readonly random: Random
+  /** Signs the entry of a batch with this head. */
+  readonly signed: (head: Uint8Array, entry: Uint8Array) => Uint8Array
   readonly metrics: Metrics
   readonly readState: (context: Uint8Array, index: number) => void
 }
@@ -57,16 +65,34 @@ export class OwnBatches {
 
   /** Builds the next batch. Returns undefined if there is nothing to send or too many batches are in flight. */
   next(view: number): Batch | undefined {
-    const { proposals } = this.options
+    const { pacer, proposals } = this.options
     const { reads } = this
-    const isNeeded = proposals.queued > 0 || reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
-    if (!isNeeded || this.inFlight.size >= inFlightMax) return undefined
+    const isNeeded = reads.length > 0 || (this.wantsTime && this.inFlight.size === 0)
+    if ((!isNeeded && proposals.queued === 0) || this.inFlight.size - this.singles >= inFlightMax) return undefined
+    this.builder.clear()
+    const proposed = pacer.fill(this.builder)
+    if (!isNeeded && this.builder.count === 0) return undefined
     this.reads = []
     this.wantsTime = false
-    this.builder.clear()
-    const proposed = proposals.fill(this.builder, 0)
     const madeAtMs = this.options.clock.monotonicMs()
     return this.send({ entry: this.builder.finish(0, 0), proposed, reads, madeAtMs }, view)
+  }
+
+  private get singles(): number {
+    let count = 0
+    for (const { isSingle } of this.inFlight.values()) if (isSingle) count++
+    return count
+  }
+
+  /** A batch for one command of this member, which the clients' commands don't wait for. Undefined if there are too many. */
+  single(command: Uint8Array, owner: CommandOwner, view: number): Batch | undefined {
+    if (this.singles >= singlesMax) return undefined
+    const { clock, proposals } = this.options
+    this.builder.clear()
+    this.builder.add(command)
+    const entry = this.builder.finish(0, 0)
+    const proposed = proposals.single(owner)
+    return this.send({ entry, proposed, reads: [], madeAtMs: clock.monotonicMs(), isSingle: true }, view)
   }
 
   /** A batch that voters may refuse. Nobody waits for its outcome, and it is not sent again. */
@@ -75,8 +101,8 @@ export class OwnBatches {
   }
 
   private batchOf(entry: Uint8Array, view: number): Batch {
-    const { crypto, random, selfId } = this.options
-    return makeBatch(entry, view + viewsAllowed, random.u32(), selfId, crypto)
+    const { crypto, random, selfId, signed } = this.options
+    return makeBatch(entry, view + viewsAllowed, random.u32(), selfId, crypto, signed)
   }
 
   private send(own: BatchContent, view: number): Batch {

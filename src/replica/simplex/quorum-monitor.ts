@@ -3,6 +3,7 @@
  * rest of the node, because it submits its clients' commands itself.
  */
 import { quorumOf } from '../../../consensus/simplex/index.ts'
+import type { QuorumStatus } from '../../api/index.ts'
 import type { OrderingStatus } from '../commands/ordering.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
@@ -31,12 +32,17 @@ export class QuorumMonitor {
     return id === this.options.selfId || this.options.peers.connected(id)
   }
 
+  count(): QuorumStatus {
+    const { voters } = this.options.configuration().confState
+    const connected = voters.filter((id) => this.connected(id)).length
+    return { members: voters.length, needed: quorumOf(voters.length), connected }
+  }
+
   /** Recounts the connected voters, and reports a change of status. */
   update(): void {
-    const { changed, configuration, selfId } = this.options
-    const { voters } = configuration().confState
-    const linked = voters.filter((id) => this.connected(id)).length
-    const leader = linked >= quorumOf(voters.length) ? selfId : 0
+    const { changed, selfId } = this.options
+    const { connected, needed } = this.count()
+    const leader = connected >= needed ? selfId : 0
     if (leader === this.leader) return
     this.leader = leader
     changed(this.status())

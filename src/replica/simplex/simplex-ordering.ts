@@ -6,27 +6,31 @@
  * leader to the rest of its node. A turn does this in order: request read indexes, send the next batch, then process
  * the core's effects. Messages that the core holds back are sent once its vote log records are durable.
  */
-import { latin1 } from '../../../base/index.ts'
-import type { NitroError } from '../../../base/index.ts'
+import { NitroError, latin1 } from '../../../base/index.ts'
 import type { Entry } from '../../../consensus/index.ts'
 import type { Effects, Simplex } from '../../../consensus/simplex/index.ts'
+import { signedBatchesFlag } from '../../../execution/index.ts'
 import type { Machine } from '../../../execution/index.ts'
-import type { ProvenLie } from '../../api/index.ts'
+import type { ProvenLie, QuorumStatus } from '../../api/index.ts'
 import { frameKinds } from '../../wire/index.ts'
-import type { CommittedRun, Ordering, OrderingStatus } from '../commands/ordering.ts'
+import type { CommandOwner } from '../../wire/index.ts'
+import type { CommittedRun, CosigningPorts, Ordering, OrderingStatus } from '../commands/ordering.ts'
 import type { VoteLogLocation } from '../data/vote-log-files.ts'
 import type { Founder } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
 import { LogClock } from '../raft/log-clock.ts'
 import type { RaftOptions } from '../raft/raft-ordering.ts'
 import { Activations } from './activations.ts'
+import { BatchSignatures } from './batch-signatures.ts'
 import { Batches } from './batches.ts'
-import type { Batch } from './batches.ts'
+import type { Batch, Verdict } from './batches.ts'
 import { Committer } from './committer.ts'
+import { cosignedVerdict, isCosigned } from './cosigned-verdict.ts'
 import { EpochInstance } from './epoch-instance.ts'
 import { VoterSet } from './voter-set.ts'
 import { Evidence } from './evidence.ts'
 import { FinalLog } from './final-log.ts'
+import { FuelOrders } from './fuel-orders.ts'
 import { Inbox } from './inbox.ts'
 import { StateTransfer } from './state-transfer.ts'
 import { Leaderless } from './leaderless.ts'
@@ -35,6 +39,7 @@ import { VoteLogWriter } from './vote-log-writer.ts'
 import { Notes, foundingOf } from './notes.ts'
 import { OwnBatches } from './own-batches.ts'
 import { BftOutbox } from './outbox.ts'
+import { Pacer } from './pacer.ts'
 import { BlockSync } from './block-sync.ts'
 import { QuorumMonitor } from './quorum-monitor.ts'
 import { QuorumReads } from './reads.ts'
@@ -42,6 +47,7 @@ import { Signatures } from './signatures.ts'
 import type { Signing } from './signatures.ts'
 import { BftStateChecks } from './bft-state-checks.ts'
 import { Ticker } from './ticker.ts'
+import { UnpaidBatches } from './unpaid-batches.ts'
 import { voteClock } from './vote-clock.ts'
 
 export interface SimplexOrderingOptions extends RaftOptions, Signing, VoteLogLocation {
@@ -57,6 +63,8 @@ export class SimplexOrdering extends Leaderless implements Ordering {
   private readonly logClock: LogClock
   private readonly batches: Batches
   private readonly own: OwnBatches
+  private readonly pacer: Pacer
+  readonly clusterHooks: FuelOrders
   private readonly finalLog: FinalLog
   private readonly committer: Committer
   private readonly outbox: BftOutbox
@@ -111,16 +119,27 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       clock: ports.clock,
       check: options.check,
     })
-    this.batches = new Batches(ports.crypto, (command) => this.activations.validate(command), {
+    const batchSignatures = new BatchSignatures({
+      ...options,
+      crypto: ports.crypto,
+      epochs: () => this.voterSet.epochs,
+    })
+    this.batches = new Batches(ports.crypto, (command, isAlone) => this.validate(command, isAlone), {
       everyMs: options.sizes.marksEveryMs,
       now: () => this.now(),
+      checkMaker: batchSignatures.check,
+      takesUnasked: new UnpaidBatches(options.memberStatus, ports.clock, () => this.now()).takes,
     })
+    this.clusterHooks = new FuelOrders(this.voterSet, options.verify)
+    this.pacer = new Pacer({ ...options, metrics: ports.metrics, now: () => this.now() })
     this.own = new OwnBatches({
+      pacer: this.pacer,
       selfId: raftId,
       proposals,
       clock: ports.clock,
       crypto: ports.crypto,
       random: ports.random,
+      signed: batchSignatures.signed,
       metrics: ports.metrics,
       readState: (context, index) => options.events.readState(context, index),
     })
@@ -303,6 +322,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.states.tick()
     this.evidenceStore.sendTo(this.voterSet.others)
     this.activations.tick()
+    this.pacer.tick()
     this.blockSync.requestMissing(this.committer.lacking, this.stateTransfer.installedAt)
     this.outbox.flush()
   }
@@ -323,6 +343,29 @@ export class SimplexOrdering extends Leaderless implements Ordering {
       this.outbox.own(batch.bytes)
     }
     core.contentChanged(this.nowMs())
+  }
+
+  get cosigning(): CosigningPorts {
+    const { sign, verify } = this.options
+    return { sign, verify, submit: (command, owner) => this.submitSingle(command, owner) }
+  }
+
+  private submitSingle(command: Uint8Array, owner: CommandOwner): void {
+    const { core } = this
+    if (core === undefined || this.isStopped)
+      return owner.failed(0, new NitroError('Unavailable', 'this member takes no part in consensus now'))
+    const batch = this.own.single(command, owner, core.view)
+    if (batch === undefined) return owner.failed(0, new NitroError('Overloaded', 'too many co-signed commands wait'))
+    this.submit(core, [batch])
+    this.wake()
+  }
+
+  /** Decides whether a command from another member may enter the log. */
+  private validate(command: Uint8Array, isAlone: boolean): Verdict {
+    if (!isCosigned(command)) return this.activations.validate(command)
+    const { memberStatus, ports } = this.options
+    const isOn = memberStatus.machine?.activation.flagOn(signedBatchesFlag) === true
+    return cosignedVerdict({ crypto: ports.crypto, epochs: this.voterSet.epochs, isOn }, command, isAlone)
   }
 
   /** Carries out the core's effects. */
@@ -407,6 +450,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   get pendingWrite(): object | undefined {
     return this.writer?.writing
+  }
+
+  get quorumStatus(): QuorumStatus {
+    return this.quorum.count()
   }
 
   get evidence(): readonly ProvenLie[] {

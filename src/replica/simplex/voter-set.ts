@@ -163,6 +163,6 @@ export class VoterSet {
   get refusal(): NitroError {
     if (this.epochs.operator === undefined) return new NitroError('ProtocolMismatch', fixedMembershipMessage)
     const message = "only the key of the cluster's operator changes its members: give --operator-key"
-    return new NitroError('PermissionDenied', message)
+    return new NitroError('PermissionDenied', message, { details: { reason: 'operator' } })
   }
 }

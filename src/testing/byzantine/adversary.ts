@@ -5,8 +5,12 @@
  */
 import { flagNumbers } from '../../../base/index.ts'
 import type { Scheduler } from '../../../base/index.ts'
+import type { DrawLog } from '../checkers/draws/log.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { VirtualProcess } from '../runtime/process.ts'
+import type { ByzantineMember } from './byzantine-member.ts'
+import { dialAsImpostor } from './impostor.ts'
+import type { ImpostorPlan } from './impostor.ts'
 
 /** For how long after its upgrade a member can't reach one of the others. */
 const unlinkedMs = 3_000
@@ -14,6 +18,8 @@ const unlinkedMs = 3_000
 export class Adversary {
   /** The members' shortest wait for a proposal. */
   readonly timeoutMs: number
+  /** The Byzantine members by name. They know each other's keys. */
+  readonly members: Map<string, ByzantineMember> = new Map()
   private readonly cluster: Cluster
   private scheduler: Scheduler | undefined
   /** The member that is not upgraded yet. */
@@ -30,6 +36,11 @@ export class Adversary {
 
   get nowMs(): number {
     return this.cluster.time.nowMs
+  }
+
+  /** What the log says about draws. */
+  get draws(): DrawLog {
+    return this.cluster.watched.draws.log
   }
 
   get memberCount(): number {
@@ -74,6 +85,10 @@ export class Adversary {
     this.scheduler?.after(delayMs, () => {
       if (this.isActive) run()
     })
+  }
+
+  impersonate(plan: ImpostorPlan): void {
+    if (this.scheduler !== undefined) void dialAsImpostor(this.cluster, this.scheduler, plan)
   }
 
   restart(name: string): void {

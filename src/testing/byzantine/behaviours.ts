@@ -8,10 +8,15 @@ import type { Block, Certificate, Message, Proposal, Vote, VoteKind } from '../.
 import { EntryBuilder } from '../../../execution/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import type { BehaviourName } from '../coverage-table/rows.ts'
+import { drawForger } from './draw-forger.ts'
+import { falseDocuments } from './false-documents.ts'
+import { falseFolds } from './false-folds.ts'
 import { falseHashes } from './false-hashes.ts'
 import { falseSnapshots } from './false-snapshots.ts'
 import { forger } from './forger.ts'
+import { falseMaker, spender } from './free-riders.ts'
 import { activator, overloader } from './hostile-batches.ts'
+import { impostor } from './impostor.ts'
 import { batchOf, viewsAhead } from './byzantine-member.ts'
 import type { ByzantineBehaviour, ByzantineMember } from './byzantine-member.ts'
 import { timeShifter } from './time-shifter.ts'
@@ -38,6 +43,11 @@ const withholder = ({ random }: ByzantineMember): ByzantineBehaviour => ({
   sendsBatchTo: () => random.chance(0.5),
 })
 
+function voteFor({ vote }: Proposal, voter: ByzantineMember, to: string): void {
+  for (const kind of ['notarize', 'finalize'] as const)
+    voter.send(to, { type: 'vote', vote: voter.signed({ ...vote, kind }) })
+}
+
 /** Equivocates: sends a different block, and votes for that block, to some of the peers (by default half). */
 function equivocate(
   byzantine: ByzantineMember,
@@ -57,7 +67,9 @@ function equivocate(
         if (proposal !== undefined) others.set(view, { honest: message.proposal.vote.hash, proposal, fooled })
       }
       const twin = others.get(view)
-      return twin?.fooled.has(to) === true ? [{ type: 'proposal', proposal: twin.proposal }] : [message]
+      if (twin?.fooled.has(to) !== true) return [message]
+      for (const accomplice of byzantine.accomplices) voteFor(twin.proposal, accomplice, to)
+      return [{ type: 'proposal', proposal: twin.proposal }]
     }
     if (message.type !== 'vote' || !byzantine.isOwn(message.vote)) return [message]
     const { vote } = message
@@ -234,9 +246,15 @@ export const byzantineBehaviours: Readonly<Record<BehaviourName, (byzantine: Byz
     flooder,
     usurper,
     'false snapshots': falseSnapshots,
+    'false documents': falseDocuments,
+    'false folds': falseFolds,
     forger,
     'time shifter': timeShifter,
     overloader,
+    'draw forger': drawForger,
+    spender,
+    'false maker': falseMaker,
     activator,
     'false hashes': falseHashes,
+    impostor,
   }

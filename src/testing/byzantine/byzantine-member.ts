@@ -6,13 +6,18 @@ import { ByteReader, ByteWriter, concatBytes, fromHex, fromLatin1, latin1 } from
 import type { KeyPair, Keys } from '../../../base/index.ts'
 import { encodeBlock, readMessage, voteText, writeMessage } from '../../../consensus/simplex/index.ts'
 import type { Block, Message, Proposal, Vote } from '../../../consensus/simplex/index.ts'
-import type { Link } from '../../../net/index.ts'
+import { signedBatchesFlag, signedEntry } from '../../../execution/index.ts'
+import { decodeHandshake, handshakeFormat, protocolVersions } from '../../../net/index.ts'
+import type { Hello, Link } from '../../../net/index.ts'
 import type { NodeStatus } from '../../api/index.ts'
+import type { Folding } from '../../replica/index.ts'
+import { batchText } from '../../replica/simplex/index.ts'
 import { nodeCrypto } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
 import type { SeededRandom } from '../runtime/random.ts'
 import type { FrameInterceptor } from '../runtime/socket.ts'
 import type { Adversary } from './adversary.ts'
+import type { ImpostorPlan } from './impostor.ts'
 import { simulatedKeys } from '../ports/keys.ts'
 
 /** One Byzantine behaviour. Where a hook is omitted, the member behaves honestly. */
@@ -28,6 +33,10 @@ export interface ByzantineBehaviour {
   readonly sendsOtherTo?: (to: string) => boolean
   /** Returns the frames to send in place of a frame of any kind, or undefined to leave the frame to the other hooks. */
   readonly rewriteFrame?: (link: Link, header: Uint8Array, payload: Uint8Array) => readonly Uint8Array[] | undefined
+  /** A peer has introduced itself. */
+  readonly onHello?: (hello: Hello) => void
+  /** Returns the port by which the member folds documents. */
+  readonly folding?: (honest: Folding) => Folding
   /** A peer has sent a message. */
   readonly onMessage?: (message: Message) => void
   /** A peer has sent a batch. */
@@ -60,6 +69,7 @@ export class ByzantineMember implements FrameInterceptor {
   private pair: KeyPair | undefined
   private known: Pick<NodeStatus, 'clusterId' | 'id'> | undefined
   private version = 0
+  private signsBatches = false
 
   constructor(options: ByzantineMemberOptions, behaviour: (byzantine: ByzantineMember) => ByzantineBehaviour) {
     this.options = options
@@ -67,7 +77,12 @@ export class ByzantineMember implements FrameInterceptor {
     this.random = options.random
     this.keys = {
       ...simulatedKeys,
-      pair: (seed) => (this.pair = simulatedKeys.pair(seed)),
+      pair: (seed) => {
+        const pair = simulatedKeys.pair(seed)
+        // Later pairs are those of rounds of key generation.
+        this.pair ??= pair
+        return pair
+      },
     }
     this.behaviour = behaviour(this)
   }
@@ -75,6 +90,11 @@ export class ByzantineMember implements FrameInterceptor {
   /** The members that are linked. */
   get peers(): readonly string[] {
     return [...this.links.keys()]
+  }
+
+  /** The other Byzantine members, which sign whatever this one asks for. */
+  get accomplices(): readonly ByzantineMember[] {
+    return [...this.adversary.members.values()].filter((one) => one !== this && one.member !== undefined)
   }
 
   /** This member's cluster id and member id, once it has joined. */
@@ -85,8 +105,22 @@ export class ByzantineMember implements FrameInterceptor {
     return this.known
   }
 
+  get clusterId(): Uint8Array {
+    return fromHex(this.member?.clusterId ?? '') ?? new Uint8Array(0)
+  }
+
+  /** The id under which this member signs batches; 0 until its state has the flag for that. */
+  get maker(): number {
+    this.signsBatches ||= this.options.status()?.active.includes(`flag ${signedBatchesFlag}`) === true
+    return this.signsBatches ? (this.member?.id ?? 0) : 0
+  }
+
   isOwn({ signer }: Vote): boolean {
     return signer === this.member?.id
+  }
+
+  folding(honest: Folding): Folding {
+    return this.behaviour.folding?.(honest) ?? honest
   }
 
   /** A vote as this member would have signed it. */
@@ -116,6 +150,16 @@ export class ByzantineMember implements FrameInterceptor {
   sendBatch(to: string, batch: Uint8Array): void {
     this.options.lied()
     this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, frameKinds.bft, payloadKinds.batch), batch]))
+  }
+
+  impersonate(plan: ImpostorPlan): void {
+    this.options.lied()
+    this.adversary.impersonate(plan)
+  }
+
+  /** Sends a frame that does not belong to consensus. */
+  sendFrame(to: string, kind: number, payload: Uint8Array): void {
+    this.links.get(to)?.send(concatBytes([Uint8Array.of(this.version, kind), payload]))
   }
 
   /** Asks a peer for batches. */
@@ -161,6 +205,10 @@ export class ByzantineMember implements FrameInterceptor {
   }
 
   onReceive(frame: Uint8Array): void {
+    if (frame[0] === handshakeFormat && this.behaviour.onHello !== undefined) {
+      const read = decodeHandshake(frame, { protocolMin: protocolVersions.min, protocolMax: protocolVersions.max })
+      if (read.kind === 'hello' && read.hello.role === 'peer') this.behaviour.onHello(read.hello)
+    }
     if (frame[1] !== frameKinds.bft) return
     const payload = frame.subarray(2)
     if (payload[0] === payloadKinds.batch) this.behaviour.onBatch?.(payload.slice(1))
@@ -180,11 +228,18 @@ export function hashOf(block: Block): string {
   return idOf(encodeBlock(block))
 }
 
-export function batchOf(entry: Uint8Array, view: number, { random }: ByzantineMember): Uint8Array {
+/** A batch of this member. It is signed once the cluster expects that, in the name of `maker`. */
+export function batchOf(
+  entry: Uint8Array,
+  view: number,
+  byzantine: ByzantineMember,
+  maker = byzantine.maker,
+): Uint8Array {
   const writer = new ByteWriter(16 + entry.length)
   writer.u64(view + viewsAhead)
-  writer.u64(random.u32())
-  writer.raw(entry)
+  writer.u64(byzantine.random.u32())
+  const text = (clusterId: Uint8Array): Uint8Array => batchText(nodeCrypto, clusterId, writer.view(), maker, entry)
+  writer.raw(maker === 0 ? entry : signedEntry(entry, maker, byzantine.signatureOf(text)))
   return writer.take()
 }
 

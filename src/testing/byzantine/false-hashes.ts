@@ -15,13 +15,16 @@ const firstChoiceMs = 2 ** 50
 export function falseHashes(byzantine: ByzantineMember): ByzantineBehaviour {
   const { random } = byzantine
   let timeMs = firstChoiceMs
+  // Accomplices report equal hashes, so that they confirm each other.
+  const hashAt = (index: number): string =>
+    byzantine.accomplices.length > 0 ? String(index).padStart(16) : latin1(random.bytes(16))
   const falsified = (frame: Frame): Frame => {
     if (frame.type === 'calls') return { ...frame, calls: frame.calls.map((one) => ({ ...one, after: random.u32() })) }
     if (frame.type !== 'report') return frame
     const choice = { member: byzantine.peers[0] ?? '', timeMs: timeMs++ }
     return {
       type: 'report',
-      samples: frame.samples.map(({ index }) => ({ index, hash: latin1(random.bytes(16)) })),
+      samples: frame.samples.map(({ index }) => ({ index, hash: hashAt(index) })),
       alarm: { index: 1, program: 'made', method: 'up', differsFrom: byzantine.peers, isOutvoted: false },
       choice: { ...choice, signature: byzantine.signatureOf((clusterId) => choiceText(clusterId, choice)) },
     }

@@ -17,8 +17,8 @@ export function falseSnapshots(): ByzantineBehaviour {
   const receivers = new Map<number, SnapshotReceiver>()
   return {
     rewriteFrame(link, header, payload) {
-      if (header[1] === frameKinds.bft && payload[0] === payloadKinds.state && payload[1] === answer)
-        return [concatBytes([header, shortened(payload)])]
+      if (isStateAnswer(header, payload))
+        return [concatBytes([header, withSize(payload, (bytes) => Math.floor(0.75 * bytes))])]
       if (header[1] !== frameKinds.snapshotChunk) return undefined
       const reader = new ByteReader(payload)
       const id = reader.uint()
@@ -40,7 +40,11 @@ export function falseSnapshots(): ByzantineBehaviour {
   }
 }
 
-function frameOf(header: Uint8Array, numbers: readonly number[], chunk: Uint8Array): Uint8Array {
+export function isStateAnswer(header: Uint8Array, payload: Uint8Array): boolean {
+  return header[1] === frameKinds.bft && payload[0] === payloadKinds.state && payload[1] === answer
+}
+
+export function frameOf(header: Uint8Array, numbers: readonly number[], chunk: Uint8Array): Uint8Array {
   const writer = new ByteWriter(chunk.length + 20)
   writer.raw(header)
   for (const one of numbers) writer.uint(one)
@@ -48,12 +52,12 @@ function frameOf(header: Uint8Array, numbers: readonly number[], chunk: Uint8Arr
   return writer.take()
 }
 
-/** Rewrites a response about a state so that it reports three quarters of the real size. */
-function shortened(payload: Uint8Array): Uint8Array {
+/** Rewrites a response about a state so that it reports another size. */
+export function withSize(payload: Uint8Array, sizeOf: (bytes: number) => number): Uint8Array {
   const bytesAt = payload.length - 8
   const writer = new ByteWriter(payload.length)
   writer.raw(payload.subarray(0, bytesAt))
-  writer.u64(Math.floor(0.75 * new ByteReader(payload, bytesAt).u64()))
+  writer.u64(sizeOf(new ByteReader(payload, bytesAt).u64()))
   return writer.take()
 }
 

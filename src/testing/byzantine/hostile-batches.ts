@@ -24,7 +24,7 @@ function entryOf(count: number, program: string, method: string, args: Uint8Arra
 }
 
 /** Attacks at the first vote of a view, with pauses in between. */
-function periodically(
+export function periodically(
   { adversary }: ByzantineMember,
   pauseMs: number,
   attack: (view: number) => void,

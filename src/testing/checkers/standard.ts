@@ -109,7 +109,7 @@ export function addStandardCheckers(checkers: Checkers, run: CheckedRun): Standa
   const streams = addStreamCheckers(checkers, history)
   const documents = addDocumentCheckers(checkers)
   addRunnerCheckers(checkers, history, sync.log)
-  const draws = addDrawCheckers(checkers)
+  const draws = addDrawCheckers(checkers, run.consensus === 'bft')
   return { logs, committed, inForce, elections, machines, history, leases, sync, services, streams, documents, draws }
 }
 

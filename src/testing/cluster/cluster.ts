@@ -16,6 +16,8 @@ import type { Files } from '../../../base/index.ts'
 import { MemoryNetwork } from '../../../net/index.ts'
 import type { PartitionMode } from '../../../net/index.ts'
 import type { Node } from '../../node/index.ts'
+import { addBftDocumentCheckers } from '../checkers/documents/standard.ts'
+import { usualBytes } from '../ports/folding.ts'
 import { addBftCheckers } from '../checkers/bft/standard.ts'
 import { Checkers } from '../checkers/checker.ts'
 import { addStandardCheckers } from '../checkers/standard.ts'
@@ -128,6 +130,8 @@ export class Cluster {
         isHonest: (name) => this.names.includes(name),
         answerBytesPerSecond: options.sizes?.answerBytesPerSecond,
       })
+    if (this.consensus === 'bft')
+      addBftDocumentCheckers(this.checkers, this.watched.documents.log, options.folds?.keepBytes ?? usualBytes)
     this.checkers.add(new NodeCoverage(this.coverage))
     this.checkers.add(new ServiceCoverage(this.coverage))
     const { log } = this.watched.sync

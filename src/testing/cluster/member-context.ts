@@ -69,10 +69,13 @@ export function memberContext(cluster: Cluster, options: ClusterOptions): Member
     byzantine(member, random) {
       const name = options.liars?.[member.name]
       const lied = (): void => coverage.hit(`liar: ${name as BehaviourName}`)
-      return (
-        name &&
-        new ByzantineMember({ adversary, random, lied, status: () => member.node?.status() }, byzantineBehaviours[name])
+      if (name === undefined) return undefined
+      const byzantine = new ByzantineMember(
+        { adversary, random, lied, status: () => member.node?.status() },
+        byzantineBehaviours[name],
       )
+      adversary.members.set(member.name, byzantine)
+      return byzantine
     },
     draws: (member, life, random) => drawPorts(cluster, member, life, random),
     said: (name, said) => checkers.said(name, said),

@@ -23,7 +23,7 @@ import type { DiskTiming } from '../disk/disk.ts'
 import type { NameServer } from '../runtime/name-server.ts'
 import { VirtualProcess } from '../runtime/process.ts'
 import type { Life } from '../runtime/process.ts'
-import { operatorKey, simulatedKeys } from '../ports/keys.ts'
+import { operatorKey, simulatedSignatures } from '../ports/keys.ts'
 import type { ByzantineMember } from '../byzantine/byzantine-member.ts'
 import { preloadedCode } from '../ports/preloaded-code.ts'
 import { engineError, simulatedWasm } from '../ports/wasm-engine.ts'
@@ -179,6 +179,7 @@ export class Member {
     const byzantine = world.byzantine(this, this.random.split(`lies ${number}`))
     const { sharing, keys, interceptor } = world.draws(this, life, this.random.split(`draws ${number}`))
     const log = { name, trace: time.trace, nowMs: () => time.nowMs }
+    const folding = simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference))
     const { open, flags } = this.release(number)
     open({
       name,
@@ -208,7 +209,7 @@ export class Member {
         ...(world.tls === undefined
           ? {}
           : { certificates: simulatedCertificates(this.random.split(`certificates ${number}`)) }),
-        keys: consensus === 'bft' ? (byzantine?.keys ?? simulatedKeys) : keys,
+        keys: consensus === 'bft' ? (byzantine?.keys ?? { ...keys, ...simulatedSignatures }) : keys,
         sharing,
         wasm: simulatedWasm(this, life, this.random.split(`engine ${number}`)),
         transport: socketTransport(world.nameServer.resolving(network.transport(name), life), life, log, {
@@ -221,7 +222,7 @@ export class Member {
         memory: this.memory,
         interrupter: this.interrupter,
         observer: world.observer(name),
-        folding: simulatedFolding(life.scheduler, world.folds, (difference) => world.foldDiffers(name, difference)),
+        folding: byzantine?.folding(folding) ?? folding,
         hooks: (point) => this.passed(point, number),
       },
     }).then(

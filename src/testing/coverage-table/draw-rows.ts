@@ -6,7 +6,10 @@
 /** The ways in which a member can misbehave in draws. `ports/draw-ports.ts` implements them. */
 const misbehaviours = ['false dealer', 'false accuser', 'false parts', 'curious member', 'no package'] as const
 
-export type DrawMisbehaviour = (typeof misbehaviours)[number]
+/** The further ways of Byzantine members, which Raft does not withstand. Two of them vouch for each other's lies. */
+export const byzantineMisbehaviours = ['false signatures', 'accomplice', 'no share held'] as const
+
+export type DrawMisbehaviour = (typeof misbehaviours | typeof byzantineMisbehaviours)[number]
 
 /** The ways in which a dealer cheats. */
 export const falseDealings = [
@@ -41,3 +44,5 @@ export const drawRows = [
   ...[...seen, ...misbehaviours, ...falseDealings].map((row) => `draw: ${row}` as const),
   ...drawFaultKinds.map((kind) => `fault: ${kind}` as const),
 ] as const
+
+export const byzantineDrawRows = byzantineMisbehaviours.map((row) => `draw: ${row}` as const)

@@ -1,6 +1,7 @@
 /** Selects the rows of the simulator's coverage table that runs on Raft, or on BFT, are expected to reach. */
-import { drawRows } from './draw-rows.ts'
-import { coverageRows, deviceFaultKinds, runnerFaultKinds, trustFaultKinds } from './rows.ts'
+import { byzantineDrawRows, drawRows } from './draw-rows.ts'
+import { moduleRows } from './module-rows.ts'
+import { coverageRows, runnerFaultKinds } from './rows.ts'
 import type { CoverageRow } from './rows.ts'
 
 /** The rows that only Raft runs reach: events of the Raft core, and features that BFT runs leave out. */
@@ -20,18 +21,20 @@ const ofRaft: ReadonlySet<string> = new Set<CoverageRow>([
   'read: asked by a follower',
   'read: asked again',
   'operator: transfer',
-  ...drawRows,
   // Rows that too few BFT runs would reach.
+  ...drawRows.filter((row) => !/^draw: (new name|old name|key made|key renewed|dealt again)$/.test(row)),
+  ...moduleRows.filter((row) => !/^module: (deployed|call answered|query answered)$/.test(row)),
   'repair: damage seen while running',
   'power lost at state:before-replacement-write',
-  ...[...trustFaultKinds, ...deviceFaultKinds, ...runnerFaultKinds].map((kind) => `fault: ${kind}` as const),
+  ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
 ])
 
 /**
- * The rows that runs of a protocol can reach. Only Raft runs have modules, and service calls, documents and runners,
+ * The rows that runs of a protocol can reach. Only Raft runs have service calls and runners,
  * which work alike on both protocols.
  */
 export function rowsOf(consensus: 'raft' | 'bft'): readonly CoverageRow[] {
-  if (consensus === 'raft') return coverageRows.filter((row) => !row.startsWith('liar: '))
-  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|document|runner|module): /.test(row))
+  if (consensus === 'raft')
+    return coverageRows.filter((row) => !row.startsWith('liar: ') && !byzantineDrawRows.some((one) => one === row))
+  return coverageRows.filter((row) => !ofRaft.has(row) && !/^(service|runner): /.test(row))
 }

@@ -5,7 +5,7 @@
  * A new row needs its name here, and a call of `hit` where the situation is seen. A row that comes from the nodes' log
  * needs only a line in {@link rowsByLogMessage}; a row that comes from reported events needs a handler in `node-coverage.ts`.
  */
-import { drawRows } from './draw-rows.ts'
+import { byzantineDrawRows, drawRows } from './draw-rows.ts'
 import { grayFaultKinds, grayRows } from './gray-rows.ts'
 import { moduleRows } from './module-rows.ts'
 
@@ -136,11 +136,17 @@ export const behaviourNames = [
   'flooder',
   'usurper',
   'false snapshots',
+  'false documents',
+  'false folds',
   'forger',
   'time shifter',
   'overloader',
+  'draw forger',
+  'spender',
+  'false maker',
   'activator',
   'false hashes',
+  'impostor',
 ] as const
 
 export type BehaviourName = (typeof behaviourNames)[number]
@@ -319,6 +325,7 @@ export const coverageRows = [
   ...deviceFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...runnerFaultKinds.map((kind) => `fault: ${kind}` as const),
   ...drawRows,
+  ...byzantineDrawRows,
   ...moduleRows,
   ...grayRows,
   ...durabilityPoints.map((point) => `power lost at ${point}` as const),

@@ -40,6 +40,13 @@ export function simulatedCertificates(random: SeededRandom): Certificates {
     newKey,
     read: factsOf,
     isIssuedBy: (certificate, authority) => idOf(decode(certificate).issuer) === idOf(decode(authority).publicKey),
+    isAuthority({ certificate, key }) {
+      try {
+        return idOf(decode(certificate).publicKey) === idOf(publicKeyOf(key))
+      } catch {
+        return false
+      }
+    },
     trustOf: (authority) => idOf(decode(authority).publicKey),
     pem: (kind, bytes) => nodeCertificates.pem(kind, bytes),
   }

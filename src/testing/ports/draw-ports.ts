@@ -6,6 +6,7 @@ import { concatBytes, encodeValue, hex, latin1, utf8 } from '../../../base/index
 import type { DealTask, Dealing, Keys, Sharing } from '../../../base/index.ts'
 import { nodeKeys } from '../../storage/index.ts'
 import { frameKinds } from '../../wire/index.ts'
+import type { DrawLog } from '../checkers/draws/log.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Member } from '../cluster/member.ts'
 import type { Life } from '../runtime/process.ts'
@@ -23,6 +24,13 @@ export interface DrawPorts {
 
 /** The name of the draw with this number. */
 export const drawName = (number: number): string => `lot/${number}`
+
+/** The first name that is not in the log. */
+export function nextDrawName(log: DrawLog): string {
+  let number = 1
+  while (log.has(drawName(number))) number++
+  return drawName(number)
+}
 
 const stepMsMax = 8
 /**
@@ -47,20 +55,30 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
     ...honest,
     open: () => (does('no package') ? Promise.resolve('the package is not installed') : honest.open()),
     deal: (task) => (does('false dealer') ? falseDealing(cluster, honest, task) : honest.deal(task)),
-    judge: async (task) => (await honest.judge(task)) && !does('false accuser', 0.7),
+    judge: async (task) => ((await honest.judge(task)) ? !does('false accuser', 0.7) : does('accomplice')),
     async join(task) {
+      if (does('no share held')) throw new Error('this member stores no share')
       const joined = await honest.join(task)
       erased.had(member.name, joined.share)
       return joined
     },
     async parts(task) {
-      parts.signs(
-        member.name,
-        task.names.map((name) => latin1(name)),
-      )
+      // The checkers do not see the log of a Byzantine member, which may be ahead.
+      if (!cluster.liars.includes(member.name))
+        parts.signs(
+          member.name,
+          task.names.map((name) => latin1(name)),
+        )
       const bytes = await honest.parts(task)
       return does('false parts', 0.7) ? corrupted(bytes) : bytes
     },
+    async combine(task) {
+      const outcome = await honest.combine(task)
+      return 'signatures' in outcome && does('false signatures')
+        ? { signatures: outcome.signatures.map(corrupted) }
+        : outcome
+    },
+    verify: async (task) => (await honest.verify(task)) !== does('false signatures'),
   }
   const derive: Keys['derive'] = (secret, purpose) => {
     // The keys of a round follow from its seed.
@@ -70,9 +88,7 @@ export function drawPorts(cluster: Cluster, member: Member, { scheduler }: Life,
   const onSend: FrameInterceptor['onSend'] = (link, [header]) => {
     const round = log.ceremony?.shared?.round
     if (round === undefined || header?.[1] !== frameKinds.raft || !does('curious member', askRate)) return undefined
-    let number = 1
-    while (log.has(drawName(number))) number++
-    const names = [drawName(1), drawName(number)].slice(random.pick([0, 1])).map((name) => utf8(name))
+    const names = [drawName(1), nextDrawName(log)].slice(random.pick([0, 1])).map((name) => utf8(name))
     const ask = encodeValue({ kind: 'ask', id: 0, round, names })
     link.send(concatBytes([Uint8Array.of(header[0] ?? 0, frameKinds.draws), ask]))
     return undefined

@@ -17,7 +17,7 @@ export interface FoldSizes {
 }
 
 /** The size of the history that members keep by default. */
-const usualBytes = 256 << 10
+export const usualBytes: number = 256 << 10
 
 /** `differs` is called when a member finds that a fold is wrong. */
 export function simulatedFolding(

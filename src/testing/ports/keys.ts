@@ -11,8 +11,7 @@ function signatureOf(publicKeys: Uint8Array, message: Uint8Array): Uint8Array {
   return concatBytes([half, half])
 }
 
-export const simulatedKeys: Keys = {
-  ...nodeKeys,
+export const simulatedSignatures: Pick<Keys, 'pair' | 'verify'> = {
   pair(seed) {
     const real = nodeKeys.pair(seed)
     const { publicKeys } = real
@@ -20,6 +19,8 @@ export const simulatedKeys: Keys = {
   },
   verify: (publicKeys, message, signature) => equalBytes(signature, signatureOf(publicKeys, message)),
 }
+
+export const simulatedKeys: Keys = { ...nodeKeys, ...simulatedSignatures }
 
 /** Nothing is sealed for an operator, so there is no second key. */
 const ofOperator = new Uint8Array(64).fill(7, 0, 32)

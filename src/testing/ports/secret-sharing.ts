@@ -71,7 +71,7 @@ function weightsOf(holders: readonly { readonly place: number }[]): readonly big
 }
 
 /** `later` lets the time of one step pass. */
-export function simulatedSharing(later: () => Promise<void> = () => Promise.resolve()): Sharing {
+export function simulatedSharing(later: () => Promise<void> = () => Promise.resolve()): Required<Sharing> {
   let isClosed = false
   const step =
     <Task, Answer>(work: (task: Task) => Answer) =>
@@ -115,6 +115,9 @@ export function simulatedSharing(later: () => Promise<void> = () => Promise.reso
         sum(parts.map((one, i) => numberAt(one.parts, at * partBytes) * (weights[i] ?? 0n)))
       return { signatures: names.map((_, at) => bytesOf([signed(at)], sharedSignatureBytes)) }
     }),
+    verify: step(({ key, drawn }) =>
+      drawn.every(({ name, signature }) => equalBytes(signature, signatureOf(key, name))),
+    ),
     close: () => {
       isClosed = true
     },

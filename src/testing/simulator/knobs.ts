@@ -261,8 +261,16 @@ export function pickKnobs(random: SeededRandom): Knobs {
   return { ...knobs, runners, consumerTtlMs }
 }
 
+/** As many Byzantine members as the cluster tolerates, which all tell the same lie. */
+function accomplicesAmong(founders: readonly string[], random: SeededRandom): Record<string, BehaviourName> {
+  const lie = random.pick(behaviourNames)
+  const liars: Record<string, BehaviourName> = {}
+  while (Object.keys(liars).length < faultyOf(founders.length)) liars[random.pick(founders)] = lie
+  return liars
+}
+
 /**
- * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services, documents and
+ * The knobs that differ in BFT runs. These are shorter, since each message has signatures. Services and
  * runners are tested on Raft only.
  */
 export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<Knobs> {
@@ -270,14 +278,14 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
   const drawnNodes = random.chance(0.9) ? 4 : 7
   const nodes = givenNodes ?? drawnNodes
   const founders = Array.from({ length: nodes }, (_, at) => `n${at + 1}`)
-  const liars: Record<string, BehaviourName> = {}
+  let liars: Record<string, BehaviourName> = {}
   for (let left = faultyOf(nodes); left > 0; left--)
     if (random.chance(0.7)) liars[random.pick(founders)] = random.pick(behaviourNames)
+  if (faultyOf(nodes) > 1 && random.chance(0.7)) liars = accomplicesAmong(founders, random)
   return {
     nodes,
     liars,
     reconfigure: nodes === 4 && random.chance(0.4),
-    tls: 'off',
     // Damaged and Byzantine members together must not exceed the number of faulty members that the cluster tolerates.
     damage: Object.keys(liars).length < faultyOf(nodes) ? 'minority' : 'none',
     // Each view that a Byzantine member leads can take this long.
@@ -293,7 +301,7 @@ export function pickBftKnobs(from: SeededRandom, givenNodes?: number): Partial<K
       manyCommands: random.pick([1, 2, 64]),
       answerBytesPerSecond: 256 << 10,
     },
-    devices: 0,
+    ...(Object.values(liars).some((lie) => lie === 'false folds' || lie === 'false documents') ? { devices: 2 } : {}),
     instances: 0,
     runners: 0,
     faultsMs: 10_000,

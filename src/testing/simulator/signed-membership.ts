@@ -25,3 +25,12 @@ export async function changeMembers(
     { timeoutMs: 2_000 },
   )
 }
+
+/** Whether 2f + 1 holders of the key of draws stay without this member, as the command line demands. */
+export function leavesEnoughHolders({ watched }: Cluster, leaving: string): boolean {
+  const { log, thresholdAmong } = watched.draws
+  const { schedule, shared } = log.ceremony ?? {}
+  if (!shared) return true
+  const staying = shared.holders.filter((id) => schedule?.members.includes(id) === true && log.nameOf(id) !== leaving)
+  return staying.length >= 2 * thresholdAmong(shared.members.length) - 1
+}

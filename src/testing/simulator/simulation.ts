@@ -101,7 +101,6 @@ const progressRequests = 10
 const replacementMs = 30_000
 const formMs = 10_000
 const fewSessions = 100
-const onlyOnRaft = { drawers: 0, moduleCallers: 0 }
 /** The fraction of the fault phase during which members can start with an older release. */
 const upgradedAfter = 0.6
 
@@ -111,10 +110,11 @@ const plans = [planClientFaults, planTrustFaults, planAppFaults, planDeviceFault
 export function knobsOf(seed: number, given: Partial<Knobs> = {}): Knobs {
   const random = new SeededRandom(seed).split('knobs')
   const knobs = { ...pickKnobs(random), drawers: drawersOf(seed), moduleCallers: moduleCallersOf(seed), ...given }
-  if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given, onlyOnRaft)
+  if (given.consensus === 'bft') Object.assign(knobs, pickBftKnobs(random, given.nodes), given)
+  if (Object.values(knobs.liars).includes('draw forger')) knobs.drawers = given.drawers ?? 2
   // With a low session limit, so many additional clients would constantly evict each other's sessions.
   if (knobs.sessions < fewSessions) return { ...withoutOptionalWorkloads(knobs), lastingFaults: [] }
-  return hasActivator(knobs) ? { ...knobs, streamApps: 0 } : knobs
+  return hasActivator(knobs) ? { ...knobs, tls: 'off', drawers: 0, streamApps: 0, devices: 0 } : knobs
 }
 
 /** Whether a Byzantine member activates flags early. Then one member lacks the flag of streams for a while. */
@@ -124,12 +124,12 @@ function hasActivator({ liars }: Knobs): boolean {
 
 /**
  * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with an older release, `usurper` replaces
- * those.
+ * those. On BFT that release has no draws.
  */
 function withMilderBehaviours(knobs: Knobs): Knobs {
   const fatal: readonly BehaviourName[] = ['forger', 'time shifter', 'activator']
   const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
-  return { ...knobs, liars: Object.fromEntries(liars) }
+  return { ...knobs, ...(knobs.consensus === 'bft' && { drawers: 0 }), liars: Object.fromEntries(liars) }
 }
 
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
@@ -192,7 +192,7 @@ class Run {
       disk: knobs.disk,
       skew: knobs.skew,
       folds: knobs.folds,
-      ...(knobs.tls === 'off' || lacks(older, flagNumbers.trust)
+      ...(knobs.tls === 'off' || lacks(older, knobs.consensus === 'bft' ? flagNumbers.signedBatches : flagNumbers.trust)
         ? {}
         : { tls: knobs.tls, certificateTtlMs: certificateTtlMs(knobs) }),
       ...(log === undefined ? {} : { log }),

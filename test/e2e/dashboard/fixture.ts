@@ -114,7 +114,7 @@ export async function runWithFixture(parts: Readonly<Record<string, Part>>): Pro
   })
 }
 
-function onPath(name: string): string | undefined {
+export function onPath(name: string): string | undefined {
   const paths = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name))
   return paths.find((path) => {
     try {

@@ -6,7 +6,7 @@ import type { Day } from './day.ts'
 import type { Line } from './manual.ts'
 import { printedLine, reworded, withFlags, type Terminal } from './terminal.ts'
 
-const page = 'docs/coding/quickstart.md'
+export const page = 'docs/coding/quickstart.md'
 const firstHeading = 'A key, a watch, a lock, an election'
 
 export async function quickstart(day: Day): Promise<void> {
@@ -28,7 +28,7 @@ export async function quickstart(day: Day): Promise<void> {
   })
 }
 
-async function firstCommands(day: Day, laptop: Terminal): Promise<void> {
+export async function firstCommands(day: Day, laptop: Terminal): Promise<void> {
   const section = day.read(`${page}#${firstHeading}`)
   await laptop.type(section.line(' put '))
   const lasting = [' watch ', ' observe '].map((word) => laptop.start(section.line(word)))
@@ -57,7 +57,7 @@ async function programs(day: Day, laptop: Terminal): Promise<void> {
   for (const words of ['cp -r', 'embedded.ts']) await laptop.type(examples.line(words))
 }
 
-async function service(day: Day, laptop: Terminal): Promise<void> {
+export async function service(day: Day, laptop: Terminal): Promise<void> {
   const section = day.read(`${page}#A service`)
   for (const words of [' new ', ' run ', ' call ', 'curl']) await laptop.type(section.line(words))
   const file = join(laptop.folder, sourceOf(laptop, section.line('service.ts')))

@@ -20,7 +20,7 @@ export class Substitutions {
   private readonly replaced: ReadonlyMap<string, string>
 
   static async find(): Promise<Substitutions> {
-    return new Substitutions(await freePortsInRow(3), await freePorts(10))
+    return new Substitutions(await freePortsInRow(4), await freePorts(10))
   }
 
   private constructor(row: readonly number[], ports: number[]) {

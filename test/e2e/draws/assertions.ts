@@ -1,7 +1,7 @@
 /** Commands and assertions that the end-to-end tests of draws (the random beacon) share. */
 import { hex } from '../../../base/index.ts'
 import { verifyDraw } from '../../../src/draws/index.ts'
-import { expect, nitrostate, until } from '../harness/index.ts'
+import { expect, isBft, nitrostate, until } from '../harness/index.ts'
 import type { CliRun, Cluster } from '../harness/index.ts'
 
 /** A draw as the command line prints it in JSON. */
@@ -24,6 +24,11 @@ export async function commandOutput(cluster: Cluster, line: string): Promise<str
   return out.trim()
 }
 
+/** Makes the key. On BFT that may take several rounds, each with longer deadlines. */
+export function firstKey(cluster: Cluster): Promise<string> {
+  return commandOutput(cluster, isBft() ? 'draw --key --timeout 2m' : 'draw --key')
+}
+
 /**
  * Requests a draw from each running server at once. All must return the same value, which must verify under the key.
  * Resolves with it.
@@ -43,7 +48,7 @@ export async function sameOnAll(cluster: Cluster, key: string, name: string): Pr
 export async function waitForHolders(cluster: Cluster, holders: readonly string[]): Promise<void> {
   const knows = async (name: string): Promise<boolean> => {
     const { draws } = (await cluster.status(name)) ?? {}
-    return draws?.holders.toSorted().join() === holders.join() && draws.hasShare === holders.includes(name)
+    return draws?.holders.toSorted().join() === holders.toSorted().join() && draws.hasShare === holders.includes(name)
   }
   await until(
     `${holders.join(', ')} hold the key`,

@@ -5,7 +5,7 @@
 import { cpSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { verifyDraw } from '../../../src/draws/index.ts'
-import { Cluster, expect, mainPath, root } from '../harness/index.ts'
+import { Cluster, expect, isBft, mainPath, root } from '../harness/index.ts'
 import type { ScenarioContext } from '../harness/index.ts'
 import { SecureCluster } from '../trust/secure-cluster.ts'
 import { waitForHolders, expectUnavailable, commandOutput, sameOnAll, runCommand } from './assertions.ts'
@@ -109,7 +109,8 @@ export async function closed({ report, directory }: ScenarioContext): Promise<vo
     })
     await report.check('only root makes a new key, and old names stay', async () => {
       await laptop.refused('PermissionDenied', 'draw --new-key')
-      const next = await place.owner.ok(`draw --new-key ${place.asOwner}`)
+      const signature = isBft() ? ` --operator-key ${place.cluster.operatorKey}` : ''
+      const next = await place.owner.ok(`draw --new-key ${place.asOwner}${signature}`)
       expect(next !== key, 'the key is the same')
       await sameOnAll(place.cluster, key, 'lottery/7')
       await sameOnAll(place.cluster, next, 'lottery/8')

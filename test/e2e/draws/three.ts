@@ -4,9 +4,9 @@
  */
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Cluster, expect, nitrostate, until } from '../harness/index.ts'
+import { Cluster, expect, isBft, nitrostate, until } from '../harness/index.ts'
 import type { Report, ScenarioContext } from '../harness/index.ts'
-import { waitForHolders, expectUnavailable, commandOutput, sameOnAll, runCommand } from './assertions.ts'
+import { waitForHolders, expectUnavailable, commandOutput, firstKey, sameOnAll, runCommand } from './assertions.ts'
 import type { PrintedDraw } from './assertions.ts'
 import { checkVerification } from './verifying.ts'
 
@@ -50,7 +50,7 @@ async function firstDraw(report: Report, cluster: Cluster): Promise<PrintedDraw>
     expect(!founders.some((name) => existsSync(sharesOf(cluster, name))), 'there is a file shares')
   })
   let value = ''
-  const key = await commandOutput(cluster, 'draw --key')
+  const key = await firstKey(cluster)
   await report.check('every member gives the same value for one name', async () => {
     value = await sameOnAll(cluster, key, 'lottery/7')
     expect((await commandOutput(cluster, 'draw lottery/7')) === value, 'the command prints another value')
@@ -58,7 +58,7 @@ async function firstDraw(report: Report, cluster: Cluster): Promise<PrintedDraw>
     return `${value.slice(0, 16)}…`
   })
   await report.check('then each has one thread, and a file shares of mode 0600', async () => {
-    await waitForHolders(cluster, founders)
+    await waitForHolders(cluster, cluster.founders)
     await until('the threads that dealt the key have ended', () => threads() === '1,1,1', { why: threads })
     const modes = founders.map((name) => (statSync(sharesOf(cluster, name)).mode & 0o777).toString(8)).join()
     expect(modes === '600,600,600', `modes: ${modes}`)
@@ -98,7 +98,7 @@ async function crashes(report: Report, cluster: Cluster, first: PrintedDraw): Pr
     await cluster.whole(founders)
     await cluster.server('n3').wrote(/the file shares is damaged/)
     await expectUnchanged(cluster, first, 'two/stopped')
-    await waitForHolders(cluster, founders)
+    await waitForHolders(cluster, cluster.founders)
     // Without n1, nothing is signed unless the new share of n3 is right.
     await cluster.server('n1').stop()
     await expectUnchanged(cluster, first, 'after/damage')
@@ -108,19 +108,21 @@ async function crashes(report: Report, cluster: Cluster, first: PrintedDraw): Pr
 }
 
 async function replacements(report: Report, cluster: Cluster, first: PrintedDraw): Promise<void> {
-  for (const name of founders) {
-    const isKilled = name === 'n2'
+  for (const name of cluster.founders) {
+    // On BFT the successor must run before the change, and it takes the old address.
+    const isKilled = name === 'n2' || isBft()
     await report.check(
       `so they are after ${name} was ${isKilled ? 'killed and ' : ''}replaced by a new one`,
       async () => {
         const others = founders.filter((one) => one !== name)
         if (isKilled) await cluster.server(name).kill()
-        await (await cluster.client(others)).admin.replaceMember(name)
+        if (!isBft()) await (await cluster.client(others)).admin.replaceMember(name)
         await cluster.server(name).end()
         cluster.wipe(name)
         cluster.start(name, { join: others })
-        await cluster.voter(name, others)
-        await waitForHolders(cluster, founders)
+        if (isBft()) await cluster.changeMembers('replace', [name])
+        else await cluster.voter(name, others)
+        await waitForHolders(cluster, cluster.founders)
         await expectUnchanged(cluster, first, `after/${name}`)
       },
     )
@@ -134,15 +136,17 @@ async function restored(report: Report, directory: string, backup: string, first
     await report.check('a restored backup has no shares, and gives the same value on every member', async () => {
       const verified = await nitrostate(['snapshot', 'verify', backup])
       expect(verified.code === 0, verified.err)
-      for (const name of founders) {
-        const { code, err } = await nitrostate(['snapshot', 'restore', backup, ...cluster.command(name)])
+      for (const name of cluster.founders) {
+        const { address, dataDir } = cluster.at(name)
+        const place = ['--name', name, '--data-dir', dataDir, '--listen', address, '--peers', cluster.peers]
+        const { code, err } = await nitrostate(['snapshot', 'restore', backup, ...place])
         expect(code === 0 && !readdirSync(cluster.at(name).dataDir).includes('shares'), err)
       }
       await cluster.startWhole(founders)
       expect((await sameOnAll(cluster, first.key, first.name)) === first.value, 'it has another value')
     })
     await report.check('it draws new names with a new key, and exports no key of draws', async () => {
-      const key = await commandOutput(cluster, 'draw --key')
+      const key = await firstKey(cluster)
       expect(key !== first.key, 'it has the old key')
       await sameOnAll(cluster, key, 'after/restore')
       const exported = await commandOutput(cluster, 'export')

@@ -1,12 +1,16 @@
 /** Starts, stops and inspects a cluster of real server processes on local ports, for end-to-end tests. */
 import { mkdirSync, renameSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { Consistency, MemberInfo, NodeStatus } from '../../../src/api/index.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions } from '../../../src/client/index.ts'
+import { type BftSetup, expectEvidence, isLiar, liar, setUpBft } from './bft-setup.ts'
+import { nitrostate } from './cli.ts'
+import { isBft } from './consensus.ts'
+import type { Patch } from './patched-build.ts'
 import { freePorts } from './ports.ts'
 import { expect } from './report.ts'
-import { mainPath } from './run.ts'
+import { checkAtEnd, mainPath } from './run.ts'
 import { ServerProcess } from './server-process.ts'
 import { hangTimeoutMs, sleep, until, checkRepeatedly } from './wait.ts'
 
@@ -37,6 +41,10 @@ export interface ClusterOptions {
   readonly dataDirs?: Readonly<Record<string, string>>
   /** Provides the credentials of clients, if the cluster requires them. */
   readonly entering?: () => Promise<Pick<ConnectOptions, 'identity' | 'owner'>>
+  /** Whether the cluster runs BFT with a liar. Default: whether `--consensus bft` was given. */
+  readonly hasLiar?: boolean
+  /** With `--consensus bft`: further patches to the liar's build. */
+  readonly lies?: readonly Patch[]
 }
 
 /** How one start differs from the usual. */
@@ -46,6 +54,8 @@ export interface StartOptions {
   /** Start with these arguments instead of `--peers`. */
   readonly entry?: readonly string[]
   readonly environment?: Readonly<Record<string, string>>
+  /** Another executable for this start. */
+  readonly main?: string
   readonly wrapper?: readonly string[]
 }
 
@@ -55,10 +65,15 @@ const statusTimeoutMs = 10_000
 
 /** The server slots, processes and clients of one cluster. */
 export class Cluster {
+  /** The slots of the honest servers. */
   readonly places: ReadonlyMap<string, ServerSlot>
-  /** The executable that servers are started with. */
+  /** The names in the `--peers` list, with that of the liar. */
+  readonly founders: readonly string[]
+  /** The executable that honest servers are started with. */
   main: string = mainPath
   private readonly options: ClusterOptions
+  private readonly slots: ReadonlyMap<string, ServerSlot>
+  private readonly bft: BftSetup | undefined
   private readonly lone = new Map<string, Promise<Client>>()
   private readonly clients = new Set<Client>()
   /** Arguments that take the place of `--peers`. */
@@ -67,8 +82,12 @@ export class Cluster {
   /** Takes free ports and makes the directory. Nothing is started. */
   static async make(options: ClusterOptions): Promise<Cluster> {
     mkdirSync(options.directory, { recursive: true })
-    const names = [...options.founders, ...(options.others ?? [])]
-    const ports = options.ports ?? (await freePorts(names.length))
+    const { hasLiar = isBft() } = options
+    expect(!hasLiar || options.founders.length >= 3, 'a cluster with a liar needs three honest founders')
+    const bft = hasLiar ? await setUpBft(options.directory, options.lies ?? []) : undefined
+    const names = [...options.founders, ...(options.others ?? []), ...(bft === undefined ? [] : [liar])]
+    const { ports: given = [] } = options
+    const ports = given.length >= names.length ? given : [...given, ...(await freePorts(names.length - given.length))]
     return new Cluster(
       options,
       names.map((name, at) => ({
@@ -77,17 +96,29 @@ export class Cluster {
         dataDir: options.dataDirs?.[name] ?? join(options.directory, name),
         process: undefined,
       })),
+      bft,
     )
   }
 
-  private constructor(options: ClusterOptions, places: readonly ServerSlot[]) {
+  private constructor(options: ClusterOptions, slots: readonly ServerSlot[], bft: BftSetup | undefined) {
     this.options = options
-    this.places = new Map(places.map((place) => [place.name, place]))
+    this.bft = bft
+    this.slots = new Map(slots.map((slot) => [slot.name, slot]))
+    this.places = new Map([...this.slots].filter(([name]) => bft === undefined || !isLiar(name)))
+    this.founders = bft === undefined ? options.founders : [...options.founders, liar]
+    if (bft === undefined) return
+    checkAtEnd(`the honest members in ${basename(options.directory)} have proven that the liar lied`, () =>
+      expectEvidence([...this.places.keys()].map((name) => this.logPath(name))),
+    )
+  }
+
+  private logPath(name: string): string {
+    return join(this.options.directory, `${name}.log`)
   }
 
   /** The slot with this name. */
   at(name: string): ServerSlot {
-    const place = this.places.get(name)
+    const place = this.slots.get(name)
     if (place === undefined) throw new Error(`there is no place ${name}`)
     return place
   }
@@ -99,17 +130,17 @@ export class Cluster {
     return process
   }
 
-  /** The names of the running servers. */
+  /** The names of the honest servers that run. */
   get running(): string[] {
     return [...this.places.values()].filter(({ process }) => process?.running === true).map(({ name }) => name)
   }
 
   /** The `--peers` list. */
   get peers(): string {
-    return this.options.founders.map((name) => `${name}=${this.at(name).address}`).join(',')
+    return this.founders.map((name) => `${name}=${this.at(name).address}`).join(',')
   }
 
-  /** The addresses of the named servers, by default of all. */
+  /** The addresses of the named servers, by default of all honest ones. */
   endpoints(names: readonly string[] = [...this.places.keys()]): string[] {
     return names.map((name) => this.at(name).address)
   }
@@ -122,12 +153,13 @@ export class Cluster {
     if (options.entry !== undefined) this.entries.set(name, options.entry)
     const process = new ServerProcess({
       args: this.command(name),
-      logPath: join(this.options.directory, `${name}.log`),
-      main: this.main,
+      logPath: this.logPath(name),
+      main: options.main ?? (this.bft !== undefined && isLiar(name) ? this.bft.liarMain : this.main),
       ...(options.environment === undefined ? {} : { environment: options.environment }),
       ...(options.wrapper === undefined ? {} : { wrapper: options.wrapper }),
     })
     place.process = process
+    if (this.bft !== undefined && this.at(liar).process === undefined) this.start(liar)
     return process
   }
 
@@ -135,7 +167,39 @@ export class Cluster {
   command(name: string): string[] {
     const { address, dataDir } = this.at(name)
     const entry = this.entries.get(name) ?? ['--peers', this.peers]
-    return ['--name', name, '--data-dir', dataDir, '--listen', address, ...entry, ...(this.options.args ?? [])]
+    const args = ['--name', name, '--data-dir', dataDir, '--listen', address, ...entry, ...(this.options.args ?? [])]
+    if (this.bft === undefined) return args
+    const needsSecret = this.isEncrypted && args.includes('--peers') && !args.includes('--founding-secret')
+    return [...args, ...this.bft.args, ...(needsSecret ? ['--founding-secret', this.bft.foundingSecret] : [])]
+  }
+
+  private get isEncrypted(): boolean {
+    return this.options.args?.join(' ').includes('--tls on') === true
+  }
+
+  /** With `--consensus bft`: the file with the key that signs changes of members. */
+  get operatorKey(): string {
+    expect(this.bft !== undefined, 'only a cluster of --consensus bft has an operator')
+    return this.bft.operatorKey
+  }
+
+  /**
+   * Runs `nitrostate member VERB` with the operator's key, through an honest member that stays. New members must have
+   * been started with `join`; it resolves once they serve.
+   */
+  async changeMembers(verb: 'add' | 'replace' | 'remove', names: readonly string[], ...more: string[]): Promise<void> {
+    const joining = verb === 'remove' ? [] : names
+    for (const name of joining) await this.server(name).wrote(/is no member yet/)
+    const { address, dataDir } = await until('a member that stays is ready', async () => {
+      const all = await Promise.all(this.running.filter((one) => !names.includes(one)).map((one) => this.status(one)))
+      const ready = all.find((status) => status?.ready === true)
+      return ready && this.at(ready.name)
+    })
+    const words = verb === 'remove' ? names : names.flatMap((name) => [name, this.at(name).address])
+    const login = ['--endpoints', address, ...(this.options.entering === undefined ? [] : ['--data-dir', dataDir])]
+    const run = await nitrostate(['member', verb, ...words, '--operator-key', this.operatorKey, ...login, ...more])
+    expect(run.code === 0, `member ${verb} ${names.join(' ')}: ${run.err}`)
+    if (joining.length > 0) await this.whole(joining)
   }
 
   /** Makes later starts of this server use `--peers` again. */
@@ -226,7 +290,10 @@ export class Cluster {
     return client.admin.members({ timeoutMs: statusTimeoutMs })
   }
 
-  /** Waits until all of these nodes serve and follow one leader among them; resolves with its name. */
+  /**
+   * Waits until all of these nodes serve and follow one leader among them; resolves with its name. With `--consensus
+   * bft` each counts as its own leader, and it resolves with the first name.
+   */
   whole(names: readonly string[], timeoutMs = hangTimeoutMs): Promise<string> {
     return until(
       `${names.join(', ')} serve under one leader`,
@@ -235,7 +302,8 @@ export class Cluster {
         const all = await Promise.all(names.map((name) => this.status(name)))
         const [first] = all
         if (first === undefined || !names.includes(first.leader)) return undefined
-        return all.every((one) => one?.ready === true && one.leader === first.leader) ? first.leader : undefined
+        const follows = (one: NodeStatus): boolean => one.leader === (this.bft === undefined ? first.leader : one.name)
+        return all.every((one) => one?.ready === true && follows(one)) ? first.leader : undefined
       },
       { timeoutMs, why: () => this.tails(names) },
     )
@@ -315,7 +383,7 @@ export class Cluster {
     const lone = await Promise.allSettled(this.lone.values())
     const connected = lone.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
     await Promise.allSettled([...connected, ...this.clients].map((client) => client.close()))
-    const started = [...this.places.values()].flatMap(({ process }) => (process === undefined ? [] : [process]))
+    const started = [...this.slots.values()].flatMap(({ process }) => (process === undefined ? [] : [process]))
     for (const server of started) server.resume()
     await Promise.race([Promise.all(started.map((server) => server.stop())), sleep(5_000)])
     await Promise.all(started.map((server) => server.kill()))

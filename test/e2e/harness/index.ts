@@ -1,6 +1,8 @@
 /** The harness of the end-to-end scenarios: real server processes, the CLI, background load, waiting and reporting. */
+export { liar } from './bft-setup.ts'
 export { type CliRun, nitrostate } from './cli.ts'
 export { Cluster, type ClusterOptions, type ServerSlot, type StartOptions } from './cluster.ts'
+export { expectRefusal, isBft } from './consensus.ts'
 export { recordFigure } from './figures.ts'
 export { Load, ExpectedState, writeCounterProgram } from './load.ts'
 export { chosenParts, runParts } from './parts.ts'

@@ -101,7 +101,8 @@ export class Load {
   private readonly clients: readonly Client[]
   private readonly stopping = new AbortController()
   private writers: Promise<void>[] = []
-  private failures = 0
+  /** The errors of the requests that have failed. */
+  readonly failures: string[] = []
 
   constructor(clients: readonly Client[], promises: ExpectedState) {
     this.clients = clients
@@ -120,7 +121,7 @@ export class Load {
         else await this.promises.count(client, `count/${writer}`)
       } catch (error) {
         if (!isNitroError(error)) throw error
-        this.failures++
+        this.failures.push(`${error.code}: ${error.message}`)
       }
       await sleep(pauseMs)
     }
@@ -146,6 +147,6 @@ export class Load {
   async stop(): Promise<string> {
     this.stopping.abort()
     await Promise.all(this.writers)
-    return `${this.acknowledged} acknowledged, ${this.failures} failed`
+    return `${this.acknowledged} acknowledged, ${this.failures.length} failed`
   }
 }

@@ -26,6 +26,13 @@ export function atExit(run: () => void): () => void {
   }
 }
 
+const finalChecks: { readonly name: string; readonly run: () => string }[] = []
+
+/** Registers a check that runs after the script's own. */
+export function checkAtEnd(name: string, run: () => string): void {
+  finalChecks.push({ name, run })
+}
+
 function cleanUp(): void {
   for (const run of [...cleanups].toReversed()) {
     cleanups.delete(run)
@@ -64,6 +71,8 @@ export async function main(name: string, script: (context: ScenarioContext) => P
   let code = 1
   try {
     await report.inTime(process.env['E2E_MINUTES'], script({ report, directory, only: process.argv.slice(2) }))
+    if (finalChecks.length > 0) report.section('at the end')
+    for (const check of finalChecks) await report.check(check.name, check.run)
     code = report.finish()
   } catch (error) {
     const wrong = usageErrorOf(error)

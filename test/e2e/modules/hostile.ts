@@ -7,7 +7,7 @@ import { isNitroError, messageOf } from '../../../base/index.ts'
 import { hostileModule } from '../../../bench/budgets/limits.ts'
 import type { Client } from '../../../src/client/index.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
-import { expect, recordFigure } from '../harness/index.ts'
+import { expect, isBft, recordFigure } from '../harness/index.ts'
 import type { ScenarioContext } from '../harness/index.ts'
 import { founders, withCluster } from './setup.ts'
 import { Counter, fullSpeed, retainedThroughput, rates, recordThroughput, times } from './regular-load.ts'
@@ -141,7 +141,9 @@ export function hostile({ report, directory }: ScenarioContext, isShort: boolean
       return `${attackers.ended} and ${attackers.overloaded}`
     })
     await report.check('all have one state', () => cluster.hashesAgree(founders))
-    report.note(`the term has risen ${recordFigure(hostileModule.elections, (await cluster.term()) - termBefore)}`)
+    // BFT has no elections.
+    if (!isBft())
+      report.note(`the term has risen ${recordFigure(hostileModule.elections, (await cluster.term()) - termBefore)}`)
   })
 }
 

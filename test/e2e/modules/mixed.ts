@@ -8,7 +8,7 @@ import { isNitroError, messageOf } from '../../../base/index.ts'
 import { installed, packedRelease } from '../../compat/builds.ts'
 import { counterModule, guestModule } from '../../support/wasm.ts'
 import { commandOutput, runCommand } from '../draws/assertions.ts'
-import { expect, mainPath, nitrostate, until } from '../harness/index.ts'
+import { expect, isBft, mainPath, nitrostate, until } from '../harness/index.ts'
 import type { Cluster, ScenarioContext, StartOptions } from '../harness/index.ts'
 import { expectCountOnAll, founders, saveModule, withCluster } from './setup.ts'
 
@@ -74,7 +74,7 @@ export function versions({ report, directory }: ScenarioContext, isShort: boolea
       )
       await cluster.hashesAgree(founders)
       const hashes = (await commandOutput(cluster, 'hash -o value')).split('\n')
-      expect(hashes.length === 3 && new Set(hashes).size === 1, hashes.join('\n'))
+      expect(hashes.length === founders.length && new Set(hashes).size === 1, hashes.join('\n'))
       return `Node ${(await Promise.all(founders.map((name) => nodeOf(cluster, name)))).join(', ')}; answers ${told}`
     })
   })
@@ -86,8 +86,8 @@ async function nodeOf(cluster: Cluster, name: string): Promise<string | undefine
 }
 
 /** Checks that each member rejects a deploy because the flag (feature gate) is not active. */
-async function allRefuse(cluster: Cluster): Promise<void> {
-  for (const name of founders) {
+async function allRefuse(cluster: Cluster, names = founders): Promise<void> {
+  for (const name of names) {
     const { admin } = await cluster.only(name)
     const outcome = await admin
       .deployProgram('counter', counterModule(), { timeoutMs: 10_000 })
@@ -113,7 +113,26 @@ async function deploysAndCounts(cluster: Cluster): Promise<void> {
   await expectCountOnAll(cluster, 3)
 }
 
+/** BFT began with release 0.2.0, where it has no deployed programs. */
+async function upgradeBft(report: ScenarioContext['report'], directory: string): Promise<void> {
+  report.section('a member of release 0.2.0 among those of this one')
+  const released = await installed(join(directory, 'released'), packedRelease('0.2.0'), [])
+  await withCluster({ directory }, async (cluster) => {
+    cluster.main = released.main
+    cluster.start('n3')
+    cluster.main = mainPath
+    for (const name of ['n1', 'n2']) cluster.start(name)
+    await cluster.whole(founders)
+    await report.check('deploy is UnknownProgram at the new members', () => allRefuse(cluster, ['n1', 'n2']))
+    await report.check('it works when all are new', async () => {
+      await restart(cluster, 'n3')
+      await deploysAndCounts(cluster)
+    })
+  })
+}
+
 export async function upgrade({ report, directory }: ScenarioContext): Promise<void> {
+  if (isBft()) return upgradeBft(report, directory)
   report.section('members of release 0.1.0 and of this one')
   const released = await installed(join(directory, 'released'), packedRelease('0.1.0'), [])
   const file = saveModule(directory, 'counter', counterModule())

@@ -1,5 +1,5 @@
 /** Cluster setup and assertions that the end-to-end tests of deployed programs share. */
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Cluster, expect } from '../harness/index.ts'
 import type { ClusterOptions } from '../harness/index.ts'
@@ -11,6 +11,7 @@ export async function withCluster(
   options: Omit<ClusterOptions, 'founders'>,
   work: (cluster: Cluster) => Promise<void>,
 ): Promise<void> {
+  mkdirSync(options.directory, { recursive: true })
   const cluster = await Cluster.make({ ...options, founders })
   try {
     await work(cluster)

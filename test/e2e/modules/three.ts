@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../compat/builds.ts'
 import { commandOutput, runCommand } from '../draws/assertions.ts'
-import { expect, nitrostate, root, until } from '../harness/index.ts'
+import { expect, isBft, nitrostate, root, until } from '../harness/index.ts'
 import type { Cluster, Report, ScenarioContext } from '../harness/index.ts'
 import { expectCountOnAll, founders, metric, withCluster } from './setup.ts'
 
@@ -57,9 +57,9 @@ export async function three({ report, directory }: ScenarioContext): Promise<voi
       await expectCountOnAll(cluster, 2)
     })
     await report.check('a member that joins later answers the same', async () => {
-      await (await cluster.client(founders)).admin.addMember('n4', cluster.at('n4').address)
+      if (!isBft()) await (await cluster.client(founders)).admin.addMember('n4', cluster.at('n4').address)
       cluster.start('n4', { join: founders })
-      await cluster.voter('n4', founders)
+      await (isBft() ? cluster.changeMembers('add', ['n4']) : cluster.voter('n4', founders))
       await expectCountOnAll(cluster, 2)
       return cluster.hashesAgree(cluster.running)
     })
@@ -67,8 +67,10 @@ export async function three({ report, directory }: ScenarioContext): Promise<voi
   })
   await withCluster({ directory: join(directory, 'restored') }, async (cluster) => {
     await report.check('a backup restores both modules', async () => {
-      const restore = (name: string) => nitrostate(['snapshot', 'restore', backup, ...cluster.command(name)])
-      for (const { code, err } of await Promise.all(founders.map(restore))) expect(code === 0, err)
+      // The options after name, directory, address and peers are only for a server.
+      const restore = (name: string) =>
+        nitrostate(['snapshot', 'restore', backup, ...cluster.command(name).slice(0, 8)])
+      for (const { code, err } of await Promise.all(cluster.founders.map(restore))) expect(code === 0, err)
       await cluster.startWhole(founders)
       await expectCountOnAll(cluster, 2)
       const { admin, programs } = await cluster.client()

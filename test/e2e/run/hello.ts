@@ -7,7 +7,7 @@ import { reactions } from '../../../bench/budgets/limits.ts'
 import { expect, recordFigure, until, type Cluster, type Report } from '../harness/index.ts'
 import { answers, startDev, startedIn, takenPort, whoAmI } from './sidecars.ts'
 import { completed, shells } from './shells.ts'
-import { RunnerFixture, withFixture, signal } from './fixture.ts'
+import { withFixture, signal, type RunnerFixture } from './fixture.ts'
 
 export async function hello(report: Report, cluster: Cluster, directory: string, isShort: boolean): Promise<void> {
   report.section('hello world')
@@ -137,12 +137,9 @@ async function encrypted(report: Report, fixture: RunnerFixture): Promise<void> 
 }
 
 async function without(report: Report, fixture: RunnerFixture): Promise<void> {
-  for (const flags of ['--no-services', '--consensus bft --nodes 1']) {
-    await report.check(`dev ${flags} starts no runner and no gateway`, async () => {
-      const own = new RunnerFixture(fixture.cluster, fixture.client, join(fixture.directory, flags.slice(2, 4)))
-      const { dev } = await startDev(own, flags.split(' '))
-      await dev.stop()
-      expect(!dev.err.includes('helloworld') && !existsSync(join(own.directory, 'data/runner.log')), dev.err)
-    })
-  }
+  await report.check('dev --no-services starts no runner and no gateway', async () => {
+    const { dev } = await startDev(fixture, ['--no-services'])
+    await dev.stop()
+    expect(!dev.err.includes('helloworld') && !existsSync(join(fixture.directory, 'data/runner.log')), dev.err)
+  })
 }

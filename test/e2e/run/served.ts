@@ -1,6 +1,6 @@
 /** Tests `server --services` on an encrypted node, with a user who connects through a saved CLI environment. */
 import { existsSync } from 'node:fs'
-import { expect, freePorts, until, type Cluster, type Report } from '../harness/index.ts'
+import { expect, freePorts, isBft, until, type Cluster, type Report } from '../harness/index.ts'
 import { startedIn, takenPort, whoAmI } from './sidecars.ts'
 import { withFixture, signal, type RunnerFixture } from './fixture.ts'
 
@@ -14,7 +14,7 @@ async function lineOf(fixture: RunnerFixture, gatewayPort: number): Promise<stri
   delete fixture.environment['NITROSTATE_ENDPOINTS']
   const [port] = await freePorts(1)
   const ports = `--listen 127.0.0.1:${port} --services-listen 127.0.0.1:${gatewayPort} --dashboard-listen 127.0.0.1:0`
-  return `server --data-dir n1 --exit-with-parent --services ${ports}`
+  return `server --data-dir n1 --exit-with-parent --services ${ports}${isBft() ? ' --consensus bft' : ''}`
 }
 
 async function encrypted(report: Report, fixture: RunnerFixture, isShort: boolean): Promise<void> {
@@ -72,13 +72,6 @@ async function encrypted(report: Report, fixture: RunnerFixture, isShort: boolea
     await until('the gateway is ready', async () => (await status('/readyz')) === 200)
     const { code } = await server.stop()
     expect(code === 0 && haveEnded() && !server.err.includes('is killed'), server.tail())
-  })
-
-  if (isShort) return
-
-  await report.check('on BFT it is refused', async () => {
-    const { code, err } = await fixture.run('server --data-dir bft --services --consensus bft')
-    expect(code === 2 && err.includes('runs no services') && !existsSync(`${fixture.directory}/bft`), err)
   })
 }
 

@@ -1,7 +1,7 @@
 /** Shared code for the tests of `dev` and `server --services`, which start a runner and a gateway as sidecars. */
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
-import { expect, freePortsInRow, until } from '../harness/index.ts'
+import { expect, freePortsInRow, isBft, until } from '../harness/index.ts'
 import type { Daemon } from './daemon.ts'
 import type { RunnerFixture } from './fixture.ts'
 
@@ -22,7 +22,7 @@ export async function startDev(
   args: readonly string[],
   port?: number,
 ): Promise<{ readonly dev: Daemon; readonly port: number }> {
-  const first = port ?? (await freePortsInRow(3))[0] ?? 0
+  const first = port ?? (await freePortsInRow(4))[0] ?? 0
   delete fixture.environment['NITROSTATE_ENDPOINTS']
   const dev = fixture.start('dev', [
     'dev',
@@ -32,6 +32,7 @@ export async function startDev(
     'data',
     '--dashboard-port',
     '0',
+    ...(isBft() ? ['--consensus', 'bft'] : []),
     ...args,
   ])
   await dev.wrote(/readyz/, 120_000)

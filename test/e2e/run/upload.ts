@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { upload as aims } from '../../../bench/budgets/limits.ts'
 import { runLimits, sourcesPrefix } from '../../../src/platform/runner/codec.ts'
-import { expect, recordFigure, sleep } from '../harness/index.ts'
+import { expect, isBft, recordFigure, sleep } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { peakMemory } from './daemon.ts'
 import { refused } from './releases.ts'
@@ -39,6 +39,8 @@ export function upload(report: Report, cluster: Cluster, directory: string): Pro
       const told = await fixture.ok('run large').finally(() => (isOver = true))
       const seconds = (performance.now() - startMs) / 1000
       await Promise.all(writing)
+      // On BFT the term is the view, which rises with every block.
+      if (isBft()) return `${seconds.toFixed(1)} s, ${writes} writes; ${told}`
       const elections = recordFigure(aims.elections, (await cluster.term()) - termBefore)
       recordFigure(aims.writes, writes / writers)
       return `${seconds.toFixed(1)} s, ${writes} writes, the term has risen ${elections}; ${told}`

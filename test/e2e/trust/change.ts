@@ -28,10 +28,10 @@ export async function change(report: Report, directory: string, isShort: boolean
   })
   const restart = async (mode: string): Promise<void> => {
     args.splice(0, args.length, '--tls', mode)
-    for (const name of names) {
+    for (const name of cluster.founders) {
       await cluster.server(name).stop()
       cluster.start(name)
-      await cluster.whole(names)
+      await cluster.whole(cluster.founders)
     }
   }
   const plainLeft = async (): Promise<number> => {

@@ -1,7 +1,7 @@
 /** Tests failover with a thousand TLS clients, which all reconnect to the surviving members at once. */
 import { join } from 'node:path'
 import { reactions } from '../../../bench/budgets/limits.ts'
-import { expect, recordFigure, sleep, until } from '../harness/index.ts'
+import { expect, isBft, recordFigure, sleep, until } from '../harness/index.ts'
 import type { Cluster, Report } from '../harness/index.ts'
 import { SecureCluster, names } from './secure-cluster.ts'
 import { ClientGroup } from './client-group.ts'
@@ -14,7 +14,7 @@ const processClients = 450
 
 export async function failover(report: Report, directory: string, isShort: boolean): Promise<void> {
   const [count, grpcCount] = isShort ? [200, 20] : [1_000, 100]
-  report.section(`the leader is killed with ${count} clients, ${grpcCount} of them gRPC's`)
+  report.section(`${isBft() ? 'a member' : 'the leader'} is killed with ${count} clients, ${grpcCount} of them gRPC's`)
   const closed = await SecureCluster.start({ directory: join(directory, 'failover') })
   const { cluster, owner, asOwner } = closed
   const shared = { endpoints: cluster.endpoints(), pauseMs: 0 } as const
@@ -55,14 +55,16 @@ export async function failover(report: Report, directory: string, isShort: boole
     const leaderMs = await leading
     // Clients move to the new leader for some seconds, which must not cost another election.
     await sleep(watchedMs - Math.min(watchedMs, performance.now() - killedMs))
-    await report.check('one leader is elected, and it stays', async () => {
-      const status = await until('a survivor answers', () => cluster.status(rest[0] ?? ''))
-      // A split vote uses up a term and elects nobody, so the terms that had a leader are counted.
-      const terms = termsWithLeader(cluster, rest).filter((term) => term > termBefore)
-      const isOne = terms.length === 1 && terms[0] === status.term
-      expect(isOne, `the term was ${termBefore} and is ${status.term}, with leaders in the terms ${terms.join(', ')}`)
-      return `a leader after ${(leaderMs - killedMs).toFixed(0)} ms`
-    })
+    // BFT has no elections.
+    if (!isBft())
+      await report.check('one leader is elected, and it stays', async () => {
+        const status = await until('a survivor answers', () => cluster.status(rest[0] ?? ''))
+        // A split vote uses up a term and elects nobody, so the terms that had a leader are counted.
+        const terms = termsWithLeader(cluster, rest).filter((term) => term > termBefore)
+        const isOne = terms.length === 1 && terms[0] === status.term
+        expect(isOne, `the term was ${termBefore} and is ${status.term}, with leaders in the terms ${terms.join(', ')}`)
+        return `a leader after ${(leaderMs - killedMs).toFixed(0)} ms`
+      })
     await report.check('an etcdctl get each second fails at most until there is a new leader', async () => {
       const all = await reads.stop()
       const late = all.filter(({ startMs, err }) => err !== '' && startMs > leaderMs)

@@ -7,7 +7,7 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeInvite, readIdentityFile } from '../../../src/identity/index.ts'
 import { connect } from '../../../src/client/index.ts'
-import { expect, freePorts, ServerProcess, until } from '../harness/index.ts'
+import { expect, expectRefusal, freePorts, isBft, ServerProcess, until } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
 import { SecureCluster, names } from './secure-cluster.ts'
 import { identityBy } from './identity.ts'
@@ -48,14 +48,22 @@ export async function lines(report: Report, directory: string): Promise<SharedSe
   relays.push(await Relay.start({ port: clientPort, target: portOf(cluster.at('n1').address), record }))
   const secrets: Record<string, string | Uint8Array> = {
     ...written,
-    ...secretsOf('the invite of members', closed.invite),
+    ...(isBft()
+      ? { 'the founding secret': foundingSecretOf(closed) }
+      : secretsOf('the invite of members', closed.invite)),
   }
 
-  await report.check('two invited machines become voters', async () => {
-    await until('all three vote', async () => {
+  if (isBft()) {
+    await report.check('an invite for a machine is refused', () =>
+      expectRefusal(owner.run(`invite ${asOwner}`), 'ProtocolMismatch', /no invites for machines, because/),
+    )
+  }
+  await report.check(isBft() ? 'all founders are voters' : 'two invited machines become voters', async () => {
+    const expected = (isBft() ? cluster.founders : names).toSorted().join()
+    await until('all vote', async () => {
       const members = await cluster.members('n1')
       const voters = members.filter(({ role }) => role === 'voter').map(({ name }) => name)
-      expect(voters.toSorted().join() === names.join(), `voters are ${voters.join()}, not ${names.join()}`)
+      expect(voters.toSorted().join() === expected, `voters are ${voters.join()}, not ${expected}`)
       return true
     })
   })
@@ -110,7 +118,8 @@ export async function lines(report: Report, directory: string): Promise<SharedSe
     expect(logs.length >= names.length, `there are only the logs ${logs.join()}`)
     const pids = names.map((name) => cluster.server(name).pid).join()
     const { stdout } = spawnSync('ps', ['-ww', '-o', 'args=', '-p', pids], { encoding: 'utf8' })
-    expect(stdout.split('--invite @').length === names.length, `ps does not show the servers:\n${stdout}`)
+    const [option, servers] = isBft() ? ['--founding-secret', names.length] : ['--invite @', names.length - 1]
+    expect(stdout.split(option).length === servers + 1, `ps does not show the servers:\n${stdout}`)
     const places = { ps: stdout, ...Object.fromEntries(logs.map((name) => [name, read(directory, name)])) }
     for (const [place, text] of Object.entries(places)) {
       const found = Object.keys(secrets).filter((name) => Buffer.from(text).includes(secrets[name] as string))
@@ -122,6 +131,11 @@ export async function lines(report: Report, directory: string): Promise<SharedSe
 }
 
 const read = (directory: string, name: string): string => readFileSync(join(directory, name), 'utf8')
+
+function foundingSecretOf({ cluster }: SecureCluster): string {
+  const args = cluster.command('n1')
+  return readFileSync(args[args.indexOf('--founding-secret') + 1] ?? '', 'utf8')
+}
 
 function secretsOf(name: string, invite: string): Record<string, string | Uint8Array> {
   return { [name]: invite, [`the secret in ${name}`]: decodeInvite(invite).secret }

@@ -12,6 +12,7 @@ import { promisify } from 'node:util'
 import { startIssuer } from '../../support/issuer.ts'
 import type { TokenOptions } from '../../support/issuer.ts'
 import { expect, freePorts, nitrostate, root, ServerProcess } from '../harness/index.ts'
+import type { Cluster } from '../harness/index.ts'
 import { Page } from './page.ts'
 
 /** A script that verifies a login token, knowing only the URL of the public keys. */
@@ -25,9 +26,9 @@ console.log(payload.sub)
 /**
  * Adds a server to a running cluster and tests logins there. A new server is needed because it must be configured with
  * the OIDC provider and the page's origin. `dataDir` belongs to the running server; `directory` is for temporary files.
- * Throws if a check fails.
+ * The cluster `bft` has no learners, so one of its members is restarted instead. Throws if a check fails.
  */
-export async function logins(address: string, dataDir: string, directory: string): Promise<void> {
+export async function logins(address: string, dataDir: string, directory: string, bft?: Cluster): Promise<void> {
   const files = join(directory, 'logins')
   mkdirSync(files, { recursive: true })
   const run = async (line: readonly string[], input?: string): Promise<string> => {
@@ -42,24 +43,16 @@ export async function logins(address: string, dataDir: string, directory: string
   await asOwner('role add logins')
   await asOwner('role grant-permission logins readwrite logins/ --prefix')
   const [issuer, listed, stranger] = await Promise.all([startIssuer(), Page.serve(), Page.serve()])
-  const [port] = await freePorts(1)
-  const own = `127.0.0.1:${port}`
-  const server = new ServerProcess({
-    logPath: join(files, 'server.log'),
-    args: [
-      ...[
-        '--name',
-        'logins',
-        '--data-dir',
-        join(files, 'data'),
-        '--listen',
-        own,
-        '--invite',
-        await invite(' --learner'),
-      ],
-      ...['--oidc-issuer', issuer.url, '--oidc-audience', 'nitro', '--allow-origin', listed.origin],
-    ],
-  })
+  const own = bft?.at('n3').address ?? `127.0.0.1:${(await freePorts(1))[0]}`
+  const settings = ['--oidc-issuer', issuer.url, '--oidc-audience', 'nitro', '--allow-origin', listed.origin]
+  const place = ['--name', 'logins', '--data-dir', join(files, 'data'), '--listen', own]
+  await bft?.server('n3').stop()
+  const server =
+    bft?.start('n3', { entry: settings }) ??
+    new ServerProcess({
+      logPath: join(files, 'server.log'),
+      args: [...place, '--invite', await invite(' --learner'), ...settings],
+    })
   try {
     await server.wrote(/"msg":"ready"|ready/)
     const identity = join(files, 'ada.json')
@@ -101,7 +94,8 @@ export async function logins(address: string, dataDir: string, directory: string
     listed.close()
     stranger.close()
     await issuer.stop()
-    await nitrostate(['member', 'remove', 'logins', '--data-dir', dataDir, '--endpoints', address])
+    if (bft === undefined)
+      await nitrostate(['member', 'remove', 'logins', '--data-dir', dataDir, '--endpoints', address])
     await server.kill()
   }
 }

@@ -1,12 +1,13 @@
 /**
  * Sets up a test cluster with TLS and authentication, using the commands that operators type: one machine founds it,
- * and the others join by invite.
+ * and the others join by invite. With `--consensus bft`, all found it together.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '../../../src/client/index.ts'
 import { ownerOf } from '../../../src/index.ts'
-import { Cluster, until } from '../harness/index.ts'
+import { Cluster, isBft, until } from '../harness/index.ts'
+import type { Patch } from '../harness/index.ts'
 import { Machine } from './machine.ts'
 
 export const names: readonly string[] = ['n1', 'n2', 'n3']
@@ -17,6 +18,8 @@ export interface SecureClusterOptions {
   readonly args?: readonly string[]
   /** Addresses that members advertise in place of their listen addresses. */
   readonly advertised?: Readonly<Record<string, (cluster: Cluster) => Promise<string>>>
+  /** With `--consensus bft`: further patches to the liar's build. */
+  readonly lies?: readonly Patch[]
 }
 
 export class SecureCluster {
@@ -24,25 +27,29 @@ export class SecureCluster {
   /** The machine of the first member, where its owner types. */
   readonly owner: Machine
   readonly directory: string
-  /** The invite of the other members, as text. */
+  /** The invite of the other members, as text. Empty on BFT. */
   invite = ''
 
   /** Starts three voters. */
-  static async start({ directory, args = [], advertised = {} }: SecureClusterOptions): Promise<SecureCluster> {
+  static async start({
+    directory,
+    args = [],
+    advertised = {},
+    lies = [],
+  }: SecureClusterOptions): Promise<SecureCluster> {
     const entering = async (): Promise<{ owner: Awaited<ReturnType<typeof ownerOf>> }> => ({
       owner: await ownerOf(cluster.at('n1').dataDir),
     })
     const [first = '', ...others] = names
     const cluster: Cluster = await Cluster.make({
       directory,
-      founders: [first],
-      others,
+      ...(isBft() ? { founders: names, lies } : { founders: [first], others }),
       args: ['--tls', 'on', ...args],
       entering,
     })
     const closed = new SecureCluster(cluster, directory)
     try {
-      await closed.begin(advertised)
+      await (isBft() ? closed.foundTogether(advertised) : closed.begin(advertised))
       return closed
     } catch (error) {
       await cluster.close()
@@ -73,6 +80,19 @@ export class SecureCluster {
       })
     }
     await cluster.whole(names)
+  }
+
+  private async foundTogether(advertised: NonNullable<SecureClusterOptions['advertised']>): Promise<void> {
+    const { cluster } = this
+    const addresses = new Map<string, string>()
+    for (const name of cluster.founders)
+      addresses.set(name, (await advertised[name]?.(cluster)) ?? cluster.at(name).address)
+    const peers = [...addresses].map((pair) => pair.join('=')).join(',')
+    // The liar goes first, or it would start with the usual list.
+    for (const [name, address] of [...addresses].toReversed())
+      cluster.start(name, { entry: ['--peers', peers, '--advertise', address] })
+    await cluster.whole(names)
+    await until('the cluster has users', () => this.owner.ok(`user get root ${this.asOwner}`))
   }
 
   /** The option by which a command acts for the owner. */

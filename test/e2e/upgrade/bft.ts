@@ -1,12 +1,13 @@
 /**
  * Tests the rolling upgrade of a BFT cluster under load. While one of its four members is down, a quorum needs votes
- * from both versions.
+ * from both versions. The upgraded cluster is then switched to TLS.
  */
 import { join } from 'node:path'
 import type { Builds } from '../../compat/builds.ts'
 import { lastFlagOf } from '../../compat/flags.ts'
 import { Cluster, Load, ExpectedState, expect, until, writeCounterProgram } from '../harness/index.ts'
 import type { Report } from '../harness/index.ts'
+import { switchToTls } from './bft-tls.ts'
 import { RollingUpgrade } from './rolling.ts'
 import type { Replacement } from './rolling.ts'
 import { upgradedSettings } from './settings.ts'
@@ -59,7 +60,10 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
       for (const name of names) promises.verify(name, await cluster.contents(name, 'linearizable'))
       return `${load.acknowledged} writes, ${await cluster.hashesAgree(names)}`
     })
+    await report.check('no request has failed', () => expect(load.failures.length === 0, load.failures.join('\n')))
     await upgradedSettings(report, cluster, names)
+    const useTls = (mode: string): void => rolling.use({ build: builds.current, args: [...bft, '--tls', mode] })
+    await switchToTls(report, cluster, promises, useTls)
   } finally {
     await Promise.all([running?.stop(), cluster.close()])
   }

@@ -115,16 +115,16 @@ describe('a draw', () => {
     expect(await ann.draws.key()).not.toBe(before)
   })
 
-  test('is refused where a member holds the flag back, and on BFT', async () => {
+  test('is refused where a member holds the flag back, also on BFT', async () => {
     await cluster.start('a', { flagsUpTo: 5 })
     const { admin, draws } = cluster.node('a')
     for (const work of [draws.draw('one'), draws.key(), admin.newDrawKey()].map(failureOf)) {
       expect(await work).toMatch(/^UnknownProgram: draws need flag 6/)
     }
-    await cluster.start('b', { consensus: 'bft' })
+    await cluster.start('b', { consensus: 'bft', flagsUpTo: 11 })
     const other = cluster.node('b')
     for (const work of [other.draws.draw('one'), other.draws.key(), other.admin.newDrawKey()].map(failureOf)) {
-      expect(await work).toMatch(/^ProtocolMismatch/)
+      expect(await work).toMatch(/^UnknownProgram: draws need flag 6/)
     }
   })
 })

@@ -3,10 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { silentLogger } from '../../../base/index.ts'
+import { silentLogger, systemClock } from '../../../base/index.ts'
+import { connectToCluster } from '../../../src/cli/runner/connect.ts'
 import { connect, ensureIdentity, identityAt } from '../../../src/client/environment/index.ts'
 import type { Node } from '../../../src/node/index.ts'
 import { Credentials } from '../../../src/platform/runner/prepare/credentials.ts'
+import { cliHarness } from '../../cli/harness.ts'
 import { TrustWorld } from './world.ts'
 
 const world = new TrustWorld()
@@ -74,4 +76,17 @@ test('a process does not become another user whose identity is now in its file',
   await ensureIdentity(node, 'shop/other', path)
   await identity.recover([node.address], signal)
   expect([identity.user, identity.isExpired]).toEqual(['shop/billing', true])
+})
+
+test('after the authority was replaced, a runner uses its new invite although a former member is down', async () => {
+  const former = await world.node({ dataDir: join(directory, 'former') })
+  const endpoints = [former.address, node.address]
+  await former.close()
+  await ensureIdentity(node, 'nitro/runner', join(directory, 'identity.json'))
+  await node.trust.replaceAuthority()
+  const { invite } = await node.trust.invite({ service: 'nitro/runner' })
+  const context = { ...cliHarness().context, clock: systemClock }
+  const options = { who: 'runner', directory, logger: silentLogger, signal } as const
+  await using client = (await connectToCluster(context, { endpoints, invite }, options)).client
+  expect(client.identity?.user).toBe('nitro/runner')
 })

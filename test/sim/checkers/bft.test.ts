@@ -10,6 +10,9 @@ import { BatchesOnce } from '../../../src/testing/checkers/bft/batches-once.ts'
 import { addBftCheckers } from '../../../src/testing/checkers/bft/standard.ts'
 import { Checkers } from '../../../src/testing/checkers/checker.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
+import { forgedKey } from '../../../src/testing/checkers/bft/true-makers.ts'
+import { BftHarness } from '../../execution/bft-harness.ts'
+import { put } from '../../execution/harness.ts'
 import { SignedOnce } from '../../../src/testing/checkers/bft/signed-once.ts'
 
 const idOf = (name: string): string => name.padEnd(32, '.')
@@ -93,10 +96,27 @@ const reports: Record<string, (checkers: Checkers, breaks: boolean) => void> = {
   },
   'entries keep their limits'(checkers, breaks) {
     const data = entryOf(breaks ? 1_025 : 1_024)
-    checkers.observer('n1').applied({ index: 3, term: 2, type: 'normal', data }, undefined as never)
+    checkers.observer('n1').applied({ index: 3, term: 2, type: 'normal', data }, new BftHarness().machine)
+  },
+  'makers are true'(checkers, breaks) {
+    const harness = new BftHarness()
+    harness.from(breaks ? 1 : 0, put(forgedKey, ''))
+    checkers.observer('n1').applied({ index: 3, term: 2, type: 'normal', data: entryOf(1) }, harness.machine)
+  },
+  'members keep to their fuel'(checkers, breaks) {
+    const { machine } = new BftHarness()
+    for (const logTime of [0, breaks ? 400 : 600]) {
+      machine.logTime = logTime
+      machine.billing.spendingOf(0).fuel += 250_000_000
+      checkers.observer('n1').applied({ index: 3, term: 2, type: 'normal', data: entryOf(1) }, machine)
+    }
   },
   'answers keep their quota'(checkers, breaks) {
     for (const peer of ['n4', breaks ? 'n4' : 'n3']) checkers.acted('n1', { kind: 'served', peer, bytes: 300 })
+  },
+  'members count once'(checkers, breaks) {
+    checkers.acted('n1', { kind: 'served', peer: 'n2', bytes: 1 })
+    if (breaks) checkers.acted('n1', { kind: 'misaddressed', peer: 'n2', frame: 24, way: 'own signature' })
   },
   'honest links stay'(checkers, breaks) {
     checkers.acted('n1', { kind: 'closed', peer: breaks ? 'n2' : 'n4', error: new NitroError('MalformedFrame', 'bad') })

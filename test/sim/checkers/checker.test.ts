@@ -49,7 +49,7 @@ test('each promise about nodes and clients has a checker', () => {
   addBftCheckers(checkers, { nowMs: run.nowMs, isHonest: () => true, answerBytesPerSecond: undefined })
   // The checkers of draws have no `property` field, so they are identified by the reporters that they request.
   const reports = vi.spyOn(checkers, 'reportOf')
-  addDrawCheckers(checkers)
+  addDrawCheckers(checkers, true)
   names.push(...reports.mock.calls.map(([property]) => property))
   // Some checkers listen only to the log of locks or documents, and are not added to `checkers`.
   for (const log of hears) {

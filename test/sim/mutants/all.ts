@@ -1,12 +1,16 @@
 /** Lists all mutants: the deliberate bugs that the simulator's checkers must catch. */
+import { cosigned } from './cosigned.ts'
 import { disk } from './disk.ts'
 import { divergence } from './divergence.ts'
 import { documents } from './documents.ts'
+import { bftDraws } from './bft-draws.ts'
 import { draws } from './draws.ts'
 import { elections } from './elections.ts'
+import { fuel } from './fuel.ts'
 import { gray } from './gray.ts'
 import { holders } from './holders.ts'
 import { bft } from './bft.ts'
+import { keyProofs } from './key-proofs.ts'
 import { locks } from './locks.ts'
 import { machine } from './machine.ts'
 import { members } from './members.ts'
@@ -41,13 +45,17 @@ export const mutants: readonly Mutant[] = [
   ...locks,
   ...holders,
   ...trust,
+  ...keyProofs,
   ...services,
   ...streams,
   ...documents,
+  ...cosigned,
   ...runners,
   ...draws,
+  ...bftDraws,
   ...modules,
   ...mesh,
+  ...fuel,
   ...bft,
   ...stateTransfer,
   ...divergence,

@@ -29,6 +29,17 @@ const devices: Partial<Knobs> = {
   folds: { updateBytes: 500, quietMs: 500, againMs: 500, keepBytes: 500 },
 }
 
+const devicesOnBft: Partial<Knobs> = {
+  ...devices,
+  consensus: 'bft',
+  nodes: 4,
+  formFirst: true,
+  damage: 'none',
+  devices: 2,
+  documentEveryMs: 250,
+  folds: { updateBytes: 200, quietMs: 500, againMs: 500, keepBytes: 4_000 },
+}
+
 export const appClimates = {
   /** Apps call each other, die, pause, are cut off and restarted, while little happens to nodes. */
   services: {
@@ -57,5 +68,20 @@ export const appClimates = {
     ...devices,
     pauseMs: [300, 1_500],
     weights: only({ kill: 1, pause: 1, pair: 1, split: 1, 'slow route': 0.5 }),
+  },
+  /** Devices change documents on BFT, and one member forges folds. */
+  'false folds': { ...devicesOnBft, liars: { n2: 'false folds' } },
+  'false folds of seven': { ...devicesOnBft, nodes: 7, liars: { n2: 'false folds', n5: 'false folds' } },
+  /** The same while members crash and fall behind, and one member alters a document in the states that it sends. */
+  'false documents': {
+    ...devicesOnBft,
+    liars: { n2: 'false documents' },
+    faultsMs: 8_000,
+    documentEveryMs: 100,
+    pauseMs: [500, 2_000],
+    sizes: { flushIntervalMs: 200, logRetainEntries: 4, logRetainBytes: 16 << 10, logSegmentBytes: 2 << 10 },
+    delayMs: [0.1, 1],
+    disk: { plainMs: [0.01, 0.1], syncMs: [0.1, 0.5], stallRate: 0, stallMs: 0 },
+    weights: only({ crash: 1 }),
   },
 } satisfies Record<string, Partial<Knobs>>

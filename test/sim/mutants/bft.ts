@@ -178,7 +178,7 @@ export const bft: readonly Mutant[] = [
     patches: [
       {
         file: 'src/replica/simplex/batches.ts',
-        find: "    if (!isWithinEntryLimits(commands, entry.length)) return 'wait'\n",
+        find: "    if (!isWithinEntryLimits(commands, entryHeaderBytes + bodyOf(entry).length)) return 'wait'\n",
         replace: '',
       },
     ],

@@ -124,8 +124,15 @@ export const climates = {
   'shifted time': { ...steered, liars: { n4: 'time shifter' }, faultsMs: 20_000, stateClients: 3, skew: 0.005 },
   /** One member sends and requests too much. */
   overload: { ...steered, liars: { n4: 'overloader' }, everyMs: 100, faultsMs: 5_000 },
+  /** One member sends more than its fuel pays for. */
+  spending: { ...steered, liars: { n4: 'spender' }, everyMs: 100, faultsMs: 5_000 },
+  /** One member forges makers, and orders of the operator. */
+  'false makers': { ...steered, liars: { n4: 'false maker' }, everyMs: 100, faultsMs: 5_000 },
   /** One member is upgraded late, and another one switches its missing flag on. */
   'early flags': { ...steered, liars: { n4: 'activator' } },
+  /** One member dials under the names of others, in plain text or with TLS. */
+  impostor: { ...steered, liars: { n4: 'impostor' }, faultsMs: 5_000 },
+  'encrypted impostor': { ...steered, liars: { n4: 'impostor' }, faultsMs: 5_000, tls: 'on' },
   /** One member sends its blocks to some members only. */
   withheld: { ...steered, liars: { n4: 'withholder' } },
   /** Logs are short and views quick, so members that were down need a state, and one member sends false ones. */

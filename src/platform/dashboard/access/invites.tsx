@@ -1,6 +1,7 @@
 /** The dashboard's Invites tab: lists, creates and revokes invites. The text of a new invite is shown only once. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
+import { runsBft } from '../../../api/codec.ts'
 import type { InviteInfo, InviteOptions } from '../../../api/index.ts'
 import { Select } from '../data/controls.tsx'
 import { usePolled } from '../data/refresh.ts'
@@ -100,6 +101,11 @@ const times = [
 
 function NewInvite({ onMade }: { readonly onMade: (made: CreatedInvite) => void }): VNode {
   const { client, mayManage, namespace } = useSession()
+  const [{ value: isBft }] = usePolled<boolean>(
+    async (signal, known) => known ?? runsBft(await client.admin.status({ signal })),
+    [client],
+  )
+  const offered = (Object.entries(kinds) as [Kind, string][]).filter(([one]) => one !== 'member' || isBft !== true)
   const [kind, setKind] = useState<Kind>('user')
   const [name, setName] = useState('')
   const [typedRole, setRole] = useState('')
@@ -126,7 +132,13 @@ function NewInvite({ onMade }: { readonly onMade: (made: CreatedInvite) => void 
       ]}
       run={async () => onMade({ kind, ...(await client.trust.invite(options)) })}
     >
-      <Select label="For" options={Object.entries(kinds) as [Kind, string][]} value={kind} onChoose={setKind} />
+      <Select label="For" options={offered} value={kind} onChoose={setKind} />
+      {isBft === true && (
+        <p class="muted">
+          A BFT cluster has no invites for machines, because a Byzantine member could let in others. The operator adds a
+          member with <code>nitrostate member add</code> and the operator's key.
+        </p>
+      )}
       {kind === 'user' && (
         <Field label="User" value={name} onInput={setName} required hint="The user is made if there is none." />
       )}

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { latin1, messageOf, prefixEnd } from '../../../../base/index.ts'
+import { checkedWatches } from '../../../api/codec.ts'
 import type { WatchInfo, WatchList } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import { pause, useLive } from '../components/live.ts'
@@ -35,7 +36,7 @@ async function askAll(client: Client, { signal, show, fail }: Feed<readonly Answ
         links.get(member) ??
         (await connectViaGateway({ token: client.token, signal, connectTimeoutMs: timeoutMs }, member))
       links.set(member, own)
-      return { member, list: await own.admin.watches({ timeoutMs, signal }) }
+      return { member, list: checkedWatches(await own.admin.watches({ timeoutMs, signal })) }
     } catch (error) {
       // Reconnect next time, with the latest token.
       void links.get(member)?.close()

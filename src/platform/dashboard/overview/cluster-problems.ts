@@ -2,8 +2,10 @@
  * Detects cluster problems for the dashboard's Overview page. The thresholds match the alerts on the manual's
  * monitoring page.
  */
+import { runsBft } from '../../../api/codec.ts'
 import type { NodeStatus } from '../../../api/index.ts'
 import { countText, counted, listed, durationText } from '../components/format.ts'
+import { bftProblems } from './bft-problems.ts'
 import { greatest, leaderOf, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
 import type { Finding } from './problem.ts'
@@ -20,7 +22,6 @@ const thresholds = {
   takeovers: 3,
 } as const
 
-const replacing = ' Only if its disk is gone, use "nitrostate member replace".'
 const statusCommand = ['nitrostate', 'status', '--cluster']
 
 export function clusterProblems(cluster: Cluster): readonly Finding[] {
@@ -41,32 +42,33 @@ export function clusterProblems(cluster: Cluster): readonly Finding[] {
   const newest = greatest(statuses, (one) => one.commitIndex) ?? 0
   const spare = sparesOf(cluster)
   // Without any leader no member is ready, which is one problem and not one for each member.
-  const hasLeader = leaderOf(statuses) !== undefined
+  const hasLeader = canOrder(cluster)
   return [
     ...leadership(cluster, spare),
-    ...cluster.members.flatMap((member) => absence(member, spare)),
+    ...cluster.members.flatMap((member) => absence(member, spare, cluster.bft !== undefined)),
     ...statuses.flatMap((status) => memberProblems(status, newest, cluster.at, hasLeader)),
     ...programProblems(statuses),
     ...resourceProblems(statuses),
+    ...(cluster.bft === undefined ? [] : bftProblems(cluster.bft)),
     ...clusterWideProblems(statuses),
   ]
 }
 
 const isThere = ({ answers, connected }: Member): boolean => answers || connected
 const votersOf = ({ members }: Cluster): readonly Member[] => members.filter(({ role }) => role !== 'learner')
-const isBft = ({ members }: Cluster): boolean =>
-  members.some(({ lastReport: said }) => said?.status.evidence !== undefined)
+const canOrder = (cluster: Cluster): boolean => cluster.bft?.hasQuorum ?? leaderOf(statusesOf(cluster)) !== undefined
 
 /** How many more voters can fail before writes stop. Negative if they have stopped. */
 export function sparesOf(cluster: Cluster): number {
   const voters = votersOf(cluster)
-  const tolerated = Math.floor((voters.length - 1) / (isBft(cluster) ? 3 : 2))
+  const tolerated = cluster.bft?.tolerated ?? Math.floor((voters.length - 1) / 2)
   return tolerated - voters.filter((one) => !isThere(one)).length
 }
 
 function leadership(cluster: Cluster, spare: number): readonly Finding[] {
   const voters = votersOf(cluster)
   const statuses = statusesOf(cluster)
+  const isBft = cluster.bft !== undefined
   if (spare < 0) {
     const there = voters.filter(isThere).length
     const away = voters.filter((one) => !isThere(one)).map(({ name }) => name)
@@ -75,7 +77,7 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
         id: 'majority',
         tone: 'bad',
         stopsAll: true,
-        what: 'The cluster has no majority',
+        what: `The cluster has no ${isBft ? 'quorum' : 'majority'}`,
         follows:
           `${there} of ${voters.length} voters ${there === 1 ? 'is' : 'are'} there, and writes need ${there - spare}. ` +
           'Nothing is written, and reads may be old.',
@@ -85,21 +87,22 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
       },
     ]
   }
-  if (statuses.length > 0 && leaderOf(statuses) === undefined) {
+  if (statuses.length > 0 && !canOrder(cluster)) {
     return [
       {
         id: 'leader',
         tone: 'bad',
         stopsAll: true,
-        what: 'The cluster has no leader',
-        follows: 'Writes wait until one is elected, which usually takes a second.',
+        what: isBft ? 'The members reach no quorum' : 'The cluster has no leader',
+        follows: isBft
+          ? 'Writes wait until enough members are connected.'
+          : 'Writes wait until one is elected, which usually takes a second.',
         helps: 'If it lasts, the members do not reach each other: see who is connected.',
         command: ['nitrostate', 'member', 'list'],
       },
     ]
   }
-  // A BFT cluster rotates its leader.
-  if (isBft(cluster) || cluster.leaderChanges.length <= thresholds.takeovers) return []
+  if (cluster.leaderChanges.length <= thresholds.takeovers) return []
   return [
     {
       id: 'takeovers',
@@ -111,7 +114,7 @@ function leadership(cluster: Cluster, spare: number): readonly Finding[] {
   ]
 }
 
-function absence(member: Member, spare: number): readonly Finding[] {
+function absence(member: Member, spare: number, isBft: boolean): readonly Finding[] {
   const { name, role, answers, connected, incarnation, address } = member
   const id = `member/${name}`
   if (answers) return []
@@ -126,6 +129,7 @@ function absence(member: Member, spare: number): readonly Finding[] {
     const helps = 'Start that server with --join, or remove the member.'
     return [{ id, tone: 'warn', what, follows, helps, command: ['nitrostate', 'member', 'remove', name] }]
   }
+  const replacing = ` Only if its disk is gone, use "nitrostate member replace"${isBft ? " with the operator's key" : ''}.`
   const losses =
     spare === 0 ? 'One more loss stops writes.' : `The cluster tolerates ${counted(spare, 'more loss', 'more losses')}.`
   return [
@@ -171,7 +175,7 @@ function memberProblems(status: NodeStatus, newest: number, now: number, hasLead
     )
   }
   if (!isStopped && worstLateMs >= thresholds.lateMs) {
-    const follows = `In the last minute the event loop lagged by ${countText(worstLateMs)} ms. Requests wait meanwhile, and elections may follow.`
+    const follows = `In the last minute the event loop lagged by ${countText(worstLateMs)} ms. Requests wait meanwhile${runsBft(status) ? '' : ', and elections may follow'}.`
     add(
       'late',
       `The event loop of ${name} lags`,
@@ -198,18 +202,6 @@ function memberProblems(status: NodeStatus, newest: number, now: number, hasLead
 /** Finds problems that appear only when members are compared, or that affect all members alike. */
 function clusterWideProblems(statuses: readonly NodeStatus[]): readonly Finding[] {
   const findings: Finding[] = []
-  for (const byzantineMember of new Set(
-    statuses.flatMap(({ evidence = [] }) => evidence.map(({ member }) => member)),
-  )) {
-    findings.push({
-      id: `lie/${byzantineMember}`,
-      tone: 'bad',
-      what: `${byzantineMember} is proven to be Byzantine`,
-      command: ['nitrostate', 'status'],
-      follows: 'It has signed two conflicting votes. The cluster tolerates only a limited number of such members.',
-      helps: 'Look at its machine and its software.',
-    })
-  }
   const sessions = greatest(statuses, (one) => one.sessions) ?? 0
   if (sessions > thresholds.sessions) {
     findings.push({

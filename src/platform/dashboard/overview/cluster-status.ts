@@ -2,6 +2,7 @@
  * The dashboard's model of the cluster's status, and its update after each polling round. Times are milliseconds since
  * 1970.
  */
+import { type BftSummary, runsBft, summarizeBft } from '../../../api/codec.ts'
 import type { MemberInfo, NodeStatus, SpaceStatus } from '../../../api/index.ts'
 
 export interface Member extends MemberInfo {
@@ -25,9 +26,11 @@ export interface Sample {
 export interface Cluster {
   readonly at: number
   readonly members: readonly Member[]
+  /** Undefined on Raft. */
+  readonly bft: BftSummary | undefined
   /** Oldest first. */
   readonly samples: readonly Sample[]
-  /** The last member that was seen to lead. */
+  /** The last member that was seen to lead. Undefined on BFT. */
   readonly leader: string | undefined
   /** The times of the leader changes in the last 15 minutes. */
   readonly leaderChanges: readonly number[]
@@ -44,8 +47,9 @@ export interface Round {
 const samplesKept = 60
 const takeoversMs = 15 * 60_000
 
-/** Returns the statuses from the last round. */
-export function statusesOf({ members }: Pick<Cluster, 'members'>): readonly NodeStatus[] {
+/** Returns the statuses from the last round. On BFT they have only confirmed facts about the cluster. */
+export function statusesOf({ members, bft }: Pick<Cluster, 'members' | 'bft'>): readonly NodeStatus[] {
+  if (bft !== undefined) return bft.statuses
   return members.flatMap(({ lastReport: said, answers }) => (answers && said !== undefined ? said.status : []))
 }
 
@@ -64,19 +68,25 @@ export function clusterAfter(before: Cluster | undefined, { at, table, statuses 
   const infos = table ?? before?.members.map((one) => ({ ...one, connected: false })) ?? []
   const members = infos.map((info): Member => {
     const status = statuses.get(info.name)
-    const said = status === undefined ? before?.members.find(({ id }) => id === info.id)?.lastReport : { status, at }
+    const said =
+      status === undefined
+        ? before?.members.find(({ id }) => id === info.id)?.lastReport
+        : { status: { ...status, name: info.name }, at }
     return { ...info, lastReport: said, answers: status !== undefined }
   })
-  const now = statusesOf({ members })
+  const isBft = members.some(({ lastReport }) => runsBft(lastReport?.status))
+  const bft = isBft ? summarizeBft(statusesOf({ members, bft: undefined }), members.length) : undefined
+  const now = statusesOf({ members, bft })
   const [old, fresh] = [before ? statusesOf(before) : [], now].map((all) => greatest(all, (one) => one.revision))
   const isCompared = before !== undefined && old !== undefined && fresh !== undefined && fresh >= old && at > before.at
   const writesPerSecond = isCompared ? ((fresh - old) * 1000) / (at - before.at) : undefined
   const sample = { at, writesPerSecond, lateMs: greatest(now, (one) => one.worstLateMs) }
-  const leader = leaderOf(now) ?? before?.leader
+  const leader = isBft ? undefined : (leaderOf(now) ?? before?.leader)
   const isTakenOver = before?.leader !== undefined && leader !== before.leader
   return {
     at,
     members,
+    bft,
     leader,
     samples: [...(before?.samples ?? []), sample].slice(-samplesKept),
     leaderChanges: [

@@ -1,6 +1,7 @@
 /** The dashboard's Overview page: current problems, the members, and load charts. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
+import { bftRole } from '../../../api/codec.ts'
 import { logsKey } from '../../runner/codec.ts'
 import { Command } from '../components/action.tsx'
 import { Age } from '../components/age.tsx'
@@ -19,6 +20,7 @@ import { Chart } from './chart.tsx'
 import { sparesOf } from './cluster-problems.ts'
 import { greatest, statusesOf } from './cluster-status.ts'
 import type { Cluster, Member } from './cluster-status.ts'
+import { Consensus } from './consensus.tsx'
 import { useHealth } from './health.tsx'
 import { Methods } from './methods.tsx'
 import { headline } from './problem.ts'
@@ -66,6 +68,7 @@ export function OverviewPage(): VNode {
             <Chart title="Calls through this gateway" unit="per second" least={10} points={calls} />
           </div>
           <Members cluster={cluster} />
+          <Consensus cluster={cluster} />
           <Resources cluster={cluster} />
           <Methods cluster={cluster} />
         </>
@@ -83,7 +86,8 @@ function AllWell({ cluster }: { readonly cluster: Cluster }): VNode {
       <div>
         <h2>All is well</h2>
         <p class="muted">
-          Every member answers, and {cluster.leader} leads.{' '}
+          Every member answers, and{' '}
+          {cluster.bft ? `the cluster is in view ${countText(cluster.bft.view)}` : `${cluster.leader} leads`}.{' '}
           {spare > 0
             ? `Writes go on if ${counted(spare, 'voter')} ${spare === 1 ? 'is' : 'are'} lost.`
             : 'The loss of one voter stops writes.'}
@@ -147,8 +151,9 @@ function OneProblem({ problem, now }: { readonly problem: Problem; readonly now:
   )
 }
 
-function State({ answers, connected, lastReport: said }: Member): VNode {
-  if (answers && said) return <Badge tone={said.status.ready ? 'good' : 'warn'}>{said.status.role}</Badge>
+function State({ answers, connected, lastReport: said, isBft }: Member & { readonly isBft: boolean }): VNode {
+  if (answers && said)
+    return <Badge tone={said.status.ready ? 'good' : 'warn'}>{isBft ? bftRole(said.status) : said.status.role}</Badge>
   return (
     <>
       <Badge tone={connected ? 'warn' : 'bad'}>{connected ? 'silent' : 'away'}</Badge>
@@ -163,7 +168,7 @@ function Members({ cluster }: { readonly cluster: Cluster }): VNode {
     said && countText(Math.max(0, newest - said.status.appliedIndex))
   const columns: readonly Column<Member>[] = [
     { title: 'Member', cell: ({ name }) => <strong>{name}</strong> },
-    { title: 'State', cell: (member) => <State {...member} /> },
+    { title: 'State', cell: (member) => <State {...member} isBft={cluster.bft !== undefined} /> },
     { title: 'Address', cell: ({ address }) => address },
     { title: 'Release', cell: ({ lastReport: said }) => said?.status.version },
     { title: 'Up for', kind: 'number', cell: ({ lastReport: said }) => said && durationText(said.status.uptimeMs) },

@@ -2,6 +2,7 @@
  * Polls the status of each member directly, for the dashboard's Overview page. This needs neither a quorum nor a login.
  */
 import { systemClock } from '../../../../base/index.ts'
+import { checkedStatus } from '../../../api/codec.ts'
 import type { MemberInfo, NodeStatus } from '../../../api/index.ts'
 import type { Client } from '../../../client/web.ts'
 import { pause } from '../components/live.ts'
@@ -27,7 +28,7 @@ export async function pollMembers(client: Client, { signal, show }: Feed<Cluster
       if (links.get(name)?.endpoint === '') drop(name)
       const own = links.get(name) ?? (await connectViaGateway({ signal, connectTimeoutMs: timeoutMs }, name))
       links.set(name, own)
-      return [[name, await own.admin.status({ timeoutMs, signal })]]
+      return [[name, checkedStatus(await own.admin.status({ timeoutMs, signal }))]]
     } catch {
       return []
     }

@@ -1,4 +1,5 @@
 /** Detects the problems with which a program stops members: states that differ, and an interrupted call. */
+import { runsBft } from '../../../api/codec.ts'
 import type { NodeStatus } from '../../../api/index.ts'
 import { listed } from '../components/format.ts'
 import type { Finding } from './problem.ts'
@@ -26,7 +27,9 @@ function alarm(statuses: readonly NodeStatus[]): Finding | undefined {
   const cause = first
     ? `The first call that differed is ${first.program}.${first.method}, in entry ${first.index}.`
     : 'No call is known to be the cause.'
-  const candidate = noneIsReady(statuses) ? 'the member that led at the time' : 'a member that is ready'
+  const isBft = statuses.some(runsBft)
+  const fallback = isBft ? 'the member that answered the call' : 'the member that led at the time'
+  const candidate = noneIsReady(statuses) ? fallback : 'a member that is ready'
   return {
     id: 'hash',
     tone: 'bad',
@@ -37,7 +40,7 @@ function alarm(statuses: readonly NodeStatus[]): Finding | undefined {
       chosen === ''
         ? `${first ? 'Stop the callers of that method, and choose' : 'Choose'} the state to keep, usually that of ${candidate}. States that differ from it are discarded.`
         : `The state of ${chosen} has been chosen and is being fetched. Choose again only if ${chosen} fails.`,
-    command: ['nitrostate', 'member', 'choose-state', 'NAME'],
+    command: ['nitrostate', 'member', 'choose-state', 'NAME', ...(isBft ? ['--operator-key', 'FILE'] : [])],
   }
 }
 

@@ -11,5 +11,7 @@ export type BftAction =
   | { readonly kind: 'submitted'; readonly batch: Uint8Array }
   /** The member sends a requested batch, or a large or late batch of its own. */
   | { readonly kind: 'served'; readonly peer: string; readonly bytes: number }
+  /** A frame of this kind, which the member has meant for `peer`, has reached a Byzantine member that took its name in this way. */
+  | { readonly kind: 'misaddressed'; readonly peer: string; readonly frame: number; readonly way: string }
   /** The member closes a link. */
   | { readonly kind: 'closed'; readonly peer: string; readonly error: NitroError }

@@ -4,9 +4,11 @@ import { AnchoredChangesStay } from './anchored-stay.ts'
 import { ChangesCountOnce } from './count-once.ts'
 import { DeletedDocumentsStay } from './deleted-stay.ts'
 import { DocumentsConverge } from './documents-converge.ts'
+import { FoldsAreJustified } from './folds-justified.ts'
 import { FoldsKeepValues } from './folds-keep.ts'
 import { DocumentLog } from './log.ts'
 import { RefusalsReported } from './refusals-reported.ts'
+import { StatesKeepUpdates } from './states-keep.ts'
 
 /** The document checkers that the workload calls directly. */
 export interface DocumentCheckers {
@@ -28,4 +30,10 @@ export function addDocumentCheckers(checkers: Checkers): DocumentCheckers {
   checkers.add(log.add(new DeletedDocumentsStay(report('deleted documents stay deleted'))))
   const folds = log.add(new FoldsKeepValues(report('folds keep values')))
   return { log, converge, once, anchored, refused, folds }
+}
+
+/** Adds the checkers for what only a Byzantine member would do to documents. */
+export function addBftDocumentCheckers(checkers: Checkers, log: DocumentLog, keepBytes: number): void {
+  log.add(new FoldsAreJustified(keepBytes, checkers.reportOf('folds are justified')))
+  checkers.add(new StatesKeepUpdates(log, checkers.reportOf('states keep updates')))
 }

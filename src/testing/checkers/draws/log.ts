@@ -4,6 +4,7 @@
  */
 import type { Entry } from '../../../../consensus/index.ts'
 import type { Ceremony, Machine } from '../../../../execution/index.ts'
+import { decodeConfiguration } from '../../../replica/index.ts'
 import type { ObservedMember } from '../../../replica/index.ts'
 import type { Picture } from '../checker.ts'
 
@@ -16,12 +17,17 @@ export type CeremonyListener = (before: Ceremony | undefined, after: Ceremony) =
  */
 export const thresholdFor = (members: number): number => (members === 2 ? 2 : Math.ceil(members / 2))
 
+/** The specified threshold on BFT: one more than the number of members that may be Byzantine. */
+export const bftThresholdFor = (members: number): number => Math.ceil(members / 3)
+
 /** The state machines of older releases have no draws. */
 const drawsOf = (machine: Machine): Machine['draws'] | undefined => (machine as Partial<Machine>).draws
 
 export class DrawLog implements Picture {
   /** Undefined until a key is requested. */
   ceremony: Ceremony | undefined
+  /** The log time at which the ceremony last changed. */
+  changedAtMs = 0
   /** The members that cheat at some time of the run. */
   readonly cheaters: Set<string> = new Set()
   /** The members whose disks were damaged or lost at some time. */
@@ -75,6 +81,10 @@ export class DrawLog implements Picture {
     // The ceremony has just changed and is still in memory, so this read cannot hit disk damage.
     const before = this.ceremony
     this.ceremony = draws.ceremony
+    this.changedAtMs = machine.logTime
+    // Only Raft members report their ids when they open.
+    if (this.ceremony.schedule !== undefined)
+      for (const { id, name } of decodeConfiguration(machine.configuration).members) this.ids.set(id, name)
     for (const listener of this.listeners) listener(before, this.ceremony)
   }
 }

@@ -8,13 +8,13 @@ import { thresholdFor } from './log.ts'
 import type { CeremonyListener, DrawLog } from './log.ts'
 
 /** Fewer than a threshold of members can neither sign nor have made the key among themselves. */
-export function fewAreNotEnough(report: Report): CeremonyListener {
+export function fewAreNotEnough(report: Report, thresholdAmong = thresholdFor): CeremonyListener {
   return (before, { round, rounds, shared }) => {
-    if (round?.phase === 'hold' && round.isNew && round.dealings.length < thresholdFor(round.members.length))
+    if (round?.phase === 'hold' && round.isNew && round.dealings.length < thresholdAmong(round.members.length))
       report(`in round ${rounds}, ${round.dealings.length} of ${round.members.length} members make a key`)
     if (shared === null || shared.round === before?.shared?.round) return
     const enough = coefficientsOf(shared.commitments).findLastIndex((one) => one !== 0n) + 1
-    if (enough < thresholdFor(shared.members.length))
+    if (enough < thresholdAmong(shared.members.length))
       report(`after round ${shared.round}, ${enough} of ${shared.members.length} shares give the key`)
   }
 }
@@ -23,7 +23,11 @@ export function fewAreNotEnough(report: Report): CeremonyListener {
  * No honest member accuses an honest dealer. An honest dealer that cheaters accuse is dropped only if it stayed silent
  * in the reveal phase.
  */
-export function honestDealersStay(log: Pick<DrawLog, 'cheaters' | 'nameOf'>, report: Report): CeremonyListener {
+export function honestDealersStay(
+  log: Pick<DrawLog, 'cheaters' | 'nameOf'>,
+  report: Report,
+  thresholdAmong = thresholdFor,
+): CeremonyListener {
   const isHonest = ({ by }: { readonly by: number }): boolean => !log.cheaters.has(log.nameOf(by))
   return (before, { round, rounds }) => {
     const earlier = before?.rounds === rounds ? before.round : null
@@ -37,7 +41,7 @@ export function honestDealersStay(log: Pick<DrawLog, 'cheaters' | 'nameOf'>, rep
       if (accuser !== undefined) report(`${where} is accused by ${log.nameOf(accuser.by)}, which is honest too`)
       // In the last phase a dealer needs a threshold of verdicts, and resharing an existing key keeps only as many
       // dealers as it needs.
-      const mayGo = round.phase === 'hold' && (!round.isNew || verdicts.length < thresholdFor(round.members.length))
+      const mayGo = round.phase === 'hold' && (!round.isNew || verdicts.length < thresholdAmong(round.members.length))
       if (!mayGo && !round.dealings.some((one) => one.by === by)) report(`${where} is dropped`)
     }
   }

@@ -1,6 +1,7 @@
 /** Registers the checkers of draws (the random beacon), which share one model of the log. */
 import type { Checkers } from '../checker.ts'
-import { DrawLog } from './log.ts'
+import { enoughHold, roundsKeepPace } from './bft-rounds.ts'
+import { DrawLog, bftThresholdFor, thresholdFor } from './log.ts'
 import { fewAreNotEnough, honestDealersStay } from './rounds.ts'
 import { NoPartBeforeCommit, SecretsAreErased } from './secrets.ts'
 
@@ -10,15 +11,22 @@ import { NoPartBeforeCommit, SecretsAreErased } from './secrets.ts'
  */
 export interface DrawCheckers {
   readonly log: DrawLog
+  /** The specified threshold for a number of members. */
+  readonly thresholdAmong: (members: number) => number
   readonly parts: NoPartBeforeCommit
   readonly erased: SecretsAreErased
 }
 
-export function addDrawCheckers(checkers: Checkers): DrawCheckers {
+export function addDrawCheckers(checkers: Checkers, isBft: boolean): DrawCheckers {
   const report = checkers.reportOf.bind(checkers)
   const log = checkers.add(new DrawLog())
-  log.listen(fewAreNotEnough(report('too few know nothing')))
-  log.listen(honestDealersStay(log, report('honest dealers stay')))
+  const thresholdAmong = isBft ? bftThresholdFor : thresholdFor
+  log.listen(fewAreNotEnough(report('too few know nothing'), thresholdAmong))
+  log.listen(honestDealersStay(log, report('honest dealers stay'), thresholdAmong))
+  if (isBft) {
+    log.listen(enoughHold(report('enough members hold the key')))
+    log.listen(roundsKeepPace(log, report('no member steers the rounds')))
+  }
   const parts = new NoPartBeforeCommit(log, report('no part before the commit'))
-  return { log, parts, erased: new SecretsAreErased(report('old secrets are erased')) }
+  return { log, thresholdAmong, parts, erased: new SecretsAreErased(report('old secrets are erased')) }
 }

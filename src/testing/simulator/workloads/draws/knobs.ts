@@ -3,6 +3,7 @@
  * so that they do not affect the other knobs of a seed.
  */
 import type { SeededRandom } from '../../../runtime/random.ts'
+import { byzantineMisbehaviours } from '../../../coverage-table/draw-rows.ts'
 import type { DrawFaultKind, DrawMisbehaviour } from '../../../coverage-table/draw-rows.ts'
 
 export interface DrawKnobs {
@@ -13,6 +14,8 @@ export interface DrawKnobs {
   readonly renewRate: number
   /** How the cheating members misbehave. */
   readonly habits: readonly DrawMisbehaviour[]
+  /** How Byzantine members misbehave in addition. */
+  readonly byzantineHabits: readonly DrawMisbehaviour[]
   /** The time between two faults of dealings, and how often each kind is chosen. */
   readonly drawPauseMs: readonly [min: number, max: number]
   readonly drawWeights: Readonly<Record<DrawFaultKind, number>>
@@ -32,5 +35,6 @@ export function knobsOfDraws(random: SeededRandom): DrawKnobs {
     habits: random.chance(0.25) ? ['no package'] : cheats,
     drawPauseMs: [500, random.pick([3_000, 12_000])],
     drawWeights: { 'crash while dealing': random.between(0, 1), 'damaged shares': random.between(0, 1) },
+    byzantineHabits: byzantineMisbehaviours.filter(() => random.chance(0.6)),
   }
 }

@@ -3,7 +3,6 @@
  * erased, and detects when damage has destroyed the key.
  */
 import { ByteReader, checksum32, latin1 } from '../../../../../base/index.ts'
-import { thresholdFor } from '../../../checkers/draws/log.ts'
 import type { Cluster } from '../../../cluster/cluster.ts'
 import { dataDir } from '../../../cluster/member.ts'
 import { VirtualProcess } from '../../../runtime/process.ts'
@@ -70,7 +69,7 @@ export class ShareInspector {
   /** Whether damage has left fewer than a threshold of shares. */
   get isKeyLost(): boolean {
     const { cluster } = this
-    const { log } = cluster.watched.draws
+    const { log, thresholdAmong } = cluster.watched.draws
     const members = log.ceremony?.shared?.members ?? []
     const left = cluster.names.filter((name) => {
       const share = this.shareOf(name)
@@ -78,6 +77,6 @@ export class ShareInspector {
       if (share === undefined || file === undefined || !latin1(file).includes(latin1(share))) return false
       return new ByteReader(file, file.length - 4).u32() === checksum32(file, 0, file.length - 4)
     })
-    return left.length < thresholdFor(members.length) && members.some((id) => log.harmed.has(log.nameOf(id)))
+    return left.length < thresholdAmong(members.length) && members.some((id) => log.harmed.has(log.nameOf(id)))
   }
 }

@@ -1,10 +1,12 @@
 /**
  * The simulator's workload for draws (the random beacon). Callers ask any member for new and old names, for the key and
  * occasionally for a new key, while nodes fail and fewer than a threshold of them cheat. After the faults the cluster
- * must recover fully, and then keep working with cheating as the only fault.
+ * must recover fully, and then keep working with cheating as the only fault. On BFT the cheaters are the Byzantine members,
+ * which never stop.
  */
 import { isNitroError, messageOf, present } from '../../../../../base/index.ts'
 import type { Client } from '../../../../client/index.ts'
+import { newKeyOrderText } from '../../../../replica/index.ts'
 import type { Property } from '../../../checkers/checker.ts'
 import { thresholdFor } from '../../../checkers/draws/log.ts'
 import { KeyStays, OneValue, drawError } from './result-checkers.ts'
@@ -15,11 +17,14 @@ import type { SeededRandom } from '../../../runtime/random.ts'
 import { countRounds } from '../../../coverage-table/draw-coverage.ts'
 import { ShareInspector } from './share-inspector.ts'
 import { drawName } from '../../../ports/draw-ports.ts'
+import { operatorKey } from '../../../ports/keys.ts'
 
 type Target = Pick<Client, 'admin' | 'draws'>
 
 /** After an unsuccessful request for dealings a member waits for up to a minute, by a clock that may be slow. */
 const settleMs = 90_000
+/** On BFT, Byzantine members may also use up the deadlines of a round that the faults have made long. */
+const bftSettleMs = 400_000
 const calmMs = 30_000
 const callMs = 10_000
 const retryMs = 200
@@ -52,19 +57,33 @@ export class DrawWorkload {
     const { log } = cluster.watched.draws
     log.listen((_, after) => this.key.changed(after))
     log.listen(countRounds(cluster.coverage))
-    // While a member is replaced the others share the key, with a threshold that may be lower.
-    const fewest = knobs.damage === 'none' && !knobs.reconfigure ? knobs.nodes : knobs.nodes - 1
-    for (let i = 1; i < thresholdFor(fewest) && knobs.habits.length > 0; i++)
-      log.cheaters.add(random.pick(cluster.names))
+    this.chooseCheaters()
     this.cheat(true)
     for (let i = 1; i <= knobs.drawers; i++)
       void this.work(cluster.client(`drawer${i}`, laterNames, random.chance(0.5)))
     this.disks.watch()
   }
 
+  private get isBft(): boolean {
+    return this.cluster.consensus === 'bft'
+  }
+
+  private chooseCheaters(): void {
+    const { cluster, knobs, random } = this
+    const { log } = cluster.watched.draws
+    for (const name of cluster.liars) log.cheaters.add(name)
+    if (this.isBft) return
+    // While a member is replaced the others share the key, with a threshold that may be lower.
+    const fewest = knobs.damage === 'none' && !knobs.reconfigure ? knobs.nodes : knobs.nodes - 1
+    for (let i = 1; i < thresholdFor(fewest) && knobs.habits.length > 0; i++)
+      log.cheaters.add(random.pick(cluster.names))
+  }
+
   private cheat(isOn: boolean): void {
     const { cluster, knobs } = this
-    for (const name of cluster.watched.draws.log.cheaters) cluster.member(name).habits = isOn ? knobs.habits : []
+    const onRaft = isOn ? knobs.habits : []
+    const habits = this.isBft ? [...knobs.habits, ...knobs.byzantineHabits] : onRaft
+    for (const name of cluster.watched.draws.log.cheaters) cluster.member(name).habits = habits
   }
 
   /** Ends the fault phase: callers send no new requests, and members stop cheating. */
@@ -90,6 +109,12 @@ export class DrawWorkload {
       if (client === undefined) await process.connect().then((one) => (client = one), failed)
       const name = random.chance(0.5) ? random.pick(cluster.names) : undefined
       const target = name === undefined ? client : cluster.node(name)
+      // Byzantine members try to settle the next name before an honest member is asked for it.
+      for (const liar of cluster.liars)
+        cluster
+          .node(liar)
+          ?.draws.draw(drawName(this.names + 1), { timeoutMs: retryMs })
+          .catch(failed)
       // The response is not awaited, because a killed node never sends one.
       if (target !== undefined && !this.isOver) this.ask(name ?? process.name, target).catch(failed)
     }
@@ -108,9 +133,25 @@ export class DrawWorkload {
     return this.draw(by, target, drawName(number), timeoutMs)
   }
 
-  private renew({ admin }: Target): Promise<void> {
+  private renew(target: Target): Promise<void> {
     this.key.renews()
-    return admin.newDrawKey({ timeoutMs: callMs })
+    return this.isBft ? this.orderKey(target) : target.admin.newDrawKey({ timeoutMs: callMs })
+  }
+
+  private async orderKey({ admin, draws }: Target): Promise<void> {
+    const text = newKeyOrderText((await admin.card()).clusterId, await draws.key())
+    await admin.newDrawKey({ signed: operatorKey.sign(text), timeoutMs: callMs })
+  }
+
+  /** Requests a new key once. On BFT the call may end before the round does. */
+  private renewOnce(where: string): Promise<boolean> {
+    const { keys } = this.key
+    const known = keys.length
+    const [first = ''] = this.cluster.names
+    let renewal: Promise<void> | undefined
+    return this.retryUntil('honest dealers stay', `no key ${where}`, this.isBft ? settleMs : 0, (nodeOf) =>
+      keys.length > known ? Promise.resolve() : (renewal ??= this.renew(nodeOf(first))),
+    )
   }
 
   private async draw(by: string, { draws }: Target, name: string, timeoutMs = callMs): Promise<void> {
@@ -127,7 +168,8 @@ export class DrawWorkload {
     const { cluster, disks, knobs } = this
     if (knobs.drawers === 0) return
     const [first = ''] = cluster.names
-    const isWhole = await this.retryUntil('draws come', 'after the faults', settleMs, async (nodeOf) => {
+    const limitMs = this.isBft ? bftSettleMs : settleMs
+    const isWhole = await this.retryUntil('draws come', 'after the faults', limitMs, async (nodeOf) => {
       if (disks.isKeyLost) await this.renew(nodeOf(first))
       await nodeOf(first).draws.key({ timeoutMs: 2_000 })
       const lacking = cluster.names.filter((name) => cluster.node(name)?.status().draws?.hasShare !== true)
@@ -140,8 +182,7 @@ export class DrawWorkload {
     this.cheat(true)
     const where = `against ${knobs.habits.join(', ')}`
     // No retries, because a later round might avoid the cheater by luck.
-    if (await this.retryUntil('honest dealers stay', `no key ${where}`, 0, (nodeOf) => this.renew(nodeOf(first))))
-      await this.askAll(where)
+    if (await this.renewOnce(where)) await this.askAll(where)
     this.cheat(false)
   }
 

@@ -1,0 +1,28 @@
+/** What `nitrostate status` and `member list` say about the view, the quorum and the evidence of a BFT cluster. */
+import { type BftSummary, currentEvidence, votesText } from '../api/codec.ts'
+import type { NodeStatus, ProvenLie } from '../api/index.ts'
+
+export function quorumNote({ view, members, tolerated, hasQuorum }: BftSummary): string {
+  const quorum = `BFT, view ${view}: a quorum is ${members - tolerated} of ${members}`
+  return hasQuorum
+    ? `${quorum}, so ${tolerated === 0 ? 'no member' : tolerated} may be Byzantine or down.`
+    : `${quorum}, and too few members reach each other.`
+}
+
+/** `answers` has an element for each node that was asked. */
+export function evidenceNotes(bft: BftSummary, answers: readonly (NodeStatus | undefined)[]): readonly string[] {
+  // A user who asks one member has chosen to hear that member.
+  if (answers.length === 1) {
+    return currentEvidence(answers[0]).map((one) => `According to ${bft.statuses[0]?.name}, ${accusation(one)}`)
+  }
+  return [
+    ...bft.evidence.map(accusation),
+    ...bft.unconfirmedAccusers.map(
+      (name) => `${name} reports evidence that too few members confirm, so it may be false.`,
+    ),
+  ]
+}
+
+function accusation(lie: ProvenLie): string {
+  return `${lie.member} lies: in view ${lie.view} it has signed ${votesText(lie)}.`
+}

@@ -1,0 +1,33 @@
+/** The ways of changing members that only Raft has, each with the reason why BFT refuses it. */
+import { NitroError } from '../../base/index.ts'
+import type { ErrorCode, Logger } from '../../base/index.ts'
+import type { NodeOptions } from './options.ts'
+
+export function noMachineInvites(): NitroError {
+  return new NitroError(
+    'ProtocolMismatch',
+    'a cluster that runs BFT has no invites for machines, because a Byzantine member could invite its accomplices: ' +
+      'start the node with --join and --operator, and run "nitrostate member add NAME ADDRESS --operator-key FILE"',
+  )
+}
+
+export function noLearners(code: ErrorCode = 'ProtocolMismatch'): NitroError {
+  return new NitroError(
+    code,
+    'a cluster that runs BFT has no learners, because the operator signs a list of members that all vote: add the node as a voter',
+  )
+}
+
+export function noAddressChanges(): NitroError {
+  return new NitroError(
+    'PermissionDenied',
+    'BFT members keep their addresses, because the operator signs them: start the member at the new address on an empty directory, ' +
+      'and run "nitrostate member replace NAME ADDRESS --operator-key FILE"',
+  )
+}
+
+/** Throws `ProtocolMismatch` for an invite. Release 0.2.0 accepted `learner` and ignored it, so that only warns. */
+export function checkJoiningBft({ invite, learner }: NodeOptions, logger: Logger): void {
+  if (invite !== undefined) throw noMachineInvites()
+  if (learner === true) logger.warn({ reason: noLearners().message }, 'this node will vote, despite the option learner')
+}

@@ -1,0 +1,103 @@
+/**
+ * Decides from a BFT member's own state which folds (compactions) and holds it signs. Comparing a new base with the
+ * document is not enough here, because that accepts any loss of history. So every signer folds, and wants equal bytes.
+ */
+import { ByteReader, NitroError, equalBytes, latin1, messageOf } from '../../../base/index.ts'
+import type { Scheduler } from '../../../base/index.ts'
+import { decodeFoldArgs, documentLimits } from '../../../execution/index.ts'
+import type { Folded, Folding } from '../ports/folding.ts'
+import { historyBytesMax } from './fold-schedule.ts'
+import { readWholeDocument } from './read-document.ts'
+import type { MachineDocuments, WholeDocument } from './read-document.ts'
+
+export interface FoldJudgeOptions {
+  readonly scheduler: Scheduler
+  readonly folding: Folding
+  readonly documents: () => MachineDocuments | undefined
+  /** Called when a member asks for a signature of another base than this member's. */
+  readonly differs: (name: string, asker: number) => void
+}
+
+/** The outcome of folding a document. `large`: it fits only without its history, which takes a hold. */
+export type FoldAttempt =
+  | ({ readonly outcome: 'folded' } & Folded)
+  | { readonly outcome: 'large' }
+  | { readonly outcome: 'failed' | 'differs'; readonly reason: string }
+
+/**
+ * Whether a document without a hold must get one. A failure counts too: forged updates can refer to the past in ways that
+ * survive no cut within the history, and the document would then fill up and refuse all changes.
+ */
+export function needsHold(attempt: FoldAttempt): boolean {
+  return attempt.outcome !== 'folded' || attempt.historyBytes >= historyBytesMax
+}
+
+export class FoldJudge {
+  private readonly options: FoldJudgeOptions
+
+  constructor(options: FoldJudgeOptions) {
+    this.options = options
+  }
+
+  /** Folds a document, and compares the result with it. Throws `Conflict` if it is replaced meanwhile, and `StateDamaged`. */
+  async attempt(name: string, upTo: number, isHeld: boolean): Promise<FoldAttempt> {
+    const { folding } = this.options
+    // Folding and comparing each consume what they are given.
+    const [toFold, toCompare] = [await this.read(name, upTo), await this.read(name, upTo)]
+    if (toFold.created !== toCompare.created || toFold.after !== toCompare.after) throw replaced()
+    try {
+      const folded = await folding.fold(toFold, isHeld)
+      const bytes = folded.document.length
+      if (!isHeld && bytes > documentLimits.baseBytes) return { outcome: 'large' }
+      if (bytes > documentLimits.foldedBytes) return { outcome: 'failed', reason: `its new base has ${bytes} bytes` }
+      const difference = await folding.compare(toCompare, folded.document)
+      return difference === undefined ? { outcome: 'folded', ...folded } : { outcome: 'differs', reason: difference }
+    } catch (error) {
+      return { outcome: 'failed', reason: messageOf(error) }
+    }
+  }
+
+  private async read(name: string, upTo: number): Promise<WholeDocument> {
+    const whole = await readWholeDocument(this.options.documents, this.options.scheduler, name, upTo)
+    if (whole === undefined) throw replaced()
+    return whole
+  }
+
+  /** Resolves with the reason not to sign a `fold`, if there is one. */
+  async checkFold(args: Uint8Array, asker: number): Promise<string | undefined> {
+    const { key, created, upTo, document } = decodeFoldArgs(new ByteReader(args))
+    const name = latin1(key)
+    const documents = this.options.documents()
+    const found = documents?.find(name)
+    if (documents === undefined || found?.created !== created) return 'there is nothing to fold'
+    if (upTo === 0) {
+      if (!found.isHeld || document.length > 0) return 'there is no hold to end'
+      const { outcome } = await this.attempt(name, documents.revision, true)
+      return outcome === 'folded' ? 'the document can be folded, so its hold must end with a new base' : undefined
+    }
+    // A future revision would discard the updates that arrive until then. Folds of old ones could keep useful folds out.
+    if (upTo > documents.revision) return `there is no revision ${upTo} yet`
+    if (upTo < documents.versionOf(name)) return 'the fold ends before the latest fold or hold'
+    const own = await this.attempt(name, upTo, found.isHeld)
+    if (own.outcome !== 'folded') return own.outcome === 'large' ? 'the document needs a hold' : own.reason
+    if (equalBytes(own.document, document)) return undefined
+    return this.refuseOtherBytes(name, asker, found.upTo)
+  }
+
+  private refuseOtherBytes(name: string, asker: number, after: number): string {
+    // If another fold came in between, the asker is not to blame.
+    if (this.options.documents()?.find(name)?.upTo === after) this.options.differs(name, asker)
+    return 'its own fold has other bytes'
+  }
+
+  /** Resolves with the reason not to sign a `hold`, if there is one. */
+  async checkHold(args: Uint8Array): Promise<string | undefined> {
+    const name = new ByteReader(args).latin1()
+    const own = await this.attempt(name, this.options.documents()?.revision ?? 0, false)
+    return needsHold(own) ? undefined : 'the document can keep its history'
+  }
+}
+
+function replaced(): NitroError {
+  return new NitroError('Conflict', 'the document was deleted or folded meanwhile')
+}

@@ -1,0 +1,422 @@
+/** For each row of the dispatch tables, a function that makes well-formed arguments. It looks at the state, so that they often succeed. */
+import { concatBytes, emptyBytes, encodeValue, fromLatin1, latin1, utf8 } from '../../../base/index.ts'
+import { Doc } from '../../../crdt/index.ts'
+import { readClusterId, readMemberIds } from '../../../execution/format/member-table.ts'
+import { encodeBuryArgs, encodeStreamRemove, encodeStreamSet } from '../../../execution/format/stream-set-codec.ts'
+import { encodeAppendArgs, encodeMoveArgs } from '../../../execution/format/stream-codec.ts'
+import { encodeUpdateArgs } from '../../../execution/format/update-codec.ts'
+import * as codec from '../../../execution/index.ts'
+import { encodeOffer } from '../../../src/replica/members/offers.ts'
+import { counterModule } from '../../support/wasm.ts'
+import { anySignature } from '../bft-harness.ts'
+import { resource } from '../sync-harness.ts'
+
+const counter = counterModule()
+const none = () => emptyBytes
+
+/** `gen` is an `Inputs`, and `maker` the id of the member that sends the command. */
+export function argumentsFor(gen, machine, maker) {
+  const revision = () => gen.number(0, machine.revision, Math.max(0, machine.revision - 5))
+  const lease = () => gen.number(1, 2, 3)
+  const common = { gen, machine, maker, revision, lease, value: () => gen.bytes('', 'one', 'two') }
+  const parts = { streams: streams(common), documents: documents(common), draws: draws(common) }
+  return {
+    ...parts,
+    kv: kv(common, parts.streams.commands),
+    system: system(common, { ...parts.documents.commands, ...parts.draws.commands }),
+    session: session(common),
+    lease: leases(common),
+    sync: sync(common),
+    auth: auth(common),
+    trust: trust(common),
+    modules: modules(common),
+    cluster: cluster(common),
+  }
+}
+
+function kv({ gen, machine, revision, lease, value }, ofStreams) {
+  const key = () => gen.bytes('a', 'b', 'c', 'd/1', 'd/2', 'counter/visits')
+  const range = () => ({ start: key(), ...gen.pick({}, {}, { end: key() }, { fromKey: true }) })
+  const rarely = (...names) => Object.fromEntries(names.map((name) => [name, gen.flag(0.15)]))
+  const put = () => ({
+    key: key(),
+    value: value(),
+    lease: gen.pick(0, 0, lease()),
+    ...rarely('prevKv', 'ignoreValue', 'ignoreLease'),
+  })
+  const remove = () => ({ range: range(), ...rarely('prevKv') })
+  const request = () => ({
+    ...range(),
+    ...rarely('reverse', 'keysOnly', 'countOnly'),
+    limit: gen.number(0, 2),
+    revision: revision(),
+    sort: gen.pick('key', 'value', 'mod', 'create', 'version'),
+    maxModRevision: revision(),
+  })
+  const condition = () => ({
+    target: gen.pick('value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'),
+    ...{
+      range: range(),
+      relation: gen.pick('=', '!=', '<', '>'),
+      value: value(),
+      number: revision(),
+      exists: gen.flag(),
+    },
+    ...{ grant: grantOf(gen, machine), document: gen.bytes('note'), created: revision(), revision: revision() },
+  })
+  const operation = () =>
+    gen.pick(
+      () => ({ kind: 'put', ...put() }),
+      () => ({ kind: 'delete', ...remove() }),
+      () => ({ kind: 'range', request: request() }),
+      () => ({ kind: 'txn', txn: txn() }),
+      ...['append', 'move'].map((method) => () => ({ kind: 'stream', method, args: ofStreams[method]() })),
+    )()
+  const txn = () => ({
+    conditions: gen.list(2, condition),
+    success: gen.list(3, operation),
+    failure: gen.list(3, operation),
+  })
+  return {
+    commands: {
+      put: () => codec.encodePutArgs(key(), value()),
+      delete: () => codec.encodeDeleteArgs(range()),
+      write: () => codec.encodeWriteArgs(put()),
+      remove: () => codec.encodeRemoveArgs(remove()),
+      txn: () => codec.encodeTxnArgs(txn()),
+      compact: () => codec.encodeCompactArgs(revision()),
+    },
+    queries: {
+      get: key,
+      range: () => codec.encodeRangeArgs(request()),
+      history: () => codec.encodeHistoryArgs({ key: key() }),
+    },
+  }
+}
+
+function session({ gen, machine }) {
+  const id = () => gen.filled(16)
+  return {
+    commands: {
+      open: () =>
+        machine.sessionUses === undefined
+          ? id()
+          : concatBytes([id(), codec.encodeCompactArgs(gen.number(machine.sessionUses))]),
+      close: id,
+      cancel: () => concatBytes([id(), codec.encodeCompactArgs(gen.number(1, 500))]),
+    },
+    queries: {},
+  }
+}
+
+function leases({ gen, lease }) {
+  return {
+    commands: {
+      grant: () => codec.encodeLeaseGrantArgs(gen.number(0, 1, 2, 3), gen.number(1_000, 600_000)),
+      revoke: () => codec.encodeLeaseRevokeArgs(lease()),
+      keepAlive: () => codec.encodeKeepAliveArgs(gen.list(3, lease)),
+    },
+    queries: { timeToLive: () => codec.encodeTimeToLiveArgs(lease(), true), list: none },
+  }
+}
+
+function grantOf(gen, machine) {
+  const at = { ...resource('', gen.number(1) % 256), name: gen.bytes('door') }
+  const answer = codec.decodeResult(machine.query('sync', 'inspect', codec.encodeInspectArgs(at)))
+  const [holder] = answer.ok ? codec.decodeInspectResult(answer.payload).holders : []
+  return { ...at, token: gen.number(holder?.token ?? 0) }
+}
+
+function sync({ gen, machine, lease, revision, value }) {
+  const grant = () => grantOf(gen, machine)
+  const acquireId = () => (gen.flag() ? gen.filled(16) : gen.random.bytes(16))
+  return {
+    commands: {
+      acquire: () =>
+        codec.encodeAcquireArgs({
+          ...grant(),
+          mode: gen.pick('exclusive', 'shared'),
+          capacity: gen.number(2) >>> 0,
+          lease: lease(),
+          acquireId: acquireId(),
+          wait: gen.flag(0.8),
+          maxHoldMs: gen.number(0, 500),
+          label: value(),
+          value: value(),
+        }),
+      release: () => codec.encodeReleaseArgs(grant(), grant().token),
+      cancel: () => codec.encodeSyncCancelArgs(grant(), lease(), acquireId()),
+      proclaim: () => codec.encodeProclaimArgs(grant(), grant().token, value()),
+      set: () =>
+        codec.encodeSetArgs({
+          ...grant(),
+          ifRevision: gen.pick(undefined, revision()),
+          value: gen.pick(undefined, value()),
+        }),
+    },
+    queries: {
+      inspect: () => codec.encodeInspectArgs(grant()),
+      list: () => codec.encodeSyncListArgs({ kind: 1 }),
+      cell: () => codec.encodeCellArgs(grant()),
+    },
+  }
+}
+
+function system({ gen, machine }, cosignable) {
+  const cosigned = () => {
+    const method = gen.pick('fold', 'hold', 'settle')
+    const args = cosignable[method]()
+    const membersVersion = gen.number(codec.membersVersionOf(readMemberIds(machine.configuration)))
+    const stateVersion = gen.number(codec.stateVersionOf(machine, method, args))
+    return codec.encodeCosigned({ method, membersVersion, stateVersion, args, signatures: [] })
+  }
+  return { commands: { activate: () => encodeOffer(machine.activation.offer), cosigned }, queries: {} }
+}
+
+function auth({ gen, value }) {
+  const user = () => gen.bytes('root', 'ada')
+  const role = () => gen.bytes('root', 'staff')
+  const [key, end] = [() => gen.bytes('a'), () => gen.bytes('z')]
+  const of =
+    (...parts) =>
+    () =>
+      codec.encodeAuthArgs(parts.map((part) => part()))
+  const permission = () => ({ access: gen.pick('read', 'write', 'readwrite'), key: key(), rangeEnd: end() })
+  return {
+    commands: {
+      enable: of(() => gen.filled(32)),
+      disable: none,
+      userAdd: of(user, value),
+      userDelete: of(user),
+      userChangePassword: of(user, value),
+      userGrantRole: of(user, role),
+      userRevokeRole: of(user, role),
+      roleAdd: of(role),
+      roleDelete: of(role),
+      roleGrantPermission: () => codec.encodeGrantPermissionArgs(gen.text('staff'), permission()),
+      roleRevokePermission: of(role, key, end),
+    },
+    queries: { status: none, userList: none, roleList: none, userGet: of(user), roleGet: of(role) },
+  }
+}
+
+function trust({ gen, machine }) {
+  const { authority, devices, invites, serial } = machine.trust
+  const epoch = authority?.epoch ?? 0
+  const key = () => gen.filled(32)
+  const seals = () => gen.list(3, () => ({ keys: gen.filled(64), secret: gen.pick(emptyBytes, key()) }))
+  const holder = () => gen.text('user/ada', 'user/root', 'member/n1', 'member/a')
+  const invite = () => gen.number(...invites.keys())
+  const endMs = () => gen.number(0, machine.wallTime + 60_000)
+  const fields = {
+    found: () => ({
+      epoch: gen.number(epoch, epoch + 1),
+      certificate: key(),
+      key: key(),
+      seals: seals(),
+      required: gen.flag(),
+      signingKey: gen.pick(emptyBytes, key()),
+    }),
+    seal: () => ({ epoch: gen.number(epoch), seals: seals() }),
+    invite: () => ({
+      kind: gen.pick('member', 'user', 'service'),
+      name: gen.text('ada', 'shop/cart'),
+      hash: key(),
+      uses: gen.number(0, 1, 3),
+      ttlMs: gen.number(0, 60_000),
+      role: gen.text('', 'staff'),
+      learner: gen.flag(),
+    }),
+    admit: (number = invite()) => ({
+      number,
+      hash: invites.get(number)?.hash ?? key(),
+      taker: key(),
+      endMs: endMs(),
+      device: gen.pick(emptyBytes, key()),
+    }),
+    issued: () => ({ holder: holder(), basis: gen.number(0, serial), endMs: endMs() }),
+    revoke: () => gen.pick({ holder: holder() }, { invite: invite() }),
+    require: () => ({ required: gen.flag() }),
+    device: () => ({ id: gen.pick(key(), ...[...devices.keys()].map((id) => fromLatin1(id))) }),
+    account: () => ({ user: gen.text('ada'), roles: gen.list(2, () => gen.text('staff')) }),
+  }
+  return { commands: encoded(fields, encodeValue), queries: {} }
+}
+
+const encoded = (fields, encode) =>
+  Object.fromEntries(Object.entries(fields).map(([method, make]) => [method, () => encode(make())]))
+
+/** Opens a document as a client would. That must work whatever the log has accepted. */
+function openDocument(machine, replica) {
+  const answer = codec.decodeResult(machine.query('nitro documents', 'read', codec.encodeDocumentRead(utf8('note'), 0)))
+  const isNitro = machine.documents.find('note')?.kind === codec.documentKinds.nitro
+  const { base, updates = [] } = isNitro ? codec.decodeDocumentState(answer.payload) : {}
+  const options = { replica, wallMs: () => machine.wallTime }
+  const doc = base?.document.length > 0 ? Doc.decode(base.document, options) : new Doc(options)
+  doc.applyAll(updates.map(({ update }) => update))
+  return doc
+}
+
+function documents({ gen, machine, lease, revision, value }) {
+  const either = () => gen.bytes('note', 'yjs')
+  const named = (name) => {
+    const key = gen.bytes(name)
+    return { key, created: gen.number(machine.documents.find(latin1(key))?.created ?? 0) }
+  }
+  const open = () => openDocument(machine, 1 + gen.random.u32())
+  const update = () => {
+    const bytes = open().transact((doc) => {
+      doc.text('body').insert(0, 'hello')
+      if (gen.flag()) doc.text('body').delete(1, doc.text('body').length >> 1)
+      if (gen.flag()) doc.map('facts').set('list', [1, 'two'])
+    })
+    return gen.flag(2 * gen.oddness) ? gen.mutated(bytes) : bytes
+  }
+  return {
+    commands: {
+      merge: () =>
+        codec.encodeMergeArgs({
+          ...named('note'),
+          fresh: gen.number(0),
+          only: revision(),
+          lease: gen.pick(0, lease()),
+          update: update(),
+        }),
+      delete: () => codec.encodeDocumentKey(either()),
+      hold: () => codec.encodeDocumentKey(either()),
+      fold: () =>
+        codec.encodeFoldArgs({ ...named('note'), upTo: gen.pick(0, machine.revision), document: open().encode() }),
+      append: () => encodeUpdateArgs({ ...named('yjs'), update: value() }),
+      replace: () => codec.encodeFoldArgs({ ...named('yjs'), upTo: revision(), document: value() }),
+    },
+    queries: {
+      read: () => codec.encodeDocumentRead(either(), revision()),
+      list: () => codec.encodeDocumentList(emptyBytes, emptyBytes, 0),
+    },
+  }
+}
+
+function streams({ gen, machine, value }) {
+  const stream = () => gen.bytes('shop/orders', 'shop/orders', 'shop/orders', 'nitro/audit')
+  const next = machine.streams.find('shop/orders')?.next ?? 1
+  const sequence = () => gen.number(1, next - 1, next)
+  const optional = () => gen.pick(undefined, gen.bytes('a', 'b'))
+  const event = () => ({ key: optional(), id: optional(), value: value() })
+  const group = () => ({
+    stream: stream(),
+    group: gen.bytes('mail'),
+    held: gen.flag(0.1) ? grantOf(gen, machine) : undefined,
+    number: gen.number(0),
+  })
+  const move = () => ({ partition: gen.number(0, 1), next: sequence(), attempts: gen.number(0, 1) })
+  const burial = () => ({ sequence: sequence(), attempts: gen.number(3), reason: value() })
+  return {
+    commands: {
+      append: () =>
+        encodeAppendArgs(
+          stream(),
+          gen.list(4, () => ({ ...event(), trace: optional() })),
+        ),
+      move: () => encodeMoveArgs({ ...group(), ...gen.pick({ begin: sequence() }, { moves: gen.list(2, move) }) }),
+      bury: () => encodeBuryArgs({ ...group(), event: { ...event(), burial: burial() } }),
+      set: () =>
+        encodeStreamSet(stream(), {
+          partitions: gen.number(0, 2),
+          retainBytes: gen.number(0, 100),
+          retainMs: gen.number(0, 1_000),
+        }),
+      remove: () => encodeStreamRemove(stream(), gen.bytes('', 'mail')),
+    },
+    queries: {
+      read: () =>
+        codec.encodeStreamRead({
+          stream: stream(),
+          number: 0,
+          byTime: gen.flag(),
+          from: sequence(),
+          partitions: emptyBytes,
+          maxBytes: 0,
+          waitMs: 0,
+        }),
+      status: () => codec.encodeStreamStatus(stream(), emptyBytes, emptyBytes),
+      list: () => codec.encodeStreamList(emptyBytes, emptyBytes, 0),
+      storesTraces: none,
+    },
+  }
+}
+
+function draws({ gen, machine, maker }) {
+  const { round, rounds, shared } = machine.draws.ceremony
+  const name = () => gen.bytes('lot', 'raffle')
+  const ids = () => [1, 2, 3, 4].filter(() => gen.flag(0.95)).map((id) => gen.number(id))
+  const pieces = () => gen.list(4, () => gen.filled(32))
+  const fields = {
+    want: () =>
+      gen.flag(0.8)
+        ? { rounds: gen.number(rounds), lost: gen.number(0, rounds) }
+        : { replaces: gen.number(shared?.key ?? 0) },
+    begin: () => ({ round: gen.number(rounds + 1), members: ids(), isNew: gen.flag() }),
+    speak: () => ({
+      keys: gen.filled(64),
+      deals: gen.flag(0.9),
+      unable: gen.text(''),
+      commitments: new Uint8Array(96 * (gen.number(round ? codec.thresholdOf(round) : 2) % 20)),
+      proof: gen.filled(48),
+      sealed: pieces(),
+      good: ids(),
+      shares: pieces(),
+    }),
+    close: () => ({}),
+    settle: () => ({
+      key: gen.number(shared?.key ?? 0),
+      drawn: gen.list(3, () => ({ name: name(), signature: gen.filled(48) })),
+    }),
+  }
+  const statement = (own) => {
+    const common = {
+      by: gen.number(maker),
+      cluster: readClusterId(machine.configuration),
+      round: rounds,
+      phase: round?.phase ?? '',
+    }
+    const bytes = encodeValue({ ...common, ...own })
+    return concatBytes([anySignature, gen.flag(gen.oddness) ? gen.mutated(bytes) : bytes])
+  }
+  return { commands: { draw: name, ...encoded(fields, statement) }, queries: { key: none, value: name } }
+}
+
+function modules({ gen }) {
+  const named = (more = {}) => encodeValue({ name: gen.text('counter'), ...more })
+  const deploy = () =>
+    named({
+      module: gen.flag(3 * gen.oddness) ? gen.mutated(counter) : counter,
+      methods: gen.list(2, () => gen.text('add')),
+      delayMs: gen.number(1),
+      warnings: gen.list(1, () => gen.text('odd')),
+    })
+  return {
+    commands: { deploy, rollback: named, remove: named },
+    queries: { awaits: () => named({ version: 1 }), list: none, check: deploy },
+  }
+}
+
+function cluster({ gen, machine, maker }) {
+  const changes = () =>
+    encodeValue({ [gen.pick(...codec.settingNames)]: gen.pick(null, gen.number(5, 2_000, 2_000_000)) })
+  const member = () => gen.text(machine.makers.members.find(({ id }) => id === maker)?.name ?? '')
+  const shortage = () => gen.pick({}, { resource: gen.pick('disk', 'memory'), blocksGrowth: gen.flag(0.3) })
+  const order = () => ({
+    clusterId: readClusterId(machine.configuration),
+    number: gen.number(machine.buckets.report(0).orders + 1),
+    rate: gen.pick(null, null, 0, 10_000_000, 1e12),
+  })
+  return {
+    commands: {
+      configure: changes,
+      initialize: changes,
+      report: () => encodeValue({ member: member(), ...shortage() }),
+      setFuel: () => codec.signFuelOrder(order(), () => anySignature),
+    },
+    queries: { settings: none, usage: none, fuel: none },
+  }
+}

@@ -1,0 +1,112 @@
+/** Signed batches and fuel in whole BFT clusters. */
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { signFuelOrder } from '../../execution/index.ts'
+import { Billing } from '../../execution/machine/billing.ts'
+import { restoreSnapshot } from '../../src/node/index.ts'
+import { nodeCrypto, nodeKeys, saveSnapshotFile } from '../../src/storage/index.ts'
+import { counterModule } from '../support/wasm.ts'
+import { key, operator } from './signed-members.ts'
+import { World } from './world.ts'
+
+const names = ['a', 'b', 'c', 'd']
+const peersOf = (all) => Object.fromEntries(all.map((name) => [name, `${name}:1`]))
+let world
+let nodes
+
+beforeEach(() => {
+  world = new World()
+  world.usual = { consensus: 'bft', operator }
+})
+
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await Promise.all(nodes.map((node) => node.close()))
+  world.stop()
+})
+
+async function order({ admin }, rate, by = key, more = {}) {
+  const { clusterId } = await admin.card()
+  return signFuelOrder({ clusterId, number: (await admin.fuel()).orders + 1, rate, ...more }, (text) => by.sign(text))
+}
+
+test('only the operator sets the rate, and each order counts once', async () => {
+  nodes = await world.form(...names)
+  const [a, b] = nodes
+  const signed = await order(a, 5_000_000)
+  expect(await a.admin.setFuel(signed)).toMatchObject({ rate: 5_000_000, limitsAll: true })
+  await expect(b.admin.setFuel(signed)).rejects.toMatchObject({ code: 'Conflict' })
+  for (const forged of [
+    await order(a, 0, nodeKeys.pair(new Uint8Array(32))),
+    await order(a, 0, key, { clusterId: new Uint8Array(32) }),
+  ])
+    await expect(a.admin.setFuel(forged)).rejects.toMatchObject({ code: 'PermissionDenied' })
+})
+
+test('the clients of a busy member are slowed, none is refused, and their leases stay', async () => {
+  nodes = await world.form(...names)
+  const [a, b] = nodes
+  await a.admin.setFuel(await order(a, 1_000_000))
+  await using session = await a.session({ ttlMs: 1_000 })
+  const admit = vi.spyOn(Billing.prototype, 'admit')
+  const startMs = world.time.monotonicMs()
+  const puts = Array.from({ length: 900 }, (_, at) => a.store.put('k', `${at}`.padEnd(600), { timeoutMs: 30_000 }))
+  await world.pass(1_000)
+  await b.store.put('other', 'x', { timeoutMs: 500 })
+  await Promise.all(puts)
+  expect(world.time.monotonicMs() - startMs).toBeGreaterThan(4_000)
+  expect(world.time.monotonicMs() - startMs).toBeLessThan(9_000)
+  expect(admit.mock.results.filter(({ value }) => value !== undefined)).toHaveLength(0)
+  expect((await b.store.get('k')).text().trim()).toBe('899')
+  expect(session.signal.aborted).toBe(false)
+})
+
+test('signatures begin under load, and each write happens once', async () => {
+  nodes = await Promise.all(
+    names.map((name) => world.open(name, { peers: peersOf(names), ...(name === 'd' && { flagsUpTo: 11 }) })),
+  )
+  await nodes[0].streams.append('shop/orders', [{ value: 'a' }])
+  const admit = vi.spyOn(Billing.prototype, 'admit')
+  await nodes[3].close()
+  nodes[3] = await world.open('d', { peers: peersOf(names) })
+  let isOver = false
+  let writes = 0
+  const writing = nodes.slice(0, 3).map(async ({ store }) => {
+    for (; !isOver; writes++) await store.put('k', 'x')
+  })
+  await world.until(() => admit.mock.calls.length > 100)
+  isOver = true
+  await Promise.all(writing)
+  expect(admit.mock.results.some(({ value }) => value !== undefined)).toBe(true)
+  expect((await nodes[3].store.get('k')).version).toBe(writes)
+  expect(await nodes[3].admin.fuel()).toMatchObject({ limitsAll: false })
+})
+
+test('a backup with a deployed program goes from BFT to Raft and back', async () => {
+  nodes = await world.form(...names)
+  await nodes[0].admin.deployProgram('counter', counterModule())
+  for (const [usual, next, rate] of [
+    [{ consensus: 'raft' }, ['r'], 0],
+    [world.usual, ['e', 'f', 'g', 'h'], 250_000_000],
+  ]) {
+    const chunks = []
+    for await (const chunk of nodes[0].admin.snapshot()) chunks.push(chunk.slice())
+    await Promise.all(nodes.map((node) => node.close()))
+    for (const name of next) {
+      const files = world.disk(name)
+      await files.makeDirectory('backups')
+      await saveSnapshotFile(files, 'backups/one', chunks, nodeCrypto)
+      await restoreSnapshot({
+        file: 'backups/one',
+        dataDir: 'data',
+        name,
+        listen: `${name}:1`,
+        peers: peersOf(next),
+        files,
+      })
+    }
+    world.usual = usual
+    nodes = await world.form(...next)
+    expect(await nodes[0].programs.call('counter', 'step', null)).toBe(1)
+    expect(await nodes[0].admin.fuel()).toMatchObject({ rate })
+  }
+})
