@@ -43,7 +43,7 @@ spec:
       automountServiceAccountToken: false
       # Variables that begin with NITROSTATE_ are settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 120
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
