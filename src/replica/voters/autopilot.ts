@@ -145,15 +145,18 @@ export class Autopilot implements AutopilotStatus {
   async leave(): Promise<boolean> {
     const { clock, logger, scheduler } = this.options.ports
     const isHolder = this.member.draws.mayHoldShare(this.member.selfId)
-    const usualMs = isHolder ? holderLeaveMsMax : leaveMsMax
     const startedMs = clock.monotonicMs()
+    let limitMs = isHolder ? holderLeaveMsMax : leaveMsMax
     this.isLeaving = true
     this.tick()
     while (!this.member.halted && this.canHandOver) {
       const isNeeded = isHolder && this.isKeyAtStake
       if (!isNeeded && this.leaderStatus?.released.includes(this.member.selfId) === true) return true
       if (!this.isActive || this.leaderStatus?.configuredIndex === manualOperation.configuredIndex) return false
-      if (clock.monotonicMs() - startedMs >= (isNeeded ? lastHolderLeaveMsMax : usualMs)) {
+      const elapsedMs = clock.monotonicMs() - startedMs
+      // After the key is safe, the rest of the handover still gets its usual time.
+      if (isNeeded) limitMs = Math.min(Math.max(limitMs, elapsedMs + leaveMsMax), lastHolderLeaveMsMax)
+      if (elapsedMs >= limitMs) {
         logger.warn(
           { reason: isNeeded ? keyAtStake : this.obstacle() || 'the leader has not confirmed it' },
           'stopping before the handover is complete',
