@@ -9,7 +9,6 @@ import { inThreadSharing } from './in-thread.ts'
 
 /** At this nice level, the thread gets about a tenth of a contended core. */
 const niceness = 10
-const dealingSteps: readonly string[] = ['deal', 'judge', 'join']
 let hasLowPriority = false
 
 /**
@@ -27,8 +26,8 @@ function lowerPriority(): void {
 }
 
 const sharing = inThreadSharing()
-parentPort?.on('message', ([step, task]: [Exclude<keyof Sharing, 'open' | 'close'>, never]) => {
-  if (!dealingSteps.includes(step)) lowerPriority()
+parentPort?.on('message', ([step, task, isSigning]: [Exclude<keyof Sharing, 'open' | 'close'>, never, boolean]) => {
+  if (isSigning) lowerPriority()
   void sharing[step](task).then((outcome) => parentPort?.postMessage(outcome))
 })
 parentPort?.postMessage('ready')

@@ -26,15 +26,13 @@ export function threadSharing(options: ThreadOptions): Sharing {
   const first = new TaskThread(work, options)
   const second = new TaskThread({ ...work, idleMs: 30_000 }, options)
   let hasSigned = false
-  const forDealing = (): TaskThread => (hasSigned ? second : first)
-  const forSigning = (): TaskThread => {
-    hasSigned = true
-    return first
-  }
-  async function run<Answer>(thread: TaskThread, step: keyof Sharing, task: object): Promise<Answer> {
+  async function run<Answer>(purpose: 'dealing' | 'signing', step: keyof Sharing, task: object): Promise<Answer> {
+    const isSigning = purpose === 'signing'
+    hasSigned ||= isSigning
+    const thread = hasSigned && !isSigning ? second : first
     const own = copyOf(task)
     try {
-      return await thread.run(() => [[step, own]])
+      return await thread.run(() => [[step, own, isSigning]])
     } catch (error) {
       if (error instanceof NitroError && error.code === 'Internal') {
         options.logger.warn({ step, reason: messageOf(error) }, 'a step of a draw failed')
@@ -44,12 +42,12 @@ export function threadSharing(options: ThreadOptions): Sharing {
   }
   return {
     open: () => first.open().then(() => undefined, reasonOf),
-    deal: (task) => run(forDealing(), 'deal', task),
-    judge: (task) => run(forDealing(), 'judge', task),
-    join: (task) => run(forDealing(), 'join', task),
-    parts: (task) => run(forSigning(), 'parts', task),
-    combine: (task) => run(forSigning(), 'combine', task),
-    verify: (task) => run(forSigning(), 'verify', task),
+    deal: (task) => run('dealing', 'deal', task),
+    judge: (task) => run('dealing', 'judge', task),
+    join: (task) => run('dealing', 'join', task),
+    parts: (task) => run('signing', 'parts', task),
+    combine: (task) => run('signing', 'combine', task),
+    verify: (task) => run('signing', 'verify', task),
     close() {
       first.close()
       second.close()
