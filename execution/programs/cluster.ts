@@ -43,9 +43,11 @@ function changesOf({ state }: ClusterContext, args: ByteReader): CheckedChanges 
 
 export function report({ makers, space, leases }: ClusterContext, args: ByteReader): Uint8Array {
   const shortage = decodeShortageReport(args.rest())
-  if (makers.areRequired && !makers.members.some(({ id, name }) => id === makers.current && name === shortage.member))
-    throw new NitroError('PermissionDenied', 'a member reports only its own shortages')
-  space.shortages.report(shortage, leases.logTime)
+  // Peers report for a suspended member. On BFT that stops no writes, so that `NoSpace` names the member which asked for it.
+  const isRelayed =
+    makers.areRequired && !makers.members.some(({ id, name }) => id === makers.current && name === shortage.member)
+  const isHarmless = !isRelayed || shortage.resource === undefined
+  space.shortages.report(isHarmless ? shortage : { ...shortage, blocksGrowth: false }, leases.logTime)
   return okResult(emptyBytes)
 }
 

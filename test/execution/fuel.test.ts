@@ -49,9 +49,11 @@ describe('the maker of an entry', () => {
     expect(results.map(codeOf)).toEqual(['ok', 'ok', 'Unavailable'])
   })
 
-  test("can't report another member's shortage", () => {
-    const report = (member) => call('nitro cluster', 'report', encodeValue({ member }))
-    expect(limited().from(1, report('n1'), report('n2')).map(codeOf)).toEqual(['ok', 'PermissionDenied'])
+  test("can't stop growth in another member's name", () => {
+    const report = (member) => call('nitro cluster', 'report', encodeValue({ member, resource: 'disk', blocksGrowth: true }))
+    const harness = limited()
+    harness.from(1, report('n1'), report('n2'))
+    expect(harness.machine.space.shortages.all).toMatchObject([{ member: 'n1', blocksGrowth: true }, { member: 'n2', blocksGrowth: false }])
   })
 })
 
