@@ -5,6 +5,8 @@ import type { Link, Transport } from '../../net/index.ts'
 import { connect } from '../../src/client/index.ts'
 import type { Client, ConnectOptions } from '../../src/client/index.ts'
 import { connect as connectPage } from '../../src/client/web.ts'
+import { runFoldTask } from '../../src/documents/fold-task.ts'
+import { inlineFolding } from '../../src/node/index.ts'
 import type { Node } from '../../src/node/index.ts'
 import { World } from './world.ts'
 
@@ -56,6 +58,7 @@ describe('in a cluster of four with a liar', () => {
   }
   beforeAll(async () => {
     world.usual = { consensus: 'bft' }
+    world.folding = inlineFolding(world.time, () => runFoldTask)
     nodes = await world.form(...names)
   })
   afterAll(async () => {

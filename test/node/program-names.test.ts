@@ -65,9 +65,7 @@ describe.for(['raft', 'bft'] as const)('programs with the names of later built-i
     expect(events.map(({ value }) => text(value))).toEqual(['placed'])
   })
 
-  test(`documents ${consensus === 'raft' ? 'work beside them' : 'are refused, as without them'}`, async () => {
-    if (consensus === 'bft')
-      return expect(client.store.doc('notes/1')).rejects.toMatchObject({ code: 'ProtocolMismatch' })
+  test('documents work beside them', async () => {
     await using note = await client.store.doc('notes/1')
     await note.change((doc) => doc.text('body').insert(0, 'hello')).anchored()
     await using again = await node.store.doc('notes/1')

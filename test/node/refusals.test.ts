@@ -92,9 +92,8 @@ test('BFT names the feature that it lacks, also to a client that compares the an
   await using client = await clientOf('a')
   await using comparing = await clientOf('a', { endpoints: ['a:1', 'b:1', 'c:1', 'd:1'], agree: true })
   const lacks = 'ProtocolMismatch: a cluster that runs BFT has no'
-  for (const { draws, trust } of [users.nodes[0], client, comparing]) {
+  for (const { trust } of [users.nodes[0], client, comparing]) {
     expect(await refusalOf(trust.invite({}))).toMatch(`${lacks} invites for machines, because`)
-    expect(await refusalOf(draws.draw('one'))).toBe(`${lacks} draws`)
   }
 })
 

@@ -3,6 +3,7 @@ import { addBftCheckers } from '../../../src/testing/checkers/bft/standard.ts'
 import { Checkers, properties } from '../../../src/testing/checkers/checker.ts'
 import { addStandardCheckers } from '../../../src/testing/checkers/standard.ts'
 import { DocumentLog } from '../../../src/testing/checkers/documents/log.ts'
+import { addBftDocumentCheckers } from '../../../src/testing/checkers/documents/standard.ts'
 import { addDrawCheckers } from '../../../src/testing/checkers/draws/standard.ts'
 import { SyncLog } from '../../../src/testing/checkers/sync/log.ts'
 import { Violations } from '../../../src/testing/checkers/violations.ts'
@@ -47,6 +48,7 @@ test('each promise about nodes and clients has a checker', () => {
   const run = { nowMs: () => 0, recentMs: 400, skew: 0, violations: new Violations() }
   for (const consensus of ['raft', 'bft'] as const) addStandardCheckers(checkers, { consensus, ...run })
   addBftCheckers(checkers, { nowMs: run.nowMs, isHonest: () => true, answerBytesPerSecond: undefined })
+  addBftDocumentCheckers(checkers, new DocumentLog(), 0)
   // The checkers of draws have no `property` field, so they are identified by the reporters that they request.
   const reports = vi.spyOn(checkers, 'reportOf')
   addDrawCheckers(checkers, true)
