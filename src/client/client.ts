@@ -118,22 +118,6 @@ export async function startClient<List extends readonly Program[]>(
   return client
 }
 
-/** Makes one call to a cluster, through the first node that answers. Throws as `connect`, and what the node answers. */
-export async function callOnce(
-  platform: Platform,
-  options: ConnectOptions,
-  method: string,
-  params: CallParams,
-): Promise<CallValue> {
-  const client = new RemoteClient(checkOptions(options, platform), platform, undefined)
-  try {
-    await client.connected()
-    return await client.call(method, params)
-  } finally {
-    await client.close()
-  }
-}
-
 /** The longest timer for a certificate renewal. Timers cannot span months, and the wall clock may be adjusted. */
 const renewalStepMs = 3_600_000
 const renewalPauseMs = 1_000
@@ -354,8 +338,8 @@ export class RemoteClient<List extends readonly Program[]> implements Client<Lis
   }
 
   /** Makes a call of the control interface that has no method of its own here. */
-  call(method: string, params: CallParams): Promise<CallValue> {
-    return this.asUser('change', undefined, () => this.calls.change(method, params))
+  call(method: string, params: CallParams, options?: RequestOptions): Promise<CallValue> {
+    return this.asUser('change', options, (given) => this.calls.change(method, params, given))
   }
 
   private async *stream(

@@ -4,7 +4,7 @@
  */
 import type { Certificates } from '../../../base/index.ts'
 import { NitroError, isNitroError } from '../../../base/index.ts'
-import { callOnce } from '../client.ts'
+import { hedgedCall } from './hedged-call.ts'
 import { contentOf, encryptionFor } from './identity.ts'
 import type { IdentityContent } from './identity.ts'
 import { nodePlatform } from '../node-client.ts'
@@ -39,7 +39,7 @@ export async function enter(
   }
   for (let attempt = 1; ; attempt++) {
     try {
-      return contentOf(await callOnce(nodePlatform, options, 'trust.enter', { number, secret, publicKey }), key)
+      return contentOf(await hedgedCall(nodePlatform, options, 'trust.enter', { number, secret, publicKey }), key)
     } catch (error) {
       // The invite may have been consumed before the connection was lost. It can be redeemed again, but only with the
       // same key.

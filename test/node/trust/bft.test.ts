@@ -1,7 +1,8 @@
 /** Encryption, users and certificates in a BFT cluster. */
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import { signToken } from '../../../src/node/auth/tokens.ts'
+import { TrustService } from '../../../src/node/trust/service.ts'
 import { simulatedSecrets } from '../../../src/testing/ports/secrets.ts'
 import { change } from '../signed-members.ts'
 import { BftWorld, encrypted, names } from './bft-world.ts'
@@ -24,6 +25,15 @@ test('an encrypted cluster has one authority, whose users a new member knows and
   await b.trust.revoke('shop/billing')
   await world.pass(1_000)
   await expect(client.store.get('shop/k')).rejects.toMatchObject({ code: 'CertificateRevoked' })
+})
+
+test('an invite is redeemed although the first member that is asked never answers', async () => {
+  await using world = new BftWorld()
+  const [a] = await world.found(encrypted)
+  using entered = vi.spyOn(TrustService.prototype, 'enter').mockReturnValueOnce(new Promise(() => undefined))
+  const identity = await world.identity(a, { user: 'ada', role: 'root' })
+  await (await world.client(['a'], { identity })).store.put('k', 'v')
+  expect(new Set(entered.mock.contexts).size).toBe(2)
 })
 
 test('a plain cluster has logins at once, but none with a token that the key in the log has signed', async () => {

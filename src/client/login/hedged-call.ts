@@ -1,0 +1,38 @@
+/**
+ * Makes one idempotent call to a cluster. If the first member is slow, the call goes to another one as well: a Byzantine
+ * member can pass every probe of a connection, and still never order the call.
+ */
+import { pause } from '../../waiting/index.ts'
+import type { CallParams, CallValue } from '../../wire/index.ts'
+import { RemoteClient } from '../client.ts'
+import { checkOptions } from '../options.ts'
+import type { ConnectOptions } from '../options.ts'
+import type { Platform } from '../platform.ts'
+
+const hedgeAfterMs = 2_500
+
+/** Resolves with the first success. Throws as `connect`, and what the first member answers. */
+export async function hedgedCall(
+  platform: Platform,
+  options: ConnectOptions & { readonly endpoints: readonly string[] },
+  method: string,
+  params: CallParams,
+): Promise<CallValue> {
+  const settings = checkOptions(options, platform)
+  const client = new RemoteClient(settings, platform, undefined)
+  const ended = new AbortController()
+  const { signal } = ended
+  try {
+    await client.connected()
+    const first = client.call(method, params, { signal: settings.signal })
+    const second = pause(settings.ports.scheduler, hedgeAfterMs, signal).then(() => {
+      const endpoints = options.endpoints.filter((one) => one !== client.endpoint)
+      if (signal.aborted || endpoints.length === 0 || endpoints.length === options.endpoints.length) return first
+      return hedgedCall(platform, { ...options, endpoints, signal }, method, params).catch(() => first)
+    })
+    return await Promise.race([first, second])
+  } finally {
+    ended.abort()
+    await client.close()
+  }
+}
