@@ -9,6 +9,7 @@ import type { Node } from '../../src/node/index.ts'
 import { FinalLog } from '../../src/replica/simplex/final-log.ts'
 import { Checkpoints } from '../../src/replica/simplex/checkpoints.ts'
 import { SnapshotSender, nodeCrypto } from '../../src/storage/index.ts'
+import { bftOptions } from '../execution/bft-harness.ts'
 import { MachineHarness, put } from '../execution/harness.ts'
 import type { Disk } from '../execution/harness.ts'
 import { change, operator } from './signed-members.ts'
@@ -49,7 +50,7 @@ async function back(): Promise<Node> {
 async function* forged(view: KvSnapshot): AsyncGenerator<readonly KvRecord[]> {
   const disk: Disk = new Map()
   for await (const page of view.pages()) for (const [key, value] of page) disk.set(latin1(key), value)
-  const { appliedIndex, appliedTerm, configuration } = new MachineHarness({ capacity: undefined }, disk).machine
+  const { appliedIndex, appliedTerm, configuration } = new MachineHarness({ ...bftOptions, capacity: undefined, activate: false }, disk).machine
   const box = new MachineHarness({ capacity: undefined, activate: false })
   const { machine } = box
   machine.applyConfiguration(1, appliedTerm, configuration)

@@ -350,6 +350,8 @@ class Run {
     const { world, settings } = this
     if (spaceFaultKinds.every((kind) => world.coverage.count(`fault: ${kind}`) === 0)) return
     await checkGrowth(world)
+    // With few sessions, the workload's clients evict the one that changes settings for as long as they work.
+    if (this.knobs.sessions < fewSessions && !settings.isIdle) await this.progress()
     if (await world.until(() => settings.isIdle, progressMs)) return
     world.violations.add('progress', `a change of settings does not end: ${describeNodes(world)}`)
   }

@@ -74,7 +74,7 @@ async function writeEffect({ world, streams, source }: Worker, event: EventDeliv
   }
   const request = { stream: 'ticks', count: 1, key: 'bills', id: undefined } as const
   await recorded(world, request, undefined, async ([value = '']) => {
-    const { results } = await effect.then(streams.ticks.appended(value, request)).commit(options)
+    const { results } = await effect.then(streams.ticks.appended(value, { key: request.key })).commit(options)
     return results[1] as { readonly sequence: number }
   })
 }
