@@ -203,3 +203,16 @@ test('a full member of six on BFT is not suspended while another is down, since 
   expect(isSuspended('n3')).toBe(false)
   expect(await shortages('n1')).toEqual([{ member: 'n3', resource: 'memory', blocksGrowth: true }])
 })
+
+test('on bft, a suspended member returns and stops growth if a connected liar does not vote', async () => {
+  all = cluster(4, { seed: 1, consensus: 'bft', liars: { n4: 'silent' } })
+  all.startAll()
+  await converges()
+  await put('n2')
+  await useHeap(['n1'], 70)
+  expect(isSuspended('n1')).toBe(true)
+  await all.answer(node('n2').store.delete('k'))
+  await all.run(5_000)
+  expect(isSuspended('n1')).toBe(false)
+  expect(await shortages('n2')).toEqual([{ member: 'n1', resource: 'memory', blocksGrowth: true }])
+})

@@ -68,6 +68,8 @@ export interface Ordering {
   readonly neededFrom: number
   /** The protocol's write in flight: of the vote log on BFT, of the log or of a snapshot on Raft. */
   readonly pendingWrite: object | undefined
+  /** Whether work has been waiting for long without a commit. Undefined unless members may be Byzantine. */
+  readonly isStalled?: boolean
   /** Verifies snapshots from peers. Undefined unless members may be Byzantine. */
   readonly states?: StateChecks
   /** Undefined unless members may be Byzantine. */

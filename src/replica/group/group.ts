@@ -244,7 +244,7 @@ export class Group implements MemberStatus {
       memberStatus: this,
       ports,
       watchMemory: options.watchMemory,
-      isBft: this.ordering.isBft,
+      ordering: this.ordering,
       disk: options.disk,
       health: this.health,
       stored: this.stored,

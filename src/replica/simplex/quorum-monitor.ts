@@ -5,6 +5,7 @@
 import { quorumOf } from '../../../consensus/simplex/index.ts'
 import type { QuorumStatus } from '../../api/index.ts'
 import type { OrderingStatus } from '../commands/ordering.ts'
+import { LagTimer } from '../health/stalls.ts'
 import { memberById } from '../members/configuration.ts'
 import type { Configuration } from '../members/configuration.ts'
 import type { MembershipView } from '../members/membership.ts'
@@ -13,6 +14,7 @@ import type { Peers } from '../members/peers.ts'
 export interface QuorumMonitorOptions {
   readonly selfId: number
   readonly peers: Peers
+  readonly timing: { readonly tickMs: number; readonly electionTicks: number }
   readonly configuration: () => Configuration
   /** The present view. */
   readonly view: () => number
@@ -23,6 +25,7 @@ export class QuorumMonitor {
   /** This member's id while it reaches a quorum, else 0. */
   leader = 0
   private readonly options: QuorumMonitorOptions
+  private readonly nextCommit = new LagTimer()
 
   constructor(options: QuorumMonitorOptions) {
     this.options = options
@@ -46,6 +49,17 @@ export class QuorumMonitor {
     if (leader === this.leader) return
     this.leader = leader
     changed(this.status())
+  }
+
+  /** Called once a tick. */
+  sample(commitIndex: number, isWorkPending: boolean): void {
+    this.nextCommit.sample(commitIndex, commitIndex + Number(isWorkPending), this.options.timing.tickMs)
+  }
+
+  /** Whether work has waited for longer than the turns of faulty members explain. A connected member may refuse to vote. */
+  get isStalled(): boolean {
+    const { electionTicks, tickMs } = this.options.timing
+    return this.nextCommit.waitedMs >= 1_000 + 4 * electionTicks * tickMs
   }
 
   status(): OrderingStatus {

@@ -107,6 +107,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     this.quorum = new QuorumMonitor({
       selfId: raftId,
       peers,
+      timing,
       configuration: () => this.configuration,
       view: () => this.term,
       changed: (status) => options.events.statusChanged(status),
@@ -319,6 +320,7 @@ export class SimplexOrdering extends Leaderless implements Ordering {
     for (const { bytes } of this.own.toRetransmit(this.nowMs(), this.delayMs)) this.outbox.batch(0, bytes)
     this.voterSet.changes.retransmit(this.nowMs(), this.delayMs, (signed) => this.outbox.change(signed))
     this.quorum.update()
+    this.quorum.sample(this.commitIndex, core?.isBusy === true)
     this.states.tick()
     this.evidenceStore.sendTo(this.voterSet.others)
     this.activations.tick()
@@ -454,6 +456,10 @@ export class SimplexOrdering extends Leaderless implements Ordering {
 
   get quorumStatus(): QuorumStatus {
     return this.quorum.count()
+  }
+
+  get isStalled(): boolean {
+    return this.quorum.isStalled
   }
 
   get evidence(): readonly ProvenLie[] {

@@ -4,6 +4,7 @@
  */
 import { NitroError } from '../../../base/index.ts'
 import type { DiskSpace } from '../../storage/index.ts'
+import type { Ordering } from '../commands/ordering.ts'
 import type { Health } from '../health/health.ts'
 import type { MemoryMode } from '../ports/memory.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
@@ -27,7 +28,7 @@ export interface MemberSpaceOptions
     Pick<ReporterOptions, 'memberStatus' | 'submitFirst'> {
   readonly ports: ReplicaPorts
   readonly watchMemory: MemoryMode
-  readonly isBft: boolean
+  readonly ordering: Pick<Ordering, 'isBft' | 'isStalled'>
   readonly disk: DiskSpace
   readonly health: Health
   readonly stored: StoredState
@@ -83,6 +84,7 @@ export class MemberSpace {
     health.set('disk', disk.isWaiting ? waitingReason : undefined)
     this.memory?.tick(stored.snapshots.isReceiving ? undefined : this.size)
     this.statuses.expire()
+    if (this.suspension.resource !== undefined) this.statuses.checkProgress()
     this.review()
     this.warnings.tick(disk, this.memory)
   }
@@ -142,6 +144,7 @@ export class MemberSpace {
       isFull: isSuspended || Math.max(this.diskLevel, this.memoryLevel) >= levels.full,
       isSuspended,
       isLeader: isLeader && !isSuspended && machine !== undefined,
+      isStalled: this.options.ordering.isStalled === true && !isSuspended,
       appliedIndex: machine?.appliedIndex ?? stored.flusher.durable.index,
       size: this.size,
     }
@@ -211,8 +214,8 @@ export class MemberSpace {
 
   /** Keeps a suspended member out of consensus, to which it then looks like a member that is cut off. */
   private restrict({ isFull, isSuspended }: SpaceStatus, nowMs: number): void {
-    const { configuration, health, isBft, memberStatus, peers, resumed } = this.options
-    const isHandingOver = !isBft && memberStatus.isLeader && nowMs - this.suspendedMs < health.stallMs
+    const { configuration, health, memberStatus, ordering, peers, resumed } = this.options
+    const isHandingOver = !ordering.isBft && memberStatus.isLeader && nowMs - this.suspendedMs < health.stallMs
     const isUndecided = isFull && nowMs - this.startedMs < startWaitMs && configuration().members.length > 1
     this.isFullSinceStart &&= isFull
     // The entries that the member has missed would arrive in one burst, before it can be suspended.

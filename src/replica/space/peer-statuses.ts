@@ -14,6 +14,8 @@ import type { Purpose, SpaceStatus } from './status-frame.ts'
 const repeatMs = 500
 /** Long enough for a peer that pauses to collect its garbage. */
 const statusTtlMs = 10_000
+/** For so long after the peers have stalled without this member, they do not count as a quorum. */
+const neededMs = 60_000
 
 export interface PeerStatusesOptions {
   readonly selfId: number
@@ -29,6 +31,7 @@ export class PeerStatuses {
   private readonly heard = new Map<number, { readonly status: SpaceStatus; readonly atMs: number }>()
   private sent: SpaceStatus | undefined
   private sentMs = -Infinity
+  private neededUntilMs = -Infinity
 
   constructor(options: PeerStatusesOptions) {
     this.options = options
@@ -69,9 +72,18 @@ export class PeerStatuses {
     return peers.send(to, 'control', frameKinds.space, encodeStatus(purpose, own))
   }
 
+  /** Call while this member is suspended. On BFT the linked peers may be no quorum, because one of them does not vote. */
+  checkProgress(): void {
+    const { clock, configuration, quorumOf } = this.options
+    const { length } = configuration().confState.voters
+    const stalled = [...this.heard.values()].filter(({ status }) => status.isStalled).length
+    if (stalled > Math.max(0, length - quorumOf(length))) this.neededUntilMs = clock.monotonicMs() + neededMs
+  }
+
   /** Whether the other voters that are linked with this member and pass a test are a quorum. */
   areQuorum(passes: (status: SpaceStatus | undefined, id: number) => boolean): boolean {
-    const { configuration, peers, quorumOf, selfId } = this.options
+    const { clock, configuration, peers, quorumOf, selfId } = this.options
+    if (clock.monotonicMs() < this.neededUntilMs) return false
     const { voters, votersOutgoing } = configuration().confState
     const counts = (id: number): boolean => id !== selfId && peers.linked(id) && passes(this.heard.get(id)?.status, id)
     const isQuorum = (ids: readonly number[]): boolean => ids.filter(counts).length >= quorumOf(ids.length)

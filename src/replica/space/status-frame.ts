@@ -10,6 +10,8 @@ export interface SpaceStatus {
   readonly isSuspended: boolean
   /** Whether the member can propose commands itself. */
   readonly isLeader: boolean
+  /** On BFT, whether commands have been waiting for long, and nothing was ordered. */
+  readonly isStalled: boolean
   readonly appliedIndex: number
   /** Undefined while the member has no state. */
   readonly size: StateSize | undefined
@@ -33,6 +35,7 @@ export function decodeStatus(payload: Uint8Array): { readonly purpose: Purpose; 
     isFull: fields.isTrue('isFull'),
     isSuspended: fields.isTrue('isSuspended'),
     isLeader: fields.isTrue('isLeader'),
+    isStalled: fields.isTrue('isStalled'),
     appliedIndex: fields.count('appliedIndex'),
     size: fields.has('bytes') ? { bytes: fields.count('bytes'), keys: fields.count('keys') } : undefined,
   }
