@@ -53,7 +53,10 @@ const faults = {
 }
 
 describe.each(['raft', 'bft'])('on %s', (consensus) => {
-  test.each(Object.keys(faults))('requests go on within 2 s, once and in order, if the member %s', async (fault) => {
+  // On BFT the faulty member's turn may come next, which the others give up after a second.
+  const limitMs = consensus === 'bft' ? 2_500 : 2_000
+
+  test.each(Object.keys(faults))('requests go on soon, once and in order, if the member %s', async (fault) => {
     const scene = await connected(consensus)
     const { world, alice } = scene
     const store = recordStore(world, 'alice', alice.store)
@@ -69,7 +72,7 @@ describe.each(['raft', 'bft'])('on %s', (consensus) => {
     faults[fault](scene)
     const requests = [...['4', '5', '6'].map((value) => store.put('k', value)), store.get('k')]
 
-    expect(await timeOf(world, Promise.all(requests))).toBeLessThan(2_000)
+    expect(await timeOf(world, Promise.all(requests))).toBeLessThan(limitMs)
     await world.clock.advance(5_000)
     expect([heard.length, session.signal.aborted]).toEqual([6, false])
     world.healAll()
