@@ -62,7 +62,7 @@ import { defaultReplicaName, discoveryOf, listenOnFree } from './discovery.ts'
 import { InitialSettings } from './initial-settings.ts'
 import { NodeListener } from './listener.ts'
 import { guardOf } from './method-guard.ts'
-import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf } from './node-ports.ts'
+import { checkFounding, encryptionOf, flagsOf, operatorOf, portsOf, warnOfMissingOperator } from './node-ports.ts'
 import { localAdmin, createNodeAdmin } from './admin/local-admin.ts'
 import { LocalWatches } from './local-watches.ts'
 import { checkOptions } from './options.ts'
@@ -160,7 +160,10 @@ export async function openLocalNode<const List extends readonly Program[] = read
     throw new NitroError('InvalidArgument', 'listen: a member of a cluster needs an address to listen on')
   }
   await checkFounding(options, encryption, ports.files)
-  if (options.consensus === 'bft') checkJoiningBft(options, ports.logger)
+  if (options.consensus === 'bft') {
+    checkJoiningBft(options, ports.logger)
+    await warnOfMissingOperator(options, ports)
+  }
   await operator?.read()
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options

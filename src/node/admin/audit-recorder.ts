@@ -2,7 +2,7 @@
  * Records acts (audit events): who changed users, permissions, invites, members, programs, settings or encryption, and whose
  * attempt was refused. Each event goes to the logger and to the audit stream.
  */
-import { decodeValue, isBytes, text } from '../../../base/index.ts'
+import { decodeValue, isBytes, isNitroError, text } from '../../../base/index.ts'
 import type { Logger } from '../../../base/index.ts'
 import {
   authMethods,
@@ -16,6 +16,7 @@ import {
   trustMethods,
 } from '../../../execution/index.ts'
 import type { CommandHeader } from '../../../execution/index.ts'
+import { decodeChange } from '../../replica/index.ts'
 import type { Act, Actor, Deed } from '../../api/index.ts'
 import type { CallParams } from '../../wire/index.ts'
 
@@ -56,6 +57,7 @@ const fields = {
 /** Describes a call for the audit log. Returns undefined if the call is not audited. */
 export function auditedCall(method: string, params: CallParams): Deed | undefined {
   if (!Object.hasOwn(fields, method)) return undefined
+  if (method === 'changeMembers') return { act: method, object: describeChange(params['signed']) }
   const names: readonly string[] = fields[method as keyof typeof fields]
   const words = names.flatMap((name) => {
     const value = params[name]
@@ -63,6 +65,19 @@ export function auditedCall(method: string, params: CallParams): Deed | undefine
     return [isBytes(value) ? JSON.stringify(text(value)) : String(value)]
   })
   return { act: method, object: words.join(' ') }
+}
+
+/** Returns nothing for a malformed change, whose refusal is logged as the outcome. */
+function describeChange(signed: unknown): string {
+  if (!isBytes(signed)) return ''
+  try {
+    const { joining, leaving } = decodeChange(signed)
+    const added = joining.map(({ name, address }) => `add ${name} ${address}`)
+    return [...leaving.map((name) => `remove ${name}`), ...added].join(', ')
+  } catch (error) {
+    if (!isNitroError(error)) throw error
+    return ''
+  }
 }
 
 const named = (program: string, methods: Readonly<Record<string, number>>): ReadonlyMap<number, string> =>

@@ -473,7 +473,8 @@ export class Group implements MemberStatus {
       this.leader = leaderId
       if (leaderId !== 0) {
         metrics.add('nitrostate_server_leader_changes_total')
-        logger.info({ leader: this.nameOf(leaderId), term }, 'following a leader')
+        if (this.ordering.isBft) logger.info({ view: term }, 'connected to a quorum')
+        else logger.info({ leader: this.nameOf(leaderId), term }, 'following a leader')
         this.reads.leaderChanged()
       }
     }

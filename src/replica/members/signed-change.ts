@@ -64,7 +64,12 @@ export function readChange(
       "this change of members is not signed with the key of the cluster's operator",
       { details: { reason: 'operator' } },
     )
-  const reader = new ByteReader(text)
+  return decodeChange(signed)
+}
+
+/** Decodes a signed change without verifying it. Throws `MalformedFrame`. */
+export function decodeChange(signed: Uint8Array): SetChange {
+  const reader = new ByteReader(signed.subarray(0, -signatureBytes))
   if (reader.string() !== domain) throw new NitroError('MalformedFrame', 'this is no change of members')
   const change = {
     clusterId: reader.raw(32).slice(),

@@ -36,6 +36,22 @@ test('an invite is redeemed although the first member that is asked never answer
   expect(new Set(entered.mock.contexts).size).toBe(2)
 })
 
+test('founders without an operator warn of it, but not after a restart', async () => {
+  await using world = new BftWorld()
+  const warn = vi.fn()
+  const [a] = await world.found({ operator: undefined, logger: { ...silentLogger, warn } })
+  await world.restart(a, { peers: Object.fromEntries(names.map((name) => [name, `${name}:1`])) })
+  expect(warn.mock.calls.filter(([, message]) => message.includes('without an operator'))).toHaveLength(4)
+})
+
+test('the audit log names the members of a signed change', async () => {
+  await using world = new BftWorld()
+  const info = vi.fn()
+  const [a] = await world.found({ logger: { ...silentLogger, info } })
+  await change(a, { joining: [await world.open('e', { join: ['a:1'] })], leaving: ['d'] })
+  expect(info.mock.calls.map(([fields]) => fields.object)).toContain('remove d, add e e:1')
+})
+
 test('a plain cluster has logins at once, but none with a token that the key in the log has signed', async () => {
   await using world = new BftWorld()
   const [a, b] = await world.found()
