@@ -119,3 +119,4 @@ export type { CallObserver, CallOutcome, MethodCall, RunOutcome } from './user-p
 export { Thrown } from './user-programs/thrown.ts'
 export type { CallControl } from './user-programs/call-control.ts'
 export { bodyOf, callsUserProgram, signatureOfEntry, signedEntry } from './format/entry.ts'
+export { noFuel } from './machine/billing.ts'

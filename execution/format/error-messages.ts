@@ -98,8 +98,8 @@ type Describe = (details: ErrorDetails) => string | undefined
 
 const descriptions: Partial<Readonly<Record<ErrorCode, Describe>>> = {
   LimitExceeded: (details) => lackOfFuel(details) ?? exceededLimit(details),
-  Overloaded: ({ reason }) =>
-    reason === 'fuel'
+  Overloaded: ({ resource }) =>
+    resource === 'fuel'
       ? `the member has used up its fuel: spread the load over the members, or ${moreMemberFuel}`
       : undefined,
   Unavailable: ({ reason }) =>

@@ -17,7 +17,8 @@ import type { State } from '../keys/state.ts'
 import type { Trust } from '../trust/trust.ts'
 import type { MachineParts } from './parts.ts'
 
-const noFuel = errorResult(new NitroError('Overloaded', '', { details: { reason: 'fuel' } }))
+/** It has no `reason`, because clients of all releases take `Overloaded` with a reason as final. */
+export const noFuel = errorResult(new NitroError('Overloaded', '', { details: { resource: 'fuel' } }))
 
 /** What the commands of a member have cost since this machine was loaded. Not replicated. */
 export interface Spending {

@@ -98,9 +98,13 @@ export class CommandSession extends MachineRequests<Command> {
   private queue: Command[] = []
   private queueAt = 0
   private pumping = false
+  private readonly options: CommandSessionOptions
+  /** A second session, for keep-alives that would otherwise wait behind a full window until their leases end. */
+  private forKeepAlives: CommandSession | undefined
 
   constructor(options: CommandSessionOptions) {
     super(options)
+    this.options = options
     this.channel = options.channel
     this.window = options.window ?? windowDefault
     this.caller = options.caller ?? nobody
@@ -120,7 +124,9 @@ export class CommandSession extends MachineRequests<Command> {
     options?: RequestOptions,
     caller?: Caller,
   ): Promise<Uint8Array> {
-    return this.begin(new Command(program, method, args, caller), options) as Promise<Uint8Array>
+    const mustOvertake = method === 'keepAlive' && program === 'lease' && !this.hasRoom() && !this.closed
+    const session = mustOvertake ? (this.forKeepAlives ??= new CommandSession(this.options)) : this
+    return session.begin(new Command(program, method, args, caller), options) as Promise<Uint8Array>
   }
 
   /**
@@ -146,9 +152,15 @@ export class CommandSession extends MachineRequests<Command> {
     const wasOpen = this.state === 'open'
     this.state = 'none'
     super.close(cause)
+    this.forKeepAlives?.close(cause)
     this.queue = []
     this.queueAt = 0
     if (wasOpen) this.send(new Command('session', 'close', encodeSessionArgs(this.sessionId)), undefined)
+  }
+
+  override retryNow(): void {
+    this.forKeepAlives?.retryNow()
+    super.retryNow()
   }
 
   protected override enter(command: Command): void {

@@ -60,6 +60,28 @@ test('the clients of a busy member are slowed, none is refused, and their leases
   expect(session.signal.aborted).toBe(false)
 })
 
+test('commands that the machine refuses for lack of fuel are sent again, and each happens once', async () => {
+  nodes = await world.form(...names)
+  const [a] = nodes
+  await a.admin.setFuel(await order(a, 1_000_000))
+  const admit = vi.spyOn(Billing.prototype, 'admit')
+  await Promise.all(Array.from({ length: 6 }, () => a.store.put('k', new Uint8Array(100_000))))
+  expect(admit.mock.results.some(({ value }) => value !== undefined)).toBe(true)
+  expect((await a.store.get('k')).version).toBe(6)
+})
+
+test('while a member pays off a debt, timeouts name the fuel, and a client with a full window keeps its lease', async () => {
+  nodes = await world.form(...names)
+  const [a] = nodes
+  await a.admin.setFuel(await order(a, 1_000_000))
+  await using client = await world.connect('a')
+  await using session = await client.session({ ttlMs: 2_000 })
+  await a.store.put('large', new Uint8Array(1_000_000))
+  await expect(client.store.put('k', '', { timeoutMs: 500 })).rejects.toThrow('used up its fuel')
+  await Promise.all(Array.from({ length: 1_100 }, () => client.store.put('k', '', { timeoutMs: 30_000 })))
+  expect(session.signal.aborted).toBe(false)
+})
+
 test('signatures begin under load, and each write happens once', async () => {
   nodes = await Promise.all(
     names.map((name) => world.open(name, { peers: peersOf(names), ...(name === 'd' && { flagsUpTo: 11 }) })),

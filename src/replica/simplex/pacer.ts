@@ -4,8 +4,9 @@
  * is kept for errors of the estimate.
  */
 import type { Metrics } from '../../../base/index.ts'
-import { CommandHeader, basePrice, decodeCommandHeader, mayOverdraw } from '../../../execution/index.ts'
+import { CommandHeader, basePrice, decodeCommandHeader, mayOverdraw, noFuel } from '../../../execution/index.ts'
 import type { EntryBuilder, Machine } from '../../../execution/index.ts'
+import { errorOfResult } from '../../wire/index.ts'
 import type { Proposals, ProposedBatch } from '../commands/proposals.ts'
 import type { MemberStatus } from '../members/member-status.ts'
 
@@ -50,7 +51,16 @@ export class Pacer {
       decodeCommandHeader(command, 0, command.length, this.header)
       return mayOverdraw(this.header)
     })
-    return proposals.fill(builder, 0, urgent + affordable)
+    const batch = proposals.fill(builder, 0, urgent + affordable)
+    // Clients send them again, and can then name the cause if they time out.
+    if (this.isDeepInDebt) proposals.failWaiting(errorOfResult(noFuel))
+    return batch
+  }
+
+  /** Whether commands would have to wait for seconds. */
+  private get isDeepInDebt(): boolean {
+    const { machine } = this.options.memberStatus
+    return machine !== undefined && this.leftIn(machine) < -2 * machine.buckets.rate
   }
 
   /** How many more commands may be sent now. */
