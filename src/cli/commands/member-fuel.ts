@@ -39,8 +39,8 @@ function readRate(typed: string): number | null {
   if (text === 'default') return null
   if (text === unlimited) return 0
   const rate = /^\d+$/.test(text) ? Number(text) : countOf(text)
-  if (!Number.isNaN(rate)) return rate
-  const message = `the rate is a number such as 500M, "default" or "${unlimited}", not ${JSON.stringify(typed)}`
+  if (rate > 0) return rate
+  const message = `the rate is a number from 1M on, such as 500M, "default" or "${unlimited}", not ${JSON.stringify(typed)}`
   throw new NitroError('InvalidArgument', message)
 }
 

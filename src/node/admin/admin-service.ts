@@ -205,7 +205,7 @@ export class AdminService {
   private async stepDownFirst(group: Group, method: string, params: CallParams): Promise<string | undefined> {
     const self = this.replica.options.name
     if (!removesMember(method) || params['name'] !== self) return undefined
-    if (group.configuration.confState.voters.length === 1) return undefined
+    if (group.ordering.isBft || group.configuration.confState.voters.length === 1) return undefined
     return group.ordering.transfer(undefined)
   }
 

@@ -91,7 +91,7 @@ export class DataDirectory {
       const oldFiles = new OldFiles(ports, dataDir)
       if (options.discovery !== undefined) await oldFiles.open()
       const identity = await DataDirectory.identify(options, ports)
-      if (identity.stage === 'member') await checkProtocol(options, ports.files)
+      if (identity.stage === 'member') await checkProtocol(options, ports.files, identity.bootstrap)
       const keys = await MemberKeys.open(ports, dataDir)
       checkKeys(keys, identity, identity.bootstrap ?? [])
       return new DataDirectory({ ...options, name: identity.name }, ports, { space, identity, keys, oldFiles, lock })

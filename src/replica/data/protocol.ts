@@ -1,8 +1,10 @@
 /** Checks that a data directory is opened with the consensus protocol (Raft or BFT) that created it. */
 import { NitroError } from '../../../base/index.ts'
 import type { Files } from '../../../base/index.ts'
+import { operatorOf } from '../members/configuration.ts'
+import type { Founder } from '../members/configuration.ts'
 import type { ReplicaOptions } from '../ports/options.ts'
-import { votesFolder } from './vote-log-files.ts'
+import { epochsFile, votesFolder } from './vote-log-files.ts'
 
 /**
  * The grace period that a BFT cluster adds to leases. Its log time may be stale by a second, and its members' clocks
@@ -11,8 +13,14 @@ import { votesFolder } from './vote-log-files.ts'
 export const leaseGraceMs = 1_500
 
 /** Throws `ProtocolMismatch` if the directory belongs to a cluster with the other protocol. */
-export async function checkProtocol({ consensus, dataDir }: ReplicaOptions, files: Files): Promise<void> {
-  const found = (await files.list(dataDir)).includes(votesFolder) ? 'bft' : 'raft'
+export async function checkProtocol(
+  { consensus, dataDir }: ReplicaOptions,
+  files: Files,
+  founders: readonly Founder[] = [],
+): Promise<void> {
+  // A BFT member that has lost its votes must be reported as damaged, so the other signs count too.
+  const hasBftFiles = (await files.list(dataDir)).some((name) => name === votesFolder || name === epochsFile)
+  const found = hasBftFiles || operatorOf(founders) !== undefined ? 'bft' : 'raft'
   if (found === consensus) return
   const message =
     `${dataDir} belongs to a cluster that runs ${found}, not ${consensus}: start it with --consensus ${found}. ` +

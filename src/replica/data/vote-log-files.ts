@@ -8,6 +8,8 @@ import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 
 export const votesFolder = 'votes'
+/** The file with the proofs of all changes of members. */
+export const epochsFile = 'epochs'
 
 /** The location of a vote log, and the incarnation that it belongs to. */
 export interface VoteLogLocation {

@@ -286,6 +286,6 @@ export function replacementAdvice(name: string): string {
   return (
     'That directory may hold votes and acknowledged writes. ' +
     `If it is lost for good: run \`nitrostate member replace ${name}\` against a healthy member, ` +
-    `then start ${name} on an empty directory with \`--join\` instead of \`--peers\`.`
+    `then start ${name} on an empty directory with \`--join\` instead of \`--peers\`. On BFT, start it first.`
   )
 }

@@ -21,6 +21,7 @@ import {
 import type { Crypto, Files } from '../../../base/index.ts'
 import { encodeBlock, faultyOf, quorumOf, voteText } from '../../../consensus/simplex/index.ts'
 import type { Base, Block, Vote } from '../../../consensus/simplex/index.ts'
+import { epochsFile } from '../data/vote-log-files.ts'
 import {
   decodeConfiguration,
   encodeConfiguration,
@@ -35,7 +36,6 @@ import { readChange, tableAfter } from '../members/signed-change.ts'
 import { baseAfter, readBlockProof, writeBlockProof } from './block-proof.ts'
 import type { BlockProof } from './block-proof.ts'
 
-const fileName = 'epochs'
 const magic = 0x3145534e
 const format = 1
 const epochsMax = 100_000
@@ -64,7 +64,7 @@ export class Epochs {
     founders: readonly Founder[] | undefined,
     ports: EpochsPorts,
   ): Promise<Epochs> {
-    const bytes = await files.readFile(`${directory}/${fileName}`)
+    const bytes = await files.readFile(`${directory}/${epochsFile}`)
     if (bytes === undefined && founders !== undefined) {
       const clusterId = ports.crypto.sha256(foundingBytes(founders))
       return new Epochs(foundingConfiguration(clusterId, founders), operatorOf(founders), ports)
@@ -73,7 +73,7 @@ export class Epochs {
     if (bytes === undefined || end < 4 || new ByteReader(bytes, end).u32() !== checksum32(bytes, 0, end))
       throw new NitroError(
         'LogDamaged',
-        `the file ${fileName} in ${directory} is missing or damaged; replace this member`,
+        `the file ${epochsFile} in ${directory} is missing or damaged; replace this member`,
       )
     return Epochs.read(bytes.subarray(4, end), ports)
   }
@@ -224,7 +224,7 @@ export class Epochs {
     writer.u32(magic)
     writer.raw(this.proof)
     writer.u32(checksum32(writer.view()))
-    return replaceFile(files, directory, fileName, writer.take())
+    return replaceFile(files, directory, epochsFile, writer.take())
   }
 }
 

@@ -52,6 +52,15 @@ test('the audit log names the members of a signed change', async () => {
   expect(info.mock.calls.map(([fields]) => fields.object)).toContain('remove d, add e e:1')
 })
 
+test('a member that has lost its votes is damaged, and is not taken for one of Raft', async () => {
+  await using world = new BftWorld()
+  const [a] = await world.found()
+  await expect(a.admin.removeMember('a')).rejects.toThrow('operator')
+  await a.close()
+  await world.disk('a').rename('data/votes', 'data/lost')
+  await expect(world.open('a').then((again) => again.ready())).rejects.toMatchObject({ code: 'LogDamaged' })
+})
+
 test('a plain cluster has logins at once, but none with a token that the key in the log has signed', async () => {
   await using world = new BftWorld()
   const [a, b] = await world.found()
