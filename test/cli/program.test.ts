@@ -178,7 +178,7 @@ describe('with a node', () => {
 
   test.each([
     [{ flagsUpTo: 6 }, /^error: UnknownProgram: deployed programs .*WebAssembly.*\nhint: .*status.* lacks flag 8\n$/],
-    [{ consensus: 'bft', flagsUpTo: 11 }, /deployed programs .*\nhint: .*flag 12/],
+    [{ consensus: 'bft', flagsUpTo: 11 }, /deployed programs .*\nhint: .*lacks flag 8/],
   ] as const)('a cluster with %o says why it deploys nothing, and lists what is in code', async (options, said) => {
     await start(options)
     for (const line of [`deploy ${counter}`, `deploy ${counter} --check`, 'rollback counter', 'remove counter'])

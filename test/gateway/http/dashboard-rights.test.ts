@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { systemScheduler, text, utf8 } from '../../../base/index.ts'
 import { clientHello, connectSession, wsTransport } from '../../../net/node.ts'
-import { callOnce } from '../../../src/client/client.ts'
+import { hedgedCall } from '../../../src/client/login/hedged-call.ts'
 import { nodePlatform } from '../../../src/client/node-client.ts'
 import { connect } from '../../../src/client/index.ts'
 import type { Client, ConnectOptions, Identity } from '../../../src/client/index.ts'
@@ -76,7 +76,7 @@ test("a link is nobody's, not the gateway's, until the page logs in", async () =
 test("a company's token logs in on a link, and a page can't make a machine join", async () => {
   const known = await page(`ws://${at.address}`, { token: await issuer.token('ada') })
   expect(await known.store.get('shop/a')).toBeUndefined()
-  const joining = callOnce(nodePlatform, { endpoints: [`ws://${at.address}`] }, 'join', {})
+  const joining = hedgedCall(nodePlatform, { endpoints: [`ws://${at.address}`] }, 'join', {})
   await expect(joining).rejects.toThrow('no machine joins through the dashboard')
 })
 
