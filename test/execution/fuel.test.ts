@@ -50,10 +50,14 @@ describe('the maker of an entry', () => {
   })
 
   test("can't stop growth in another member's name", () => {
-    const report = (member) => call('nitro cluster', 'report', encodeValue({ member, resource: 'disk', blocksGrowth: true }))
+    const report = (member) =>
+      call('nitro cluster', 'report', encodeValue({ member, resource: 'disk', blocksGrowth: true }))
     const harness = limited()
     harness.from(1, report('n1'), report('n2'))
-    expect(harness.machine.space.shortages.all).toMatchObject([{ member: 'n1', blocksGrowth: true }, { member: 'n2', blocksGrowth: false }])
+    expect(harness.machine.space.shortages.all).toMatchObject([
+      { member: 'n1', blocksGrowth: true },
+      { member: 'n2', blocksGrowth: false },
+    ])
   })
 })
 

@@ -50,7 +50,10 @@ async function back(): Promise<Node> {
 async function* forged(view: KvSnapshot): AsyncGenerator<readonly KvRecord[]> {
   const disk: Disk = new Map()
   for await (const page of view.pages()) for (const [key, value] of page) disk.set(latin1(key), value)
-  const { appliedIndex, appliedTerm, configuration } = new MachineHarness({ ...bftOptions, capacity: undefined, activate: false }, disk).machine
+  const { appliedIndex, appliedTerm, configuration } = new MachineHarness(
+    { ...bftOptions, capacity: undefined, activate: false },
+    disk,
+  ).machine
   const box = new MachineHarness({ capacity: undefined, activate: false })
   const { machine } = box
   machine.applyConfiguration(1, appliedTerm, configuration)
