@@ -42,6 +42,8 @@ export async function upgradeBft(report: Report, builds: Builds, directory: stri
     const load = new Load([await cluster.client(), await cluster.client()], promises)
     running = load
     load.start(20)
+    // The counter program comes into force only while all members are up.
+    await load.progress(writes, timeoutMs)
     for (const [what, by] of rounds) {
       await report.check(`members are replaced by ${what}, and writes go on while each is away`, async () => {
         for (const name of names) {
