@@ -82,6 +82,8 @@ test('a member that needs a snapshot gets blocks, open ends, ids and groups with
   const sizes = { logSegmentBytes: 1 << 16, logRetainEntries: 2, marksEveryMs: 100, streamSizes: { blockBytes: 200 } }
   world.usual = { ...world.usual, sizes }
   const [a, b, c, d] = await world.form('a', 'b', 'c', 'd')
+  // The flag of streams comes into force only while all members are up.
+  await a!.streams.append('shop/first', [{ value: '' }])
   await d!.close()
   for (let i = 0; i < 30; i++) {
     await a!.streams.append(name, [{ value: String(i).padEnd(5000), id: String(i) }, { value: 'short' }])

@@ -266,7 +266,8 @@ describe('DeleteRange', () => {
   test('of everything leaves what the store keeps for itself', async () => {
     const own = await openWorld()
     const { caller, node } = own
-    const lock = await node.sync.lock('inner')
+    // On BFT, the first command after the founding may be repeated after a pause.
+    const lock = await own.time.until(node.sync.lock('inner'))
     await caller.ok(`${kv}/Put`, 'PutRequest', { key: bytes('x'), value: bytes('y') })
     const reply = await caller.ok(`${kv}/DeleteRange`, 'DeleteRangeRequest', {
       key: bytes('\0'),
