@@ -124,12 +124,13 @@ function hasActivator({ liars }: Knobs): boolean {
 
 /**
  * Members of release 0.2.0 can't withstand some Byzantine behaviours. In runs with an older release, `usurper` replaces
- * those. On BFT that release has no draws.
+ * those. On BFT that release has no draws, documents or modules.
  */
 function withMilderBehaviours(knobs: Knobs): Knobs {
   const fatal: readonly BehaviourName[] = ['forger', 'time shifter', 'activator']
   const liars = Object.entries(knobs.liars).map(([name, lie]) => [name, fatal.includes(lie) ? 'usurper' : lie] as const)
-  return { ...knobs, ...(knobs.consensus === 'bft' && { drawers: 0 }), liars: Object.fromEntries(liars) }
+  const lacking = knobs.consensus === 'bft' && { drawers: 0, devices: 0, moduleCallers: 0 }
+  return { ...knobs, ...lacking, liars: Object.fromEntries(liars) }
 }
 
 /** Runs one seed. It never rejects because of the simulated system, whose errors are in the violations. */
