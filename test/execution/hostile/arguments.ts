@@ -55,14 +55,15 @@ function kv({ gen, machine, revision, lease, value }, ofStreams) {
   })
   const condition = () => ({
     target: gen.pick('value', 'version', 'create', 'mod', 'lease', 'exists', 'held', 'unchanged'),
-    ...{
-      range: range(),
-      relation: gen.pick('=', '!=', '<', '>'),
-      value: value(),
-      number: revision(),
-      exists: gen.flag(),
-    },
-    ...{ grant: grantOf(gen, machine), document: gen.bytes('note'), created: revision(), revision: revision() },
+    range: range(),
+    relation: gen.pick('=', '!=', '<', '>'),
+    value: value(),
+    number: revision(),
+    exists: gen.flag(),
+    grant: grantOf(gen, machine),
+    document: gen.bytes('note'),
+    created: revision(),
+    revision: revision(),
   })
   const operation = () =>
     gen.pick(
