@@ -39,6 +39,8 @@ const allowed: Readonly<Record<string, string>> = {
     'net/gossip types:node:http types:node:net node:worker_threads node:module node:url ' +
     // The adapter of the port that interrupts methods.
     'node:inspector ' +
+    // The passwords of users who came from etcd.
+    'bcryptjs ' +
     // The adapter of the port for memory.
     'node:fs node:os node:v8 node:vm',
   'net/grpc': 'base net/http2 types:node:stream',
@@ -58,7 +60,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/platform/dashboard':
     'base src/waiting net crdt types:execution src/api src/store src/sync src/client src/platform/service src/platform/runner preact',
   'src/server':
-    'base src/waiting execution net net/http2 src/api src/identity src/wire src/store src/storage src/replica src/node src/platform/gateway/etcd ' +
+    'base src/waiting execution net net/http2 net/grpc src/api src/identity src/wire src/store src/storage src/replica src/node src/platform/gateway/etcd ' +
     'pino prom-client picocolors ws node:',
   'src/testing':
     'base crdt consensus execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
@@ -66,7 +68,7 @@ const allowed: Readonly<Record<string, string>> = {
   'src/cli':
     'base src/waiting execution net src/api src/identity src/wire src/documents src/store src/sync src/client src/storage ' +
     'src/replica src/node src/client/environment src/server src/platform/service src/platform/runner src/platform/gateway/http src/testing ' +
-    'src/platform/mesh src/platform/gateway/yjs yjs ' +
+    'src/platform/mesh src/platform/gateway/etcd src/platform/gateway/yjs yjs ' +
     'commander picocolors string-width node:',
   src: 'base src/api src/store src/sync src/client src/node src/client/environment execution',
   examples: 'nitrostate node: vitest fastify esbuild react react-dom zod',
@@ -85,10 +87,12 @@ const furtherEntries = new Set([
   'crdt/internal.ts',
   'execution/format/document-codec.ts',
   'execution/format/draw-codec.ts',
+  'execution/format/etcd-lease-codec.ts',
   'execution/format/module-codec.ts',
   'execution/format/stream-query-codec.ts',
   'execution/format/update-codec.ts',
   'execution/machine/digest.ts',
+  'execution/machine/foreign-state.ts',
   'execution/wasm/index.ts',
   'net/gossip/rooms.ts',
   'net/gossip/values.ts',
@@ -133,7 +137,7 @@ const subfolderOrder: Readonly<Record<string, string>> = {
   'src/platform/runner': 'state plan deploy sources host relay prepare system',
   'src/platform/dashboard': 'components session data access services overview frame',
   'src/platform/gateway/http': 'catalog sites dashboard',
-  'src/platform/gateway/etcd': 'schema rpc json node services',
+  'src/platform/gateway/etcd': 'schema rpc json node services copy',
 }
 
 interface Import {

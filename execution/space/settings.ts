@@ -1,7 +1,7 @@
 /** The replicated settings of a cluster: the values that were chosen in the log, over the defaults from `limits`. */
 import { settingNames } from '../format/cluster-codec.ts'
 import type { CheckedChanges, ClusterSettings } from '../format/cluster-codec.ts'
-import { defaultLimits } from '../format/limits.ts'
+import { defaultLimits, maxValueBytes } from '../format/limits.ts'
 import type { MachineLimits } from '../format/limits.ts'
 import { moduleLimits } from '../format/module-codec.ts'
 
@@ -13,6 +13,8 @@ export type StoredSettings = {
   readonly chosen: CheckedChanges
   /** 0 in a cluster that is older than its settings, so that an upgrade discards no history. */
   readonly defaultHistoryBytes: number
+  /** Absent in a cluster that is older than its settings. It holds only without `limits`. */
+  readonly defaultValueBytes?: number
 }
 
 export class Settings {
@@ -23,10 +25,12 @@ export class Settings {
   /** The limits that handlers check. `valueBytes` follows its setting. */
   readonly limits: Omit<MachineLimits, 'valueBytes'> & { valueBytes: number }
   private readonly defaults: ClusterSettings
+  private readonly hasOwnLimits: boolean
 
   constructor(limits: MachineLimits) {
     const { historyRevisions, historyMs, valueBytes } = limits
     this.limits = { ...limits }
+    this.hasOwnLimits = Object.entries(limits).some(([name, value]) => value !== Reflect.get(defaultLimits, name))
     this.defaults = {
       quotaBytes: 0,
       quotaKeys: 0,
@@ -44,18 +48,22 @@ export class Settings {
     return this.stored?.chosen ?? {}
   }
 
-  /** Bounds the history of a new cluster by bytes, unless `limits` asks for more history than usual. */
+  /**
+   * Bounds the history of a new cluster by bytes, unless `limits` asks for more history than usual. Without `limits`,
+   * values may be as large as etcd's.
+   */
   useDefaultsOfNewCluster(): void {
     if (this.defaults.historyRevisions > defaultLimits.historyRevisions) return
-    this.load({ chosen: this.chosen, defaultHistoryBytes: newHistoryBytes })
+    this.load({ chosen: this.chosen, defaultHistoryBytes: newHistoryBytes, defaultValueBytes: maxValueBytes })
   }
 
   change(changes: CheckedChanges): void {
-    this.load({ chosen: { ...this.chosen, ...changes }, defaultHistoryBytes: this.stored?.defaultHistoryBytes ?? 0 })
+    this.load({ defaultHistoryBytes: 0, ...this.stored, chosen: { ...this.chosen, ...changes } })
   }
 
   load(stored: StoredSettings): void {
     const values = { ...this.defaults, historyBytes: stored.defaultHistoryBytes }
+    if (!this.hasOwnLimits) values.valueBytes = stored.defaultValueBytes ?? values.valueBytes
     for (const name of settingNames) values[name] = stored.chosen[name] ?? values[name]
     this.stored = stored
     this.values = values

@@ -35,8 +35,13 @@ export class RpcError extends Error {
 
 /** An error in the form that gRPC's Go client prints. etcd uses this form for some errors within messages. */
 export function formatRpcError({ code, message }: RpcError): string {
-  const name = code === 'cancelled' ? 'Canceled' : `${code.slice(0, 1).toUpperCase()}${code.slice(1)}`
-  return `rpc error: code = ${name} desc = ${message}`
+  return `rpc error: code = ${rpcCodeName(code)} desc = ${message}`
+}
+
+/** The name of a code in gRPC for Go. */
+export function rpcCodeName(code: RpcCode): string {
+  if (code === 'ok') return 'OK'
+  return code === 'cancelled' ? 'Canceled' : `${code.slice(0, 1).toUpperCase()}${code.slice(1)}`
 }
 
 /** The HTTP status for each code in the JSON form. */

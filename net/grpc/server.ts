@@ -81,6 +81,11 @@ export class GrpcServer<Head> {
     this.server.drain()
   }
 
+  /** Resolves when every caller has read what was sent so far, or has gone. */
+  roundTrip(): Promise<void> {
+    return this.server.roundTrip()
+  }
+
   /**
    * Destroys all connections, so that callers fail over to another server. If only the streams ended, callers would
    * treat that as a response.

@@ -35,6 +35,7 @@ export interface Http2ConnectionOptions {
 }
 
 const pingContent = Buffer.from('nitro/h2', 'latin1')
+const roundTripContent = Buffer.from('nitro/rt', 'latin1')
 
 export class Http2Connection {
   /** Whether the connection has ended. The transport must be closed once the remaining output has been taken. */
@@ -53,6 +54,7 @@ export class Http2Connection {
     this.frame(type, flag, id, bytes, at, end),
   )
   private hasSettings = false
+  private readonly roundTrips: (() => void)[] = []
   /** Whether either side has sent GOAWAY. */
   private isLeaving = false
   private readonly headerFrames: HeaderFrames
@@ -124,6 +126,13 @@ export class Http2Connection {
     if (this.isOver) return
     this.hasAnswered = false
     this.sender.ping(pingContent, false)
+  }
+
+  /** Calls `done` when the client has read all frames that were sent before. It is not called if the connection ends. */
+  roundTrip(done: () => void): void {
+    if (this.isOver) return
+    this.roundTrips.push(done)
+    this.sender.ping(roundTripContent, false)
   }
 
   /** Sends GOAWAY. Streams that are open or in flight are still served; then the connection ends. */
@@ -251,7 +260,10 @@ export class Http2Connection {
   private pinged(flag: number, id: number, bytes: Buffer, at: number, end: number): void {
     if (id !== 0) throw protocolError('a ping is not for one stream')
     checkFrameSize(end - at === 8)
-    if ((flag & flags.ack) !== 0) return
+    if ((flag & flags.ack) !== 0) {
+      if (roundTripContent.equals(bytes.subarray(at, end))) this.roundTrips.shift()?.()
+      return
+    }
     this.floodGuard.pinged()
     this.sender.ping(bytes.subarray(at, end), true)
   }

@@ -56,6 +56,11 @@ export class Http2Server {
     for (const one of this.all) one.drain()
   }
 
+  /** Resolves when every client has read what was sent so far, or has gone. */
+  async roundTrip(): Promise<void> {
+    await Promise.all([...this.all].map((one) => one.roundTrip()))
+  }
+
   /** Destroys all connections, so that clients fail over to another server. */
   close(): void {
     this.pinging?.cancel()

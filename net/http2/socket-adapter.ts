@@ -70,6 +70,14 @@ export class SocketAdapter {
     this.flush()
   }
 
+  /** Resolves when the client has read what was sent so far, or the connection has closed. */
+  roundTrip(): Promise<void> {
+    return new Promise((resolve) => {
+      this.transport.once('close', () => resolve())
+      this.connection.roundTrip(resolve)
+    })
+  }
+
   /** Ends the connection at once. */
   destroy(): void {
     this.transport.destroy()

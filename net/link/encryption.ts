@@ -39,6 +39,11 @@ export interface Encryption {
   readonly listener?: () => ListenerCredentials
   /** Returns the credentials for a host name (SNI), or undefined to use the default ones. */
   readonly named?: ((host: string) => ListenerCredentials | undefined) | undefined
+  /**
+   * Beside `named`: returns the credentials for another program's client that has dialed this local IP address, or
+   * undefined to use the default ones. If `mayBeOwn`, the client cannot be told from our own of release 0.2.0.
+   */
+  readonly addressed?: ((address: string, mayBeOwn: boolean) => ListenerCredentials | undefined) | undefined
   /** If true, listeners do not request client certificates, which would make browsers show a selection dialog. */
   readonly isPublic?: boolean
   /** Whether this end is a cluster member. Listeners give priority to the handshakes of members. */

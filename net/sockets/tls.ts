@@ -2,6 +2,7 @@
  * The server and client sides of TLS 1.3, for links, HTTP/1 and HTTP/2. Loaded on demand, only by transports that
  * encrypt.
  */
+import { isIP } from 'node:net'
 import type { Socket } from 'node:net'
 import { connect, createSecureContext, createServer } from 'node:tls'
 import type { SecureContext, SecureContextOptions, Server, TLSSocket } from 'node:tls'
@@ -10,6 +11,8 @@ import type { Clock, Scheduler } from '../../base/index.ts'
 import { parseAddress } from '../link/address.ts'
 import { noteSecurity } from '../link/encryption.ts'
 import type { Credentials, Encryption, LinkSecurity, ListenerCredentials } from '../link/encryption.ts'
+import { readClientHello } from './client-hello.ts'
+import type { ClientHello } from './client-hello.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
 import { lookup } from './system-names.ts'
 import type { DialOptions } from '../link/transport.ts'
@@ -32,6 +35,8 @@ const sessionTimeout = 24 * 3_600
  * prioritize them.
  */
 const memberProtocol = 'nitrostate-member'
+/** The same for our clients, which must always get the default certificate. */
+const clientProtocol = 'nitrostate-client'
 /**
  * The offset of the session id in a ClientHello: after the record header, message header, version and random (RFC 8446,
  * 4.1.2).
@@ -86,10 +91,12 @@ export interface TlsListenerOptions {
  */
 export class TlsListener {
   private readonly options: TlsListenerOptions
-  /** The TLS servers and their current credentials, keyed by whether they request a client certificate. */
-  private readonly servers = new Map<boolean, { readonly server: Server; shown?: ListenerCredentials }>()
+  /**
+   * A server for each of the credentials, with and without a request for a client certificate. Node's `SNICallback` is no
+   * alternative: some versions keep the default certificate if the other one has a different kind of key.
+   */
+  private readonly servers = new WeakMap<object, Map<boolean, Server>>()
   private readonly limiter: HandshakeLimiter
-  private readonly contexts = new WeakMap<ListenerCredentials, SecureContext>()
   /** How many handshakes are done. */
   done = 0
 
@@ -98,20 +105,18 @@ export class TlsListener {
     this.limiter = new HandshakeLimiter(options)
   }
 
-  private makeServer(requestCert: boolean): Server {
+  private makeServer(shown: ListenerCredentials | undefined, requestCert: boolean): Server {
     const { options } = this
-    const { named } = options.encryption
     const server = createServer({
       minVersion,
       requestCert,
       rejectUnauthorized: false,
       sessionIdContext,
-      ...noAuthorities,
+      ...(shown === undefined ? noAuthorities : contextOptions(shown)),
       handshakeTimeout: options.timeoutMs,
       // Prefer HTTP/1.1, on which all our routes are served, and which curl and browsers offer. gRPC clients offer `h2`
       // without it.
       ALPNCallback: ({ protocols }) => ['http/1.1', 'h2'].find((one) => protocols.includes(one)),
-      SNICallback: named === undefined ? undefined : (host, done) => done(null, this.contextOf(named(host))),
     })
     server.on('secureConnection', (socket) => {
       this.done++
@@ -127,63 +132,73 @@ export class TlsListener {
     return this.limiter.waiting
   }
 
-  /** Queues a connection for its handshake. */
+  /** Queues a connection for its handshake. If there is a choice of certificates, its hello must be complete first. */
   take(socket: Socket, first: Buffer): void {
-    const held: Buffer[] = []
-    let heldBytes = 0
+    const { encryption, scheduler, timeoutMs } = this.options
+    let held = Buffer.alloc(0)
+    let hello: ClientHello | undefined
     const destroy = (): void => void socket.destroy()
-    // Keep reading while queued, to notice if the peer disconnects.
-    const read = (): void => {
-      const bytes = socket.read() as Buffer | null
-      if (bytes === null) return
-      held.push(bytes)
-      heldBytes += bytes.length
-      if (heldBytes > helloBytesMax) socket.destroy()
-    }
-    read()
-    socket.on('readable', read).on('error', destroy).on('end', destroy)
-    this.limiter.take(() => {
+    const timer = scheduler.after(timeoutMs, destroy)
+    const begin = (): boolean => {
       if (socket.destroyed) return false
       socket.off('readable', read).off('error', destroy).off('end', destroy)
-      const hello = Buffer.concat(held)
-      socket.unshift(hello)
-      this.serverFor(this.options.encryption.isPublic !== true && !isBrowserHello(hello)).emit('connection', socket)
+      socket.unshift(held)
+      const shown = (hello && this.chosenFor(hello, socket)) ?? encryption.listener?.()
+      this.serverFor(shown, encryption.isPublic !== true && !isBrowserHello(held)).emit('connection', socket)
       return true
-    }, first.includes(memberProtocol))
-  }
-
-  /** Returns the server, updated to the current credentials. */
-  private serverFor(requestCert: boolean): Server {
-    const kept = this.servers.get(requestCert) ?? { server: this.makeServer(requestCert) }
-    this.servers.set(requestCert, kept)
-    const shown = this.options.encryption.listener?.()
-    if (shown === undefined || shown === kept.shown) return kept.server
-    kept.shown = shown
-    const { ticketKeys } = shown
-    kept.server.setSecureContext({
-      ...contextOptions(shown),
-      ...(ticketKeys === undefined ? {} : { ticketKeys: Buffer.from(ticketKeys) }),
-    })
-    return kept.server
-  }
-
-  /**
-   * Returns the context for credentials that were selected by SNI. Session tickets always use the server's own keys.
-   */
-  private contextOf(shown: ListenerCredentials | undefined): SecureContext | undefined {
-    if (shown === undefined) return undefined
-    let context = this.contexts.get(shown)
-    if (context === undefined) {
-      context = createSecureContext(contextOptions(shown))
-      this.contexts.set(shown, context)
     }
-    return context
+    let isQueued = false
+    // Keep reading while queued, to notice if the peer disconnects.
+    const read = (): void => {
+      for (let bytes: unknown; (bytes = socket.read()) !== null;) held = Buffer.concat([held, bytes as Buffer])
+      if (held.length > helloBytesMax) return destroy()
+      if (isQueued) return
+      hello = encryption.named && readClientHello(held)
+      if (hello === undefined && encryption.named !== undefined) return
+      isQueued = true
+      timer.cancel()
+      this.limiter.take(begin, first.includes(memberProtocol))
+    }
+    socket
+      .on('readable', read)
+      .on('error', destroy)
+      .on('end', destroy)
+      .once('close', () => timer.cancel())
+    read()
+  }
+
+  private chosenFor({ host, protocols }: ClientHello, { localAddress = '' }: Socket): ListenerCredentials | undefined {
+    const { named, addressed } = this.options.encryption
+    // Some clients of gRPC send the address as a name.
+    if (host !== undefined && isIP(host) === 0) return named?.(host)
+    if (protocols.includes(memberProtocol) || protocols.includes(clientProtocol)) return undefined
+    return addressed?.(host ?? localAddress.replace(/^::ffff:(?=\d+\.)/, ''), protocols.join() === 'http/1.1')
+  }
+
+  private serverFor(shown: ListenerCredentials | undefined, requestCert: boolean): Server {
+    const servers = this.servers.get(shown ?? this) ?? new Map<boolean, Server>()
+    const server = servers.get(requestCert) ?? this.makeServer(shown, requestCert)
+    this.servers.set(shown ?? this, servers.set(requestCert, server))
+    return server
   }
 }
 
-function contextOptions({ key, certificates: cert, authorities }: ListenerCredentials): SecureContextOptions {
+function contextOptions({
+  key,
+  certificates: cert,
+  authorities,
+  ticketKeys,
+}: ListenerCredentials): SecureContextOptions {
   // Pass the list even if it is empty. Otherwise any certificate from a public CA would be accepted.
-  return { key, cert, ca: [...authorities], minVersion, sessionIdContext, sessionTimeout }
+  return {
+    key,
+    cert,
+    ca: [...authorities],
+    minVersion,
+    sessionIdContext,
+    sessionTimeout,
+    ticketKeys: ticketKeys && Buffer.from(ticketKeys),
+  }
 }
 
 /** A resumable TLS session, with the certificates that the server presented in the full handshake. */
@@ -256,7 +271,7 @@ export class TlsDialer {
         lookup,
         rejectUnauthorized: false,
         secureContext: this.contextOf(own),
-        ALPNProtocols: this.encryption.isMember === true ? [memberProtocol, 'http/1.1'] : ['http/1.1'],
+        ALPNProtocols: [this.encryption.isMember === true ? memberProtocol : clientProtocol, 'http/1.1'],
         ...(resumable === undefined ? {} : { session: resumable.ticket }),
       })
       const giveUp = (error: NitroError | undefined): void => {

@@ -1,9 +1,10 @@
-/** The progress bar of long-running CLI commands. It is drawn on standard error, and only if that is a terminal. */
+/** Shows the progress of long-running CLI commands on standard error. */
 import type { Timer } from '../../base/index.ts'
 import type { CliContext } from './context.ts'
 import { truncate } from './table.ts'
 
 const everyMs = 200
+const loggedEveryMs = 5_000
 const barCells = 24
 
 /** A running progress line. */
@@ -12,7 +13,7 @@ export interface Progress {
   stop(): Promise<void>
 }
 
-/** Shows `done()` of `total` until it is stopped. Without a total, shows only the count and its rate. */
+/** Shows `done()` of `total` until it is stopped. Without a total, shows only the count and its rate. Only on a terminal. */
 export function showProgress(context: CliContext, label: string, done: () => number, total?: number): Progress {
   const { stderr, scheduler, clock } = context
   if (!stderr.isTerminal) return { stop: async () => {} }
@@ -29,6 +30,27 @@ export function showProgress(context: CliContext, label: string, done: () => num
       timer.cancel()
       await stderr.write('\r\u001b[K')
     },
+  }
+}
+
+/** Runs work that reports its share from 0 to 1. A terminal shows it in place; a log gets a line every few seconds. */
+export async function withPercentage<T>(
+  { stderr, clock }: CliContext,
+  label: string,
+  work: (report: (share: number) => void) => Promise<T>,
+): Promise<T> {
+  const intervalMs = stderr.isTerminal ? everyMs : loggedEveryMs
+  const startedMs = clock.monotonicMs()
+  let shownMs = startedMs
+  try {
+    return await work((share) => {
+      if (clock.monotonicMs() - shownMs < intervalMs) return
+      shownMs = clock.monotonicMs()
+      const line = `${label} ${Math.floor(share * 100)}%`
+      void stderr.write(stderr.isTerminal ? `\r\u001b[K${line}` : `${line}\n`)
+    })
+  } finally {
+    if (stderr.isTerminal && shownMs > startedMs) await stderr.write('\r\u001b[K')
   }
 }
 

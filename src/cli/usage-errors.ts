@@ -6,6 +6,7 @@ import { type Command, CommanderError } from 'commander'
 import { isNitroError } from '../../base/index.ts'
 import { shellLine } from '../server/index.ts'
 import { permissionHint } from './permission-hint.ts'
+import { etcdFlagHints } from './etcd-flags.ts'
 import { errorText, hintLine } from './failure.ts'
 import { suggestionFor } from './suggestions.ts'
 import { wordsOf } from './help.ts'
@@ -41,6 +42,8 @@ export function failureText(args: readonly string[], root: Command, error: unkno
       namespace: command.opts<{ readonly namespace?: string }>().namespace,
     })
   }
+  const ofEtcd = ['server', 'dev', 'restore'].includes(command.name()) ? etcdFlagHints(args) : []
+  if (ofEtcd.length > 0) return ofEtcd.map((hint) => hintLine(hint, invocation)).join('')
   if (meant !== undefined) return `hint: ${meant}\n`
   // A group without a command has printed its help.
   return error.code === 'commander.help'
@@ -75,7 +78,10 @@ function withOwnVerb(args: readonly string[], root: Command): readonly string[] 
 export function withoutGuess(text: string, args: readonly string[]): string {
   const [, typed = '', guess = ''] = /'-{0,2}([^']+)'\n\(Did you mean (?:one of )?-{0,2}([\w-]+)/.exec(text) ?? []
   const isTypo = guess.includes(typed) || typed.slice(0, 2).toLowerCase().includes(guess.charAt(0))
-  return isTypo && suggestionFor(args) === undefined && !verbs.flat().includes(typed)
+  return isTypo &&
+    suggestionFor(args) === undefined &&
+    !verbs.flat().includes(typed) &&
+    etcdFlagHints([`--${typed}`]).length === 0
     ? text
     : text.replace(/\n\(Did you mean .*\)/, '')
 }

@@ -4,6 +4,7 @@
  */
 import { X509Certificate, createHash, createPrivateKey } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
+import { isIP } from 'node:net'
 import { NitroError, messageOf } from '../../base/index.ts'
 
 /** A private key and its matching certificate chain, in PEM. */
@@ -14,6 +15,9 @@ export interface OperatorPair {
   readonly endMs: number
   /** Whether the certificate is for a host name. */
   covers(host: string): boolean
+  coversAddress(address: string): boolean
+  /** Whether one of these authorities has issued the certificate, or one of its intermediates. */
+  isIssuedBy(authorities: readonly string[]): boolean
 }
 
 interface Block {
@@ -44,12 +48,20 @@ export async function readOperatorPair(contents: readonly Uint8Array[], nowMs: n
   const { own, key, startMs, endMs } = newest
   if (endMs < nowMs) throw invalid(`the certificate ended at ${own.validTo}`)
   if (startMs > nowMs) throw invalid(`the certificate begins only at ${own.validFrom}`)
+  const chain = chainOf(own, certificates)
   const pair = {
     key: key.export({ format: 'pem', type: 'pkcs8' }).toString(),
-    certificates: chainOf(own, certificates).join(''),
+    certificates: chain.join(''),
   }
   await checkUse(pair)
-  return { ...pair, endMs, covers: (host) => own.checkHost(host) !== undefined }
+  return {
+    ...pair,
+    endMs,
+    covers: (host) => own.checkHost(host) !== undefined,
+    coversAddress: (address) => isIP(address) !== 0 && !address.includes('%') && own.checkIP(address) !== undefined,
+    isIssuedBy: (authorities) =>
+      authorities.some((text) => chain.some((one) => isIssuer(new X509Certificate(text), one))),
+  }
 }
 
 /** The certificates of authorities in files, PEM. Throws `CertificateInvalid`. */
@@ -59,12 +71,18 @@ export function readOperatorAuthorities(contents: readonly Uint8Array[]): readon
   for (const one of authorities) {
     const name = one.subject.replaceAll('\n', ', ')
     if (!one.ca) throw invalid(`the certificate of ${name} is not that of an authority`)
-    // TLS verifies a chain up to its root. Without the root, it would reject every certificate that this authority
-    // issued.
-    const isWhole = authorities.some((issuer) => isIssuer(issuer, one))
-    if (!isWhole) throw invalid(`the certificate of the authority that has issued that of ${name} is missing`)
   }
-  return authorities.map(String)
+  return authorities.map((one) => (authorities.some((issuer) => isIssuer(issuer, one)) ? String(one) : asAnchor(one)))
+}
+
+/**
+ * OpenSSL verifies a chain up to its root, unless an intermediate carries a trust setting. This appends one, in DER: a
+ * sequence with the sequence of trusted purposes, here only clientAuth (1.3.6.1.5.5.7.3.2).
+ */
+function asAnchor({ raw }: X509Certificate): string {
+  const trusted = Buffer.concat([raw, Buffer.from('300c300a06082b06010505070302', 'hex')])
+  const lines = trusted.toString('base64').replaceAll(/.{1,64}/g, '$&\n')
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`
 }
 
 /** Derives TLS session ticket keys that differ for each list of authorities. */

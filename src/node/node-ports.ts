@@ -35,7 +35,18 @@ export function encryptionOf(options: NodeOptions, operator?: OperatorCertificat
   const certificates = ports?.certificates ?? nodeCertificates
   const isBft = options.consensus === 'bft'
   const canEncrypt = ports?.transport === undefined || ports.transport.encrypted !== undefined
-  return new NodeEncryption({ mode, listen, insecure, isInvited, isBft, canEncrypt, wallMs, certificates, operator })
+  return new NodeEncryption({
+    mode,
+    listen,
+    insecure,
+    isInvited,
+    isBft,
+    canEncrypt,
+    wallMs,
+    certificates,
+    operator,
+    certByAddress: options.certByAddress,
+  })
 }
 
 /** Returns the certificates that the operator supplies as files, or undefined if none are configured. */

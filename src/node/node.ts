@@ -358,6 +358,7 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
       engine: trustEngine,
       certificates: ports.certificates ?? nodeCertificates,
       certificateTtlMs: options.certificateTtlMs ?? Infinity,
+      trustedCaUser: options.trustedCaUser,
     })
     this.initialSettings = new InitialSettings(replica, engine, checkedChanges(options.initialSettings ?? {}))
     this.service.trustWaitingFor = () => this.nodeTrust.waitingFor || this.initialSettings.waitingFor

@@ -60,6 +60,13 @@ export interface NodeOptions<List extends readonly Program[] = readonly Program[
    * of a certificate that they issued is its user, which may not be `root` or a service.
    */
   readonly trustedCaFile?: string | undefined
+  /** The user of every certificate that `trustedCaFile` has issued, in place of its common name. It may be `root`. Needs `tls`. */
+  readonly trustedCaUser?: string | undefined
+  /**
+   * Whether clients other than NitroState's get `certFile` when they dial an IP address. With `auto`, the default, they do
+   * if it names that address and an authority of `trustedCaFile` has issued it. `always` shuts out clients of 0.2.0.
+   */
+  readonly certByAddress?: 'auto' | 'always' | 'never' | undefined
   /** Allow plain text beyond loopback addresses. */
   readonly insecure?: boolean | undefined
   /** Programs in addition to the built-in programs, each in any number of versions. Only versions that all members have are run. */
@@ -183,6 +190,8 @@ const nodeRules = new OptionRules<NodeOptions>(
     certFile: 'any',
     keyFile: 'any',
     trustedCaFile: 'any',
+    trustedCaUser: 'string',
+    certByAddress: 'string',
     allowOrigin: 'any',
     companyLogins: 'any',
     print: 'any',
@@ -213,6 +222,7 @@ export function checkOptions(options: NodeOptions): void {
   const { peers, join, programs } = options
   for (const name of texts) checkText(options[name], name)
   checkFiles(options)
+  checkUseOfFiles(options)
   if (options.companyLogins) checkOidcProvider(options.companyLogins)
   checkFoundingSecret(options.foundingSecret)
   if (options.tls !== undefined && !tlsModes.includes(options.tls)) {
@@ -243,6 +253,21 @@ function checkFiles({ certFile, keyFile, trustedCaFile, tls }: NodeOptions): voi
   if (tls !== 'off' || (certFile === undefined && trustedCaFile === undefined)) return
   const name = certFile === undefined ? 'trustedCaFile' : 'certFile'
   throw new NitroError('InvalidArgument', `${name} has no use with tls off: leave one of them out`)
+}
+
+function checkUseOfFiles({ certByAddress, certFile, discover, tls, trustedCaFile, trustedCaUser }: NodeOptions): void {
+  const refuse = (message: string): never => {
+    throw new NitroError('InvalidArgument', message)
+  }
+  if (![undefined, 'auto', 'always', 'never'].includes(certByAddress)) {
+    refuse(`certByAddress is ${JSON.stringify(certByAddress)}; it must be auto, always or never`)
+  }
+  if (certByAddress === 'always' && certFile === undefined) refuse('certByAddress: certFile is missing')
+  if (trustedCaUser === undefined) return
+  if (trustedCaFile === undefined) refuse('trustedCaUser: trustedCaFile is missing, the file with the authority')
+  if (trustedCaUser === '' || trustedCaUser.includes('/')) refuse('trustedCaUser must name a user, and no service')
+  if ((tls ?? discover) === undefined)
+    refuse("trustedCaUser needs tls: 'on', or clients without a certificate would get in too")
 }
 
 const oidcRules = new OptionRules<OidcProvider>({

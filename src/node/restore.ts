@@ -5,13 +5,16 @@ import { holdsDrawKey } from '../../execution/index.ts'
 import { parseAddress } from '../../net/index.ts'
 import { foundingBytes, seedName } from '../replica/index.ts'
 import {
+  isEtcdSnapshot,
   nodeCrypto,
   nodeFiles,
   readSnapshotFile,
   saveSnapshotFile,
   verifySnapshotFile,
+  withEtcdSnapshot,
   writeIdentity,
 } from '../storage/index.ts'
+import type { EtcdSnapshotInfo } from '../storage/index.ts'
 import { saveSecret, secretOf, trustIn } from './trust/restoring.ts'
 
 const restoreRules = new OptionRules<RestoreOptions>({
@@ -21,6 +24,8 @@ const restoreRules = new OptionRules<RestoreOptions>({
   listen: 'string',
   peers: 'object',
   keys: 'string',
+  skipHashCheck: 'boolean',
+  onProgress: 'function',
   files: 'object',
   crypto: 'object',
   random: 'object',
@@ -28,7 +33,7 @@ const restoreRules = new OptionRules<RestoreOptions>({
 
 /** The snapshot to restore, and the member to restore it for. */
 export interface RestoreOptions {
-  /** A snapshot file. */
+  /** A snapshot file of NitroState, or of etcd from 3.4 on. */
   readonly file: string
   /** The data directory to make. If it exists, it must be empty. */
   readonly dataDir: string
@@ -43,6 +48,10 @@ export interface RestoreOptions {
    * new cluster.
    */
   readonly keys?: string | undefined
+  /** Accepts a database of etcd that has no checksum, such as the file `member/snap/db` of a stopped member. */
+  readonly skipHashCheck?: boolean | undefined
+  /** Gets the share of a snapshot of etcd that has been converted, from 0 to 1. */
+  readonly onProgress?: ((share: number) => void) | undefined
   /** Ports, for tests. */
   readonly files?: Files | undefined
   readonly crypto?: Crypto | undefined
@@ -64,14 +73,22 @@ export interface RestoreResult {
    * key.
    */
   readonly hadDrawKey: boolean
+  /** What the file held, if it was a snapshot of etcd. */
+  readonly etcd?: EtcdSnapshotInfo
 }
 
+type Seed = Omit<RestoreResult, 'clusterId'>
+type Ports = { readonly files: Files; readonly crypto: Crypto }
+
 const incarnationBytes = 16
+/** What a new volume has, and what an interrupted restore leaves. */
+const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tmp`])
 
 /**
  * Makes a data directory out of a snapshot file. Run it for every member with the same file, then start the members with the
  * same `peers`. They form a new cluster, with new incarnations, a new cluster id, and revisions that were never used before.
- * Throws `SnapshotInvalid`, `NotFound`, `InvalidArgument` (the directory is not empty), `DiskFull`.
+ * Throws `SnapshotInvalid`, `NotFound`, `InvalidArgument` (the directory is not empty), `DiskFull`; for a snapshot of etcd also
+ * `UnsupportedFormat` and `LimitExceeded`.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreResult> {
   checkObject(options, 'what restoreSnapshot is given', "{ file: 'backup.snap', dataDir: 'data/n1', ... }")
@@ -88,21 +105,8 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   if (peers !== undefined && !Object.hasOwn(peers, name)) {
     throw new NitroError('InvalidArgument', `peers: ${name} itself is missing`)
   }
-  const info = await verifySnapshotFile(files, file, crypto)
-  if ((await files.list(dataDir)).length > 0) {
-    const message = `${dataDir} is not empty; a restore makes a new directory. Delete what a restore that was cut short has left`
-    throw new NitroError('InvalidArgument', message)
-  }
-  let hadDrawKey = false
-  const trust = await trustIn(files, file, crypto, (key, value) => {
-    hadDrawKey ||= holdsDrawKey(key, value)
-  })
-  // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
-  const secret = options.keys === undefined ? undefined : await secretOf(trust, options.keys, files)
-  await files.makeDirectory(dataDir)
-  // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
-  if (secret !== undefined) await saveSecret(secret, dataDir, { files, random: options.random })
-  await saveSnapshotFile(files, `${dataDir}/${seedName}`, readSnapshotFile(files, file), crypto)
+  const save = (await isEtcdSnapshot(files, file)) ? saveSeedOfEtcd : saveSeed
+  const seed = await save(options, { files, crypto })
   const incarnation = (options.random ?? systemRandom).bytes(incarnationBytes)
   await writeIdentity(files, dataDir, {
     name,
@@ -114,6 +118,39 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<RestoreR
   })
   const alone = listen !== undefined && Object.keys(peers ?? {}).length <= 1
   const clusterId = alone ? hex(crypto.sha256(foundingBytes([{ name, incarnation, address: listen }]))) : ''
-  const inviteAnew = options.keys === undefined ? trust.holders : []
-  return { clusterId, revision: info.revision, records: info.records, inviteAnew, hadDrawKey }
+  return { clusterId, ...seed }
+}
+
+async function saveSeed({ file, dataDir, keys, random }: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
+  const { revision, records } = await verifySnapshotFile(files, file, crypto)
+  await checkEmpty(files, dataDir)
+  let hadDrawKey = false
+  const trust = await trustIn(files, file, crypto, (key, value) => {
+    hadDrawKey ||= holdsDrawKey(key, value)
+  })
+  // Wrong keys are refused before anything is written, or the next try would find a directory that is not empty.
+  const secret = keys === undefined ? undefined : await secretOf(trust, keys, files)
+  await files.makeDirectory(dataDir)
+  // First, so that no node starts from a directory that has the data, but not the keys that were asked for.
+  if (secret !== undefined) await saveSecret(secret, dataDir, { files, random })
+  await saveSnapshotFile(files, `${dataDir}/${seedName}`, readSnapshotFile(files, file), crypto)
+  return { revision, records, inviteAnew: keys === undefined ? trust.holders : [], hadDrawKey }
+}
+
+async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports): Promise<Seed> {
+  const { file, dataDir, keys, skipHashCheck, onProgress } = options
+  if (keys !== undefined) throw new NitroError('InvalidArgument', 'keys: a snapshot of etcd needs no keys of a member')
+  await checkEmpty(files, dataDir)
+  return withEtcdSnapshot(file, { files, crypto, skipHashCheck, onProgress }, async ({ info, chunks }) => {
+    await files.makeDirectory(dataDir)
+    const { revision, records } = await saveSnapshotFile(files, `${dataDir}/${seedName}`, chunks, crypto)
+    onProgress?.(1)
+    return { revision, records, inviteAnew: [], hadDrawKey: false, etcd: info }
+  })
+}
+
+async function checkEmpty(files: Files, dataDir: string): Promise<void> {
+  if ((await files.list(dataDir)).every((name) => ignoredNames.has(name))) return
+  const message = `${dataDir} is not empty; a restore makes a new directory. Delete what a restore that was cut short has left`
+  throw new NitroError('InvalidArgument', message)
 }

@@ -24,6 +24,7 @@ import { flagName, settingNames, settings } from './settings.ts'
 /** The levels that a log line can have, and `silent` for no log. */
 export const logLevels = ['debug', 'info', 'warn', 'error', 'silent'] as const
 export const tlsModes = ['on', 'both', 'off'] as const
+const certByAddressModes = ['auto', 'always', 'never'] as const
 export const logFormats = ['auto', 'json', 'pretty'] as const
 
 /** Validated options of {@link runServer}. */
@@ -45,6 +46,8 @@ export interface ServerOptions extends ServerDiscoveryOptions {
   readonly certFile: string | undefined
   readonly keyFile: string | undefined
   readonly trustedCaFile: string | undefined
+  readonly trustedCaUser?: string | undefined
+  readonly certByAddress?: (typeof certByAddressModes)[number] | undefined
   /** Which of name and address the operator has not chosen. */
   readonly unchosen: { readonly name: boolean; readonly listen: boolean }
   /** The address by which the cluster knows this member, once its data directory has been read. */
@@ -73,6 +76,7 @@ export interface ServerOptions extends ServerDiscoveryOptions {
   readonly quotaKeys: number | undefined
   readonly historyRevisions: number | undefined
   readonly historyBytes: number | undefined
+  readonly watchProgressMs?: number | undefined
   readonly flagsUpTo: number | undefined
   readonly tickMs: number | undefined
   readonly electionTimeoutMs: number | undefined
@@ -135,13 +139,15 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     join,
     learner: readBoolean(given.learner) ?? false,
     invite: readText(given.invite),
-    tls: readChoice(given.tls, tlsModes),
+    tls: readChoice(given.tls, tlsModes) ?? (given.trustedCaUser && 'on'),
     foundingSecret: homePathOf(readText(given.foundingSecret)),
     ...discovery,
     certificateTtlMs: readMilliseconds(given.certificateTtlMs, 1_000, Number.MAX_SAFE_INTEGER),
     certFile: homePathOf(readText(given.certFile)),
     keyFile: homePathOf(readText(given.keyFile)),
     trustedCaFile: homePathOf(readText(given.trustedCaFile)),
+    trustedCaUser: readText(given.trustedCaUser),
+    certByAddress: readChoice(given.certByAddress, certByAddressModes),
     unchosen: { name: given.name === undefined, listen: given.listen === undefined && peers === undefined },
     insecure: readBoolean(given.insecure) ?? false,
     allowOrigin: (readList(given.allowOrigin) ?? []).map((one) => readOrigin(one, given.allowOrigin?.origin)),
@@ -156,6 +162,7 @@ export function resolveServerOptions(sources: ServerOptionSources): ServerOption
     quotaKeys: readCount(given.quotaKeys, Number.MAX_SAFE_INTEGER),
     historyRevisions: readCount(given.historyRevisions, Number.MAX_SAFE_INTEGER),
     historyBytes: readSize(given.historyBytes),
+    watchProgressMs: readMilliseconds(given.watchProgressMs, 100, 86_400_000),
     flagsUpTo: readCount(given.flagsUpTo, 255),
     tickMs: readMilliseconds(given.tickMs, 1, 60_000),
     electionTimeoutMs: readMilliseconds(given.electionTimeoutMs, 3, 600_000),

@@ -8,6 +8,7 @@ import { type EtcdNode, etcdGateway, etcdVersion } from '../platform/gateway/etc
 import { loadPrograms, openNode, type Node, type NodeOptions, version } from '../node/index.ts'
 import { nodeCrypto } from '../storage/index.ts'
 import { warnOnAddressMismatch } from './address-mismatch.ts'
+import { withEtcdMetrics } from './etcd-metrics.ts'
 import { exitCodeOf, explainFatal, serverExit } from './explain.ts'
 import { failpointOf } from './failpoint.ts'
 import type { ServerHost } from './host.ts'
@@ -20,6 +21,8 @@ import { type Notify, ReadinessNotifier } from './sd-notify.ts'
 
 /** A write that has run this long when a stop is given up is taken to hang. */
 const hungWriteMs = 1_000
+/** How long a stop waits for the calls of etcd's clients. */
+const drainMs = 4_000
 
 /** The name of the server's node, and an address at which it answers. */
 export type LocalMember = Pick<NodeStatus, 'name' | 'address'>
@@ -56,7 +59,10 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     etcd: (request, response) => etcd.request(request, response),
     auth: () => running(node).auth,
     scheduler,
-    metrics,
+    metrics: {
+      contentType: metrics.contentType,
+      render: async () => withEtcdMetrics(await metrics.render(), etcd.calls()),
+    },
   }
   const etcd = etcdGateway({
     node: () => node,
@@ -66,6 +72,7 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     logger,
     http: http2Routes(sources),
     allowOrigins,
+    watchProgressMs: options.watchProgressMs,
   })
   const source = host.stops(options.exitWithParent)
   const supervisor = new ReadinessNotifier(parts.notify, scheduler)
@@ -94,8 +101,9 @@ export async function runServer(options: ServerOptions, host: ServerHost, parts:
     const end = await Promise.race([node.stopped.then((error) => ({ error })), stop.reason])
     stop.cancel()
     supervisor.reportStopping()
-    if (typeof end === 'string')
-      return await shutDown(node, end, { host, options, scheduler, source, logger, stopSidecars })
+    const drain = (): Promise<unknown> =>
+      Promise.all([stopSidecars(), etcd.drain(Math.min(drainMs, options.shutdownGraceMs / 2))])
+    if (typeof end === 'string') return await shutDown(node, end, { host, options, scheduler, source, logger, drain })
     void stopSidecars()
     return ended(end.error, { ...options, name }, host)
   } catch (error) {
@@ -135,6 +143,8 @@ function nodeOptionsOf(
     certFile,
     keyFile,
     trustedCaFile,
+    trustedCaUser: options.trustedCaUser,
+    certByAddress: options.certByAddress,
     ...discoveryOf(options),
     watchMemory: options.watchMemory ?? 'dedicated',
     ...(allowOrigin.length === 0 ? {} : { allowOrigin }),
@@ -212,19 +222,19 @@ async function shutDown(
     scheduler,
     source,
     logger,
-    stopSidecars,
+    drain,
   }: {
     host: ServerHost
     options: ServerOptions
     scheduler: Scheduler
     source: StopSource
     logger: Logger
-    stopSidecars: () => Promise<void>
+    drain: () => Promise<unknown>
   },
 ): Promise<number> {
   logger.info({ reason }, 'stopping')
   // When the parent ends, all its nodes end, so there is nobody to take leadership over.
-  const stop = (): Promise<void> => stopSidecars().then(() => node.close({ transfer: reason !== parentGone }))
+  const stop = (): Promise<void> => drain().then(() => node.close({ transfer: reason !== parentGone }))
   const outcome = await stopWithin({ stop, graceMs: options.shutdownGraceMs, scheduler, source })
   if (outcome === 'stopped') {
     logger.info({}, 'stopped')

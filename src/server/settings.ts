@@ -133,11 +133,23 @@ export const settings = {
     'NITROSTATE_KEY_FILE',
     'its private key, PEM (default: read from the certificate file)',
   ),
+  certByAddress: setting(
+    'text',
+    '--cert-by-address <mode>',
+    'NITROSTATE_CERT_BY_ADDRESS',
+    "whether clients other than NitroState's get --cert-file when they dial an IP address: always, never or auto, which is if it names the address and comes from --trusted-ca-file (default: auto)",
+  ),
   trustedCaFile: setting(
     'text',
     '--trusted-ca-file <file>',
     'NITROSTATE_TRUSTED_CA_FILE',
     'additional authorities for client certificates, PEM; the common name is the user',
+  ),
+  trustedCaUser: setting(
+    'text',
+    '--trusted-ca-user <user>',
+    'NITROSTATE_TRUSTED_CA_USER',
+    'every certificate of --trusted-ca-file is this user, such as root, whatever its common name; implies --tls on',
   ),
   insecure: setting(
     'boolean',
@@ -246,6 +258,12 @@ export const settings = {
     '--history-bytes <bytes>',
     'NITROSTATE_HISTORY_BYTES',
     'first value of how much history the cluster keeps (default: 256M in a new cluster)',
+  ),
+  watchProgressMs: setting(
+    'milliseconds',
+    '--watch-progress-ms <ms>',
+    'NITROSTATE_WATCH_PROGRESS_MS',
+    "how often a quiet watch over etcd's API is told the revision, if it has asked for that (default: 600000)",
   ),
   watchMemory: setting(
     'text',

@@ -21,6 +21,8 @@ const scripts: Readonly<Record<string, string>> = {
   watch: 'a thousand watches while leaders are killed',
   etcd: 'clients of etcd, as they are',
   differ: 'the same random requests to etcd and to a server of ours; needs etcd',
+  moving: 'keys, leases and users move in from a real etcd, and keys and leases back out; needs etcd and etcdutl',
+  kubernetes: 'a control plane of Kubernetes moves from etcd, and works through restarts; needs their programs',
   locks: 'processes fight for locks while servers and holders are killed',
   install: 'the package from git and from a file, its command, types and examples',
   toolchains: 'the package under npm, pnpm and Yarn, in frameworks, bundles and Jest, and on Bun and Deno',

@@ -6,14 +6,22 @@ import { NitroError, hex, isNitroError } from '../../../base/index.ts'
 import { StoredPrograms } from '../../../execution/index.ts'
 import { restoreSnapshot } from '../../node/index.ts'
 import { homePath, readPeers, shellLine } from '../../server/index.ts'
-import { nodeCrypto, nodeFiles, saveSnapshotFile, verifySnapshotFile } from '../../storage/index.ts'
+import {
+  isEtcdSnapshot,
+  nodeCrypto,
+  nodeFiles,
+  saveSnapshotFile,
+  verifySnapshotFile,
+  withEtcdSnapshot,
+} from '../../storage/index.ts'
 import type { SnapshotFileInfo } from '../../storage/index.ts'
 import { endpoint } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
 import { printRecord, type Row } from '../output.ts'
-import { showProgress } from '../progress.ts'
+import { showProgress, withPercentage } from '../progress.ts'
 import { sharedOptions, addSharedOptions, withClient } from '../shared-options.ts'
+import { copyToEtcdCommand } from './copy-to-etcd.ts'
 
 interface RestoreFlags {
   readonly name?: string
@@ -21,6 +29,7 @@ interface RestoreFlags {
   readonly listen?: string
   readonly peers?: Readonly<Record<string, string>>
   readonly keys?: string
+  readonly skipHashCheck?: boolean
 }
 
 const examples = `
@@ -30,6 +39,9 @@ Examples:
 
   # a new cluster of one node
   nitrostate snapshot restore backup.snap --name n1 --data-dir data/n1 --listen 127.0.0.1:7401
+
+  # the same from a file of "etcdctl snapshot save"
+  nitrostate snapshot restore etcd.db --name n1 --data-dir data/n1 --listen 127.0.0.1:2379
 
   # a new cluster of replicas that use discover
   nitrostate snapshot restore backup.snap --data-dir data`
@@ -41,6 +53,7 @@ export function snapshotCommand(context: CliContext): Command {
     .addCommand(saveCommand(context))
     .addCommand(verifyCommand(context))
     .addCommand(restoreCommand(context))
+    .addCommand(copyToEtcdCommand(context))
 }
 
 function saveCommand(context: CliContext): Command {
@@ -71,24 +84,32 @@ function saveCommand(context: CliContext): Command {
 function verifyCommand(context: CliContext): Command {
   return addSharedOptions(new Command('verify'), ['output'])
     .description('check that a snapshot file is not damaged, and list its programs')
-    .argument('<file>', 'snapshot file to read')
-    .action(async (file: string, _options: unknown, command: Command) => {
-      const stored = new StoredPrograms()
-      const visit = (key: Uint8Array, value: Uint8Array): void => stored.add(key, value)
-      const info = await verifySnapshotFile(nodeFiles, file, nodeCrypto, visit).catch(explainFileError(file))
-      const row = {
-        ...infoRow(file, info),
-        programs: versionList(stored.inCode),
-        modules: versionList(stored.deployed),
-      }
+    .argument('<file>', 'snapshot file of NitroState or etcd')
+    .addOption(skipHashCheckOption())
+    .action(async (file: string, { skipHashCheck }: Pick<RestoreFlags, 'skipHashCheck'>, command: Command) => {
+      const row = await verify(file, skipHashCheck).catch(explainFileError(file))
       await printRecord(context, sharedOptions(context, command).output ?? 'table', row, 'file')
     })
+}
+
+async function verify(file: string, skipHashCheck: boolean | undefined): Promise<Row> {
+  if (await isEtcdSnapshot(nodeFiles, file)) {
+    const options = { files: nodeFiles, crypto: nodeCrypto, skipHashCheck }
+    return withEtcdSnapshot(file, options, async ({ info }) => ({ file, format: 'etcd', ...info }))
+  }
+  const stored = new StoredPrograms()
+  const info = await verifySnapshotFile(nodeFiles, file, nodeCrypto, (key, value) => stored.add(key, value))
+  return { ...infoRow(file, info), programs: versionList(stored.inCode), modules: versionList(stored.deployed) }
+}
+
+function skipHashCheckOption(): Option {
+  return new Option('--skip-hash-check', 'accept a database of etcd without a checksum, such as member/snap/db')
 }
 
 function restoreCommand(context: CliContext): Command {
   return addSharedOptions(new Command('restore'), ['output'])
     .description('create the data directory for a node of a new cluster from a snapshot file')
-    .argument('<file>', 'snapshot file to read')
+    .argument('<file>', 'snapshot file of NitroState or etcd')
     .option('--name <name>', 'name of the node that will use the directory (omit it with discover)')
     .requiredOption('--data-dir <dir>', 'directory to create; if it exists, it must be empty (required)', homePath)
     .addOption(new Option('--listen <host:port>', 'address of the node (omit it with discover)').argParser(endpoint))
@@ -99,10 +120,12 @@ function restoreCommand(context: CliContext): Command {
       ).argParser(peerList),
     )
     .option('--keys <dir>', 'data directory of any old member: with it, all identities stay good', homePath)
+    .addOption(skipHashCheckOption())
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
-      const { inviteAnew, hadDrawKey, ...result } = await restoreSnapshot({ file, ...flags }).catch(
-        explainFileError(file),
-      )
+      const { inviteAnew, hadDrawKey, etcd, ...own } = await withPercentage(context, 'converting', (onProgress) =>
+        restoreSnapshot({ file, ...flags, onProgress }),
+      ).catch(explainFileError(file))
+      const result = etcd === undefined ? own : { clusterId: own.clusterId, ...etcd }
       await printRecord(context, sharedOptions(context, command).output ?? 'table', result, 'clusterId')
       if (inviteAnew.length > 0) {
         const names = inviteAnew.map(escapeText).join(', ')
@@ -111,7 +134,7 @@ function restoreCommand(context: CliContext): Command {
         await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
       if (hadDrawKey) await note(context, drawsNote(context))
-      await note(context, startNote(context, flags))
+      await note(context, startNote(context, flags, etcd !== undefined))
     })
 }
 
@@ -150,7 +173,11 @@ function drawsNote({ invocation }: CliContext): string {
   )
 }
 
-function startNote({ invocation }: CliContext, { name, dataDir, listen, peers }: RestoreFlags): string {
+function startNote(
+  { invocation }: CliContext,
+  { name, dataDir, listen, peers }: RestoreFlags,
+  isFromEtcd: boolean,
+): string {
   if (name === undefined || listen === undefined) {
     return (
       'Now start all replicas with their usual discover and join secret: one on this directory, the others on empty ones.\n' +
@@ -165,7 +192,10 @@ function startNote({ invocation }: CliContext, { name, dataDir, listen, peers }:
     list.length > 1
       ? 'With TLS, give all the same --founding-secret. For BFT, add --consensus bft and --operator.\n'
       : ''
-  return `${together}Add --tls on and --services if the old servers had them. If they had --programs, add that too. Now start the node:\n  ${invocation} ${line}`
+  const more = isFromEtcd
+    ? 'etcd\'s flags are not in its snapshot: the manual\'s page "Moving from etcd" translates them.'
+    : 'Add --tls on and --services if the old servers had them. If they had --programs, add that too.'
+  return `${together}${more} Now start the node:\n  ${invocation} ${line}`
 }
 
 function peerList(value: string): Readonly<Record<string, string>> {

@@ -3,18 +3,20 @@
  * the resulting credential is stored:
  *
  *   u8 format 1, u8 log2 of N, u8 r, u8 p, 16 bytes salt, 32 bytes scrypt(password, salt)
+ *   u8 format 2, a hash of bcrypt as text; only from a snapshot of etcd, until the password is changed
  *
  * The cost parameters are those of OWASP's password storage cheat sheet for 16 MiB of memory. Each credential includes
  * them, so they can change.
  */
-import { ByteReader, ByteWriter, NitroError, sameSecret } from '../../../base/index.ts'
+import { ByteReader, ByteWriter, NitroError, latin1, sameSecret } from '../../../base/index.ts'
 import type { Clock, Random, Scheduler, ScryptCost, Secrets } from '../../../base/index.ts'
+import { credentialFormats } from '../../../execution/machine/foreign-state.ts'
 import type { LoginOptions, RequestOptions } from '../../api/index.ts'
+import { matchesBcrypt } from './bcrypt.ts'
 import { LoginThrottle, throttleKey } from './login-throttle.ts'
 import { PasswordCache } from './password-cache.ts'
 import { FairQueue } from '../../waiting/index.ts'
 
-const format = 1
 const saltBytes = 16
 const hashBytes = 32
 const cost: ScryptCost = { logN: 14, r: 8, p: 5 }
@@ -42,6 +44,7 @@ export class Passwords {
   private readonly known: PasswordCache
   private readonly throttle: LoginThrottle
   private readonly clock: Clock
+  private readonly scheduler: Scheduler
   /** The credential that is used for users that don't exist, so that their logins take as long as others. */
   private decoy: Uint8Array | undefined
 
@@ -50,6 +53,7 @@ export class Passwords {
     this.random = random
     this.hashes = new FairQueue({ scheduler, concurrency: secrets.atOnce ?? 1, ...waiting })
     this.clock = clock
+    this.scheduler = scheduler
     this.throttle = new LoginThrottle(clock, scheduler)
     this.known = new PasswordCache({ secrets, random, clock, ...known })
   }
@@ -60,7 +64,7 @@ export class Passwords {
     const salt = this.random.bytes(saltBytes)
     const hash = await this.hashes.run('', () => this.secrets.derive(password, salt, cost), options)
     const writer = new ByteWriter(64)
-    writer.u8(format)
+    writer.u8(credentialFormats.scrypt)
     writer.u8(cost.logN)
     writer.u8(cost.r)
     writer.u8(cost.p)
@@ -126,8 +130,18 @@ export class Passwords {
       await this.secrets.derive(password, this.decoy, cost)
       return false
     }
+    const isRight =
+      credential[0] === credentialFormats.bcrypt
+        ? await matchesBcrypt(password, latin1(credential.subarray(1)), this.scheduler)
+        : await this.matchesScrypt(password, credential)
+    if (isRight) this.known.add(credential, password)
+    return isRight
+  }
+
+  private async matchesScrypt(password: string, credential: Uint8Array): Promise<boolean> {
     const reader = new ByteReader(credential)
-    if (reader.u8() !== format) throw new NitroError('UnsupportedFormat', 'a credential of a later version')
+    if (reader.u8() !== credentialFormats.scrypt)
+      throw new NitroError('UnsupportedFormat', 'a credential of a later version')
     const made = { logN: reader.u8(), r: reader.u8(), p: reader.u8() }
     if (2 ** made.logN * made.r > costMax.blocks || made.p > costMax.p || made.r === 0) {
       throw new NitroError('UnsupportedFormat', 'this password would cost too much to verify: root must set another')
@@ -135,9 +149,7 @@ export class Passwords {
     const salt = reader.raw(saltBytes)
     const hash = reader.raw(hashBytes)
     reader.finish()
-    const isRight = sameSecret(hash, await this.secrets.derive(password, salt, made))
-    if (isRight) this.known.add(credential, password)
-    return isRight
+    return sameSecret(hash, await this.secrets.derive(password, salt, made))
   }
 }
 

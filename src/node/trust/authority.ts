@@ -28,6 +28,8 @@ export interface AuthorityOptions {
   readonly certificates: Certificates
   /** No certificate is issued for longer than this. */
   readonly ttlMsMax: number
+  /** The user of all certificates from the operator's authorities. */
+  readonly trustedCaUser?: string | undefined
 }
 
 /** The holder of a verified certificate from the cluster's authority, or from one that the operator trusts. */
@@ -212,7 +214,7 @@ export class Authority {
    * because a resumed TLS session checks neither. Throws `CertificateInvalid`, `CertificateRevoked`.
    */
   userOf({ certificates: [own], isIssued }: LinkSecurity): CertifiedUser | undefined {
-    const { certificates: tools } = this.options
+    const { certificates: tools, trustedCaUser } = this.options
     if (own === undefined) return undefined
     const facts = tools.read(own)
     this.checkDates(facts)
@@ -232,6 +234,9 @@ export class Authority {
       return { user, holder, serial, epoch }
     }
     if (!isIssued) throw invalid('another authority than that of this cluster has issued the certificate')
+    // The handshake may have been made under an authority of this cluster that was replaced since.
+    if (trustedCaUser !== undefined && facts.holder === undefined)
+      return { user: trustedCaUser, holder: '', serial: 0, epoch }
     const user = facts.commonName
     if (user === 'root' || user.includes('/')) throw invalid(`only the authority of this cluster can certify ${user}`)
     return user === '' ? undefined : { user, holder: '', serial: 0, epoch }

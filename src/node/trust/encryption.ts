@@ -34,6 +34,7 @@ export interface NodeEncryptionOptions {
   readonly certificates: Certificates
   /** Undefined if the operator has given none. */
   readonly operator?: OperatorCertificates | undefined
+  readonly certByAddress?: 'auto' | 'always' | 'never' | undefined
 }
 
 const hourMs = 3_600_000
@@ -57,7 +58,9 @@ export class NodeEncryption implements Encryption {
   /** The credentials that the listener presents, with all trusted authorities. */
   private presented: ListenerCredentials | undefined
   private ownEndMs: number | undefined
-  private presentedBySni: ListenerCredentials | undefined
+  private ofOperator: ListenerCredentials | undefined
+  /** Whether one of the operator's authorities has issued the operator's certificate. */
+  private isOperatorTrusted = false
   /** Returns the operator's credentials for a host name (SNI), or undefined to use the default ones. */
   readonly named: ((host: string) => ListenerCredentials | undefined) | undefined
   /** Must be called once the node has made its first attempt to get a certificate. */
@@ -72,7 +75,19 @@ export class NodeEncryption implements Encryption {
     this.mode = mode ?? (isPlain ? (isLocal || operator !== undefined ? 'local' : 'off') : 'on')
     if (operator === undefined) return
     operator.changed = () => this.merge()
-    this.named = (host) => (operator.pair?.covers(host) === true ? this.presentedBySni : undefined)
+    this.named = (host) => (operator.pair?.covers(host) === true ? this.ofOperator : undefined)
+  }
+
+  /**
+   * Clients that trust the cluster's authority dial addresses too. So by default the operator's certificate is presented
+   * only where its authority also certifies the clients, as with etcd.
+   */
+  readonly addressed = (address: string, mayBeOwn: boolean): ListenerCredentials | undefined => {
+    const { certByAddress = 'auto', operator } = this.options
+    if (certByAddress !== 'auto') return certByAddress === 'always' ? this.ofOperator : undefined
+    return !mayBeOwn && this.isOperatorTrusted && operator?.pair?.coversAddress(address) === true
+      ? this.ofOperator
+      : undefined
   }
 
   /** Whether a new cluster starts with TLS required and authentication enabled. */
@@ -203,7 +218,8 @@ export class NodeEncryption implements Encryption {
     // changes.
     const ticketKeys = own.ticketKeys && trusted.length > 0 ? ticketKeysFor(own.ticketKeys, trusted) : own.ticketKeys
     this.presented = trusted.length === 0 ? own : { ...own, authorities, ticketKeys }
-    this.presentedBySni = pair && { ...this.presented, key: pair.key, certificates: pair.certificates }
+    this.isOperatorTrusted = pair?.isIssuedBy(trusted) === true
+    this.ofOperator = pair && { ...this.presented, key: pair.key, certificates: pair.certificates }
   }
 
   /** Members present no client certificate: they authenticate by signing their hello. */

@@ -25,6 +25,7 @@ export interface NodeTrustOptions {
   /** Commands as the owner, which members alone may send. */
   readonly engine: Engine
   readonly certificateTtlMs: number
+  readonly trustedCaUser?: string | undefined
 }
 
 /** A connection that can be closed when its certificate is revoked. */
@@ -44,10 +45,19 @@ export class NodeTrust {
 
   constructor(options: NodeTrustOptions) {
     this.options = options
-    const { replica, ports, keys, certificates, encryption, engine, certificateTtlMs: ttlMsMax } = options
+    const {
+      replica,
+      ports,
+      keys,
+      certificates,
+      encryption,
+      engine,
+      trustedCaUser,
+      certificateTtlMs: ttlMsMax,
+    } = options
     const { random, crypto, clock } = ports
     const wallMs = (): number => clock.wallMs()
-    const authority = new Authority({ replica, engine, keys, random, certificates, ttlMsMax, wallMs })
+    const authority = new Authority({ replica, engine, keys, random, certificates, ttlMsMax, wallMs, trustedCaUser })
     this.authority = authority
     this.service = new TrustService({ replica, authority, encryption, engine, random, crypto, certificates })
   }

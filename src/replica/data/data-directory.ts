@@ -48,7 +48,7 @@ import type { ReplicaOptions } from '../ports/options.ts'
 import type { ReplicaPorts } from '../ports/ports.ts'
 import { CallJournal, journalName } from '../replay/call-journal.ts'
 import { checkProtocol, leaseGraceMs } from './protocol.ts'
-import { loadSeed, prepareSeed, removeSeed } from './seed.ts'
+import { checkNotAwaitingRestore, loadSeed, prepareSeed, removeSeed } from './seed.ts'
 import { blockReader, loadMachine } from './state-reader.ts'
 import { createVoteLog, votesFolder, voteLogLocation } from './vote-log-files.ts'
 
@@ -85,6 +85,7 @@ export class DataDirectory {
     const files = meteredFiles(unmetered.files, space)
     const kv = meteredKv(unmetered.kv, space)
     const ports = { ...unmetered, files, kv }
+    await checkNotAwaitingRestore(files, dataDir)
     // Without the lock, a second process that forms or joins would remove the files that the first process has made.
     const lock = await lockDirectory(files, kv, dataDir)
     try {

@@ -24,6 +24,9 @@ export async function checkProtocol(
   if (found === consensus) return
   const message =
     `${dataDir} belongs to a cluster that runs ${found}, not ${consensus}: start it with --consensus ${found}. ` +
-    'To change the protocol, save a backup with "snapshot save", and make a new cluster of it with "snapshot restore"'
+    'To change the protocol, save a backup with "snapshot save", and make a new cluster of it with "snapshot restore"' +
+    (found === 'raft'
+      ? `. If it did run bft, it has lost its folder ${votesFolder}, and the member must be replaced`
+      : '')
   throw new NitroError('ProtocolMismatch', message, { details: { found, wanted: consensus } })
 }

@@ -17,6 +17,19 @@ import { deactivatedName, readDeactivated, saveDeactivated, versionsToDeactivate
 /** Name of the seed in a data directory. */
 export const seedName = 'seed'
 
+/** Throws `InvalidArgument` if a new, empty member in this directory would look like a loss of data to its operator. */
+export async function checkNotAwaitingRestore(files: Files, directory: string): Promise<void> {
+  const names = await files.list(directory)
+  if (names.includes('identity')) return
+  if (names.includes(`${seedName}.tmp`)) {
+    throw new NitroError('InvalidArgument', `the restore into ${directory} has not finished: run it again`)
+  }
+  if (!names.includes('member')) return
+  if (!(await files.list(`${directory}/member/snap`).catch((): string[] => [])).includes('db')) return
+  const advice = 'save it with "etcdctl snapshot save", and use "nitrostate snapshot restore" with another directory'
+  throw new NitroError('InvalidArgument', `${directory} holds the data of etcd: ${advice}`)
+}
+
 /**
  * Decides which programs of the seed are deactivated, and returns the text that all founders must agree on; empty when
  * there is no seed. If `isAgreed`, other founders may have formed already, so the earlier decision holds whatever this

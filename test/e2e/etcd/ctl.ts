@@ -19,14 +19,16 @@ export interface RunningCtl {
 /** Runs commands against some endpoints. */
 export class Ctl {
   private readonly endpoints: readonly string[]
+  private readonly flags: readonly string[]
 
-  constructor(endpoints: readonly string[]) {
+  constructor(endpoints: readonly string[], flags: readonly string[] = []) {
+    this.flags = flags
     this.endpoints = endpoints
   }
 
   /** The same commands against other endpoints. */
   at(...endpoints: readonly string[]): Ctl {
-    return new Ctl(endpoints)
+    return new Ctl(endpoints, this.flags)
   }
 
   /** Runs a command until it exits, with any exit code. */
@@ -72,7 +74,7 @@ export class Ctl {
 
   private spawn(args: readonly string[]): { child: ChildProcess; done: Promise<CliRun>; out: () => string } {
     const environment = { ...process.env, ETCDCTL_API: '3' }
-    const shared = [`--endpoints=${this.endpoints.join(',')}`, ...timeoutFlags]
+    const shared = [`--endpoints=${this.endpoints.join(',')}`, ...timeoutFlags, ...this.flags]
     const child = spawn('etcdctl', [...shared, ...args], { env: environment })
     let out = ''
     let err = ''

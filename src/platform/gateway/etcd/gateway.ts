@@ -5,6 +5,10 @@ import type { Logger } from '../../../../base/index.ts'
 import type { RequestHandler } from '../../../../net/http2/index.ts'
 import type { TextSocketHandler } from '../../../../net/node.ts'
 import { GrpcServer } from '../../../../net/grpc/index.ts'
+import { atMost, pause } from '../../../waiting/index.ts'
+import { Startup } from './node/startup.ts'
+import { CallCounts } from './rpc/call-counts.ts'
+import type { MethodCounts } from './rpc/call-counts.ts'
 import { authService } from './services/auth.ts'
 import { Backend } from './node/backend.ts'
 import type { BackendOptions } from './node/backend.ts'
@@ -32,10 +36,11 @@ export interface EtcdGatewayOptions extends BackendOptions {
    * The idle time in milliseconds after which watchers that asked for it get a progress notification. Default: ten
    * minutes, as in etcd.
    */
-  readonly watchProgressMs?: number
+  readonly watchProgressMs?: number | undefined
 }
 
 const defaultWatchProgressMs = 600_000
+const drainCheckMs = 10
 
 export interface EtcdGateway {
   /** Takes over an HTTP/2 connection from its first byte on. */
@@ -44,24 +49,52 @@ export interface EtcdGateway {
   request(request: IncomingMessage, response: ServerResponse): void
   /** Takes WebSockets at the same paths. Each message is one JSON object. */
   readonly webSocket: TextSocketHandler
+  /** The calls so far. */
+  calls(): readonly MethodCounts[]
+  /** Sends the clients to other members, and waits for the calls that they have begun, for at most `limitMs`. */
+  drain(limitMs: number): Promise<void>
   /** Ends every HTTP/2 connection. */
   close(): void
 }
 
-/** Makes the gateway of a node. The node need not be open yet; until it is, calls end with `Unavailable`. */
+/** Makes the gateway of a node. The node need not be open yet; until it is, gRPC waits and JSON gets `Unavailable`. */
 export function etcdGateway(options: EtcdGatewayOptions): EtcdGateway {
   const backend = new Backend(options)
   const progressMs = options.watchProgressMs ?? defaultWatchProgressMs
   const methods = methodsOf(backend, progressMs)
   const { clock, scheduler, logger } = options
-  const dispatcher = new Dispatcher({ methods, clock, scheduler, logger, hasLeader: () => backend.hasLeader })
+  const counts = new CallCounts(methods)
+  const dispatcher = new Dispatcher({
+    methods,
+    clock,
+    scheduler,
+    logger,
+    counts,
+    hasLeader: () => backend.hasLeader,
+    leaseIds: () => backend.leaseIds,
+    loadLeaseIds: (timeoutMs) => backend.loadLeaseIds(timeoutMs),
+  })
   const server = new GrpcServer({ clock, scheduler, headOf, take: dispatcher.take, http: options.http })
   const json = new JsonGateway({ methods, dispatcher, scheduler, allowOrigins: options.allowOrigins })
+  const startup = new Startup(options, (socket) => server.connection(socket))
   return {
-    connection: (socket) => server.connection(socket),
+    connection: (socket) => (dispatcher.isDraining ? void socket.destroy() : startup.take(socket)),
     request: json.request,
     webSocket: json.webSocket,
+    calls: () => counts.all,
+    async drain(limitMs) {
+      dispatcher.isDraining = true
+      startup.close()
+      server.drain()
+      // Calls arrive until the clients have read the GOAWAY. A client that hangs must leave time for those of the others.
+      await atMost(scheduler, limitMs / 4, server.roundTrip())
+      for (let leftMs = limitMs / 2; counts.hasShortCalls && leftMs > 0; leftMs -= drainCheckMs)
+        await pause(scheduler, drainCheckMs)
+      // Breaking a connection can discard answers that its client has not read yet.
+      await atMost(scheduler, limitMs / 4, server.roundTrip())
+    },
     close: () => {
+      startup.close()
       dispatcher.close()
       server.close()
     },

@@ -14,11 +14,17 @@ export class SocketPeer implements JsonSource, JsonSink {
   private readonly socket: TextSocket
   private readonly listeners = new Map<string, ((chunk: Buffer) => void)[]>()
   private paused = false
+  /** The messages that came before the call was ready for them. */
+  private readonly early: Buffer[] = []
 
   constructor(socket: TextSocket) {
     this.socket = socket
     socket.start({
-      message: (message) => this.emit('data', message),
+      message: (message) => {
+        if (this.listeners.has('data')) return this.emit('data', message)
+        this.early.push(message)
+        this.pause()
+      },
       drain: () => this.emit('drain'),
       close: () => {
         this.destroyed = true
@@ -29,6 +35,9 @@ export class SocketPeer implements JsonSource, JsonSink {
 
   on(event: string, listener: (chunk: Buffer) => void): void {
     this.listeners.set(event, [...(this.listeners.get(event) ?? []), listener])
+    if (event !== 'data' || this.early.length === 0) return
+    this.resume()
+    for (const message of this.early.splice(0)) listener(message)
   }
 
   private emit(event: string, chunk: Buffer = Buffer.alloc(0)): void {

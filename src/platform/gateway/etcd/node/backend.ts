@@ -12,6 +12,7 @@ import {
   encodeTimeToLiveArgs,
 } from '../../../../../execution/codec.ts'
 import type { KeyRange } from '../../../../../execution/codec.ts'
+import { EtcdLeaseIds, etcdLeaseIdsKey } from '../../../../../execution/format/etcd-lease-codec.ts'
 import type {
   Actor,
   Admin,
@@ -73,6 +74,8 @@ export class Backend {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly crypto: Crypto
+  /** Undefined until it is loaded. It never changes. */
+  leaseIds: EtcdLeaseIds | undefined
   private readonly source: () => EtcdNode | undefined
   private knownClusterId = 0
   /** The newest store revision that a write was answered with; 0 once the node is known to have applied it. */
@@ -225,6 +228,17 @@ export class Backend {
   async leaseRemainingMs(id: number, timeoutMs: number): Promise<number> {
     const args = encodeTimeToLiveArgs(id, false)
     return decodeTimeToLiveResult(await this.owner.engine.query('lease', 'timeToLive', args, { timeoutMs })).remainingMs
+  }
+
+  /** Throws RpcError, NitroError. */
+  async loadLeaseIds(timeoutMs: number): Promise<EtcdLeaseIds> {
+    // Every state of the cluster has the table, but a member that has just joined has no state yet.
+    const consistency = this.status().appliedIndex > 0 ? 'committed' : 'linearizable'
+    const args = encodeRangeArgs({ start: etcdLeaseIdsKey })
+    const { records } = decodeRangeResult(
+      await this.owner.engine.query('kv', 'range', args, { consistency, timeoutMs }),
+    )
+    return (this.leaseIds ??= EtcdLeaseIds.decode(records[0]?.value))
   }
 
   private clusterId(): number {

@@ -1,4 +1,5 @@
 /** The interfaces through which the etcd API's handlers see a call. They are the same for gRPC and JSON. */
+import type { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 
 /** The part that every call has. */
 export interface CallContext {
@@ -10,6 +11,8 @@ export interface CallContext {
   readonly peer: object
   /** Whether the call came in the JSON form, from a client that speaks HTTP/1. */
   readonly isJson: boolean
+  /** The ids by which the caller knows leases. Handlers get and give the store's ids. */
+  readonly leaseIds: EtcdLeaseIds
   /**
    * Answers a unary gRPC call with an already encoded message; not for JSON. With `isLent`, the buffer may be reused
    * after `reply` returns.

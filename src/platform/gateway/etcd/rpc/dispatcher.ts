@@ -1,4 +1,5 @@
 /** Dispatches each etcd call, from gRPC or JSON, to the handler of its method. */
+import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { CallWire } from '../../../../../net/grpc/index.ts'
 import type { CallHead } from './call-head.ts'
@@ -14,9 +15,16 @@ export interface DispatcherOptions extends CallPorts {
   readonly methods: readonly Method[]
   /** Whether the node knows a leader. Calls may require that. */
   readonly hasLeader: () => boolean
+  readonly leaseIds: () => EtcdLeaseIds | undefined
+  readonly loadLeaseIds: (timeoutMs: number) => Promise<EtcdLeaseIds>
 }
 
+/** The services whose messages name leases. The others must answer even on a node that has no state. */
+const withLeases = /\.(?:KV|Watch|Lease|Lock|Election)\//
+
 export class Dispatcher {
+  /** While the node stops, calls in JSON are refused. Their clients cannot be told in advance to go elsewhere. */
+  isDraining = false
   private readonly options: DispatcherOptions
   private readonly methods: ReadonlyMap<string, Method>
   private readonly services: ReadonlySet<string>
@@ -39,13 +47,19 @@ export class Dispatcher {
   private begin<In, Out>(wire: CallWire<In, Out>, form: MessageForm<In, Out>, head: CallHead, peer: object): void {
     try {
       const method = this.methodOf(head.path)
+      if (this.isDraining && form.isJson) throw refuse('stopped')
       const isStream = method.handler.kind !== 'unary'
       // etcd clients abandon a watch on this error, so streams are not refused here. They survive an election or a
       // node's startup.
       if (head.wantsLeader && !isStream && !this.options.hasLeader()) throw refuse('noLeader')
       const call = new ServerCall(wire, form, method, head, peer, this.options)
       if (head.wantsLeader && isStream) this.leaderWatch.add(call)
-      call.run()
+      const leaseIds = this.options.leaseIds() ?? (withLeases.test(method.path) ? undefined : EtcdLeaseIds.none)
+      if (leaseIds !== undefined) return call.run(leaseIds)
+      this.options
+        .loadLeaseIds(call.timeoutMs)
+        .then((loaded) => call.run(loaded))
+        .catch((error: unknown) => call.broken(error))
     } catch (error) {
       wire.finish(rpcErrorOf(error))
     }

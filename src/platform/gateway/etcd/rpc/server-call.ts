@@ -3,8 +3,10 @@
  * sends the result.
  */
 import type { Clock, Logger, Scheduler, Timer } from '../../../../../base/index.ts'
+import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import type { CallWire, WireHandlers } from '../../../../../net/grpc/index.ts'
+import type { CallCounts } from './call-counts.ts'
 import type { CallHead } from './call-head.ts'
 import type { DuplexCall } from './call.ts'
 import { logUnexpected, refuse, rpcErrorOf } from './errors.ts'
@@ -18,6 +20,7 @@ export interface CallPorts {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly logger: Logger
+  readonly counts: CallCounts
 }
 
 type Listener = Parameters<DuplexCall<unknown, unknown>['receive']>[0]
@@ -26,15 +29,16 @@ type Listener = Parameters<DuplexCall<unknown, unknown>['receive']>[0]
 export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHandlers<In> {
   readonly token: string | undefined
   readonly peer: object
+  leaseIds: EtcdLeaseIds = EtcdLeaseIds.none
   private readonly wire: CallWire<In, Out>
   private readonly form: MessageForm<In, Out>
   private readonly method: Method
   private readonly clock: Clock
   private readonly logger: Logger
+  private readonly counts: CallCounts
   private readonly untilMs: number
   private timer: Timer | undefined
   private controller: AbortController | undefined
-  private watchesClose = false
   /** Gets the messages of a stream. */
   private listener: Listener | undefined
   /** For a call with a single request: the last request that came. `requests` counts them. */
@@ -49,7 +53,7 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
     method: Method,
     { timeoutMs, token }: Pick<CallHead, 'timeoutMs' | 'token'>,
     peer: object,
-    { clock, scheduler, logger }: CallPorts,
+    { clock, scheduler, logger, counts }: CallPorts,
   ) {
     this.token = token
     this.peer = peer
@@ -59,16 +63,10 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
     this.clock = clock
     this.logger = logger
     this.untilMs = timeoutMs === undefined ? Infinity : clock.monotonicMs() + timeoutMs
-    if (timeoutMs === undefined) return
-    this.timer = scheduler.after(timeoutMs, () => this.fail(refuse('deadline')))
-    this.watchClose()
-  }
-
-  /** Listens for the early end of the call, but only if that is needed: listeners are a good part of the cost of a short call. */
-  private watchClose(): void {
-    if (this.watchesClose) return
-    this.watchesClose = true
-    this.wire.closed(() => this.fail(refuse('canceled')))
+    if (timeoutMs !== undefined) this.timer = scheduler.after(timeoutMs, () => this.fail(refuse('deadline')))
+    this.counts = counts
+    counts.started(method)
+    wire.closed(() => this.fail(canceled))
   }
 
   get isJson(): boolean {
@@ -82,7 +80,6 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
 
   get signal(): AbortSignal {
     if (this.controller === undefined) {
-      this.watchClose()
       this.controller = new AbortController()
       if (this.endReason !== undefined) this.controller.abort(this.endReason)
     }
@@ -90,9 +87,10 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
   }
 
   /** Runs the handler of the method. The call ends when the handler ends. */
-  run(): void {
+  run(leaseIds: EtcdLeaseIds): void {
+    if (this.endReason !== undefined) return
+    this.leaseIds = leaseIds
     const { handler } = this.method
-    if (handler.kind !== 'unary') this.watchClose()
     if (handler.kind === 'duplex') this.settle(handler.run(this))
     else this.wire.receive(this)
   }
@@ -104,7 +102,7 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
 
   /** Only the wire calls this and the next methods. Separate callbacks would be a good part of the cost of a short call. */
   message(message: In): void {
-    const decoded = this.form.decode(this.method, message)
+    const decoded = this.form.decode(this.method, message, this.leaseIds)
     if (this.listener !== undefined) return this.listener.message(decoded)
     this.request = decoded
     this.requests++
@@ -139,7 +137,7 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
   }
 
   send(message: unknown): void {
-    if (!this.wire.isGone) this.wire.send(this.form.encode(this.method, message))
+    if (!this.wire.isGone) this.wire.send(this.form.encode(this.method, message, this.leaseIds))
   }
 
   get isFull(): boolean {
@@ -160,7 +158,7 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
     if (this.wire.isGone) return
     let encoded: Out
     try {
-      encoded = this.form.encode(this.method, response)
+      encoded = this.form.encode(this.method, response, this.leaseIds)
     } catch (error) {
       return this.failWith(error)
     }
@@ -187,8 +185,10 @@ export class ServerCall<In, Out> implements DuplexCall<unknown, unknown>, WireHa
 
   private over(reason: RpcError): void {
     this.endReason = reason
+    this.counts.ended(this.method, reason.code)
     this.timer?.cancel()
     this.controller?.abort(reason)
   }
 }
 const done = new RpcError('ok', 'the call is over')
+const canceled = refuse('canceled')

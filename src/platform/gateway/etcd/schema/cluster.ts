@@ -70,6 +70,7 @@ export const clusterMessages = {
     errors: [8, 'string', 'repeated'],
     dbSizeInUse: [9, 'int64'],
     isLearner: [10, 'bool'],
+    dbSizeQuota: [12, 'int64'],
   },
   DefragmentRequest: {},
   DefragmentResponse: {

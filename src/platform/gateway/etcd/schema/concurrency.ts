@@ -2,7 +2,7 @@
 export const concurrencyMessages = {
   LockRequest: {
     name: [1, 'bytes'],
-    lease: [2, 'int64'],
+    lease: [2, 'leaseId'],
   },
   LockResponse: {
     header: [1, 'ResponseHeader'],
@@ -18,11 +18,11 @@ export const concurrencyMessages = {
     name: [1, 'bytes'],
     key: [2, 'bytes'],
     rev: [3, 'int64'],
-    lease: [4, 'int64'],
+    lease: [4, 'leaseId'],
   },
   CampaignRequest: {
     name: [1, 'bytes'],
-    lease: [2, 'int64'],
+    lease: [2, 'leaseId'],
     value: [3, 'bytes'],
   },
   CampaignResponse: {

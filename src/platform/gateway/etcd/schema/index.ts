@@ -1,6 +1,7 @@
 /**
  * The messages of the etcd v3 API as tables: field name, field number, type. Names and numbers are the wire interface; codecs, the
- * TypeScript types and the JSON forms all follow from these tables.
+ * TypeScript types and the JSON forms all follow from these tables. The type `leaseId` is an `int64` that the codecs translate between
+ * etcd's ids and the store's.
  */
 import { authEnums, authMessages } from './auth.ts'
 import { clusterEnums, clusterMessages } from './cluster.ts'
@@ -47,7 +48,7 @@ type Scalar<T> = T extends 'bytes'
     ? string
     : T extends 'bool'
       ? boolean
-      : T extends 'int64' | 'uint64' | 'uint32' | keyof Enums
+      : T extends 'int64' | 'leaseId' | 'uint64' | 'uint32' | keyof Enums
         ? number
         : never
 

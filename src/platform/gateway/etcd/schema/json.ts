@@ -3,6 +3,7 @@
  * with their default value are omitted.
  */
 import { isBytes, isError } from '../../../../../base/index.ts'
+import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { RpcError } from '../../../../../net/grpc/index.ts'
 import { codecOf } from './messages.ts'
 import { enumOf, fieldsOf } from './index.ts'
@@ -11,7 +12,7 @@ import type { Decoded, FieldSpec, MessageName } from './index.ts'
 type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json }
 
 /** Turns a message into a value for `JSON.stringify`. */
-export function toJson(name: string, message: unknown): Json {
+export function toJson(name: string, message: unknown, leaseIds: EtcdLeaseIds = EtcdLeaseIds.none): Json {
   const out: Record<string, Json> = {}
   const fields = message as Readonly<Record<string, unknown>>
   for (const [field, [, type, rule]] of Object.entries(fieldsOf(name) ?? {})) {
@@ -19,9 +20,9 @@ export function toJson(name: string, message: unknown): Json {
     if (value === undefined || value === null) continue
     if (rule === 'repeated') {
       const items = value as readonly unknown[]
-      if (items.length > 0) out[field] = items.map((item) => valueToJson(type, item))
+      if (items.length > 0) out[field] = items.map((item) => valueToJson(type, item, leaseIds))
     } else if (rule === 'oneof' || !isDefault(value)) {
-      out[field] = valueToJson(type, value)
+      out[field] = valueToJson(type, value, leaseIds)
     }
   }
   return out
@@ -31,8 +32,9 @@ function isDefault(value: unknown): boolean {
   return value === 0 || value === '' || value === false || (isBytes(value) && value.length === 0)
 }
 
-function valueToJson(type: string, value: unknown): Json {
-  if (fieldsOf(type) !== undefined) return toJson(type, value)
+function valueToJson(type: string, value: unknown, leaseIds: EtcdLeaseIds): Json {
+  if (type === 'leaseId') return String(leaseIds.toEtcd(value as number))
+  if (fieldsOf(type) !== undefined) return toJson(type, value, leaseIds)
   const names = enumOf(type)
   if (names !== undefined) return names[value as number] ?? (value as number)
   if (type === 'int64' || type === 'uint64') return String(value)
@@ -48,20 +50,27 @@ function isDeeper(json: unknown, depth: number): boolean {
   return depth === 0 || Object.values(json).some((value) => isDeeper(value, depth - 1))
 }
 
+/** A lease id that is written as a number, and that `JSON.parse` would round. */
+const longLeaseId = /("(?:ID|lease)"\s*:\s*)(-?\d{16,19})(?=\s*[,}])/g
+
 /** Reads a message from JSON text, and fills in defaults. Throws RpcError. */
-export function fromJsonText<Name extends MessageName>(name: Name, text: string): Decoded<Name> {
+export function fromJsonText<Name extends MessageName>(
+  name: Name,
+  text: string,
+  leaseIds: EtcdLeaseIds = EtcdLeaseIds.none,
+): Decoded<Name> {
   let json: unknown
   try {
-    json = text.trim() === '' ? {} : JSON.parse(text)
+    json = text.trim() === '' ? {} : JSON.parse(leaseIds.isEmpty ? text : text.replaceAll(longLeaseId, '$1"$2"'))
   } catch (error) {
     throw invalid(isError(error) ? error.message : String(error))
   }
   if (isDeeper(json, depthMax)) throw invalid(`${name} is nested too deeply`)
   const codec = codecOf(name)
-  return codec.decode(codec.encode(messageOf(name, json) as Parameters<typeof codec.encode>[0]))
+  return codec.decode(codec.encode(messageOf(name, json, leaseIds) as Parameters<typeof codec.encode>[0]))
 }
 
-function messageOf(name: string, json: unknown): Record<string, unknown> {
+function messageOf(name: string, json: unknown, leaseIds: EtcdLeaseIds): Record<string, unknown> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) throw invalid(`${name} must be an object`)
   const fields = fieldsOf(name) ?? {}
   const out: Record<string, unknown> = {}
@@ -75,8 +84,8 @@ function messageOf(name: string, json: unknown): Record<string, unknown> {
       if (exclusive !== undefined) throw invalid(`${field} and ${exclusive} exclude each other`)
       exclusive = field
     }
-    if (rule !== 'repeated') out[field] = valueOf(type, value, field)
-    else if (Array.isArray(value)) out[field] = value.map((item) => valueOf(type, item, field))
+    if (rule !== 'repeated') out[field] = valueOf(type, value, field, leaseIds)
+    else if (Array.isArray(value)) out[field] = value.map((item) => valueOf(type, item, field, leaseIds))
     else throw invalid(`${field} must be an array`)
   }
   return out
@@ -98,8 +107,8 @@ function camelNames(name: string): ReadonlyMap<string, string> {
 }
 const camelCache = new Map<string, ReadonlyMap<string, string>>()
 
-function valueOf(type: string, value: unknown, field: string): unknown {
-  if (fieldsOf(type) !== undefined) return messageOf(type, value)
+function valueOf(type: string, value: unknown, field: string, leaseIds: EtcdLeaseIds): unknown {
+  if (fieldsOf(type) !== undefined) return messageOf(type, value, leaseIds)
   const names = enumOf(type)
   if (names !== undefined) return enumNumber(names, value, field)
   switch (type) {
@@ -112,6 +121,8 @@ function valueOf(type: string, value: unknown, field: string): unknown {
     case 'bool':
       if (typeof value === 'boolean') return value
       throw invalid(`${field} must be true or false`)
+    case 'leaseId':
+      return integer(value, field, 'int64', (exact) => leaseIds.toStore(exact))
     default:
       return integer(value, field, type)
   }
@@ -130,14 +141,14 @@ const bounds: Readonly<Record<string, readonly [least: bigint, most: bigint, hel
 }
 const narrow = [0n, 2n ** 32n - 1n, 2 ** 32 - 1] as const
 
-function integer(value: unknown, field: string, type: string): number {
+function integer(value: unknown, field: string, type: string, toNumber: (exact: bigint) => number = Number): number {
   const isText = typeof value === 'string' && /^-?\d{1,20}$/.test(value)
   if (!isText && !Number.isInteger(value)) throw invalid(`${field} must be a whole number`)
   const [least, most, held] = bounds[type] ?? narrow
   const exact = BigInt(value as string | number)
   // JSON.parse rounds the greatest value up by one if it is written as a number, so that is accepted, too.
   if (exact < least || exact > most + (isText ? 0n : 1n)) throw invalid(`${field} is out of range`)
-  return Math.min(Number(exact), held)
+  return Math.min(toNumber(exact), held)
 }
 
 function invalid(what: string): RpcError {

@@ -12,7 +12,7 @@ export const kvMessages = {
     mod_revision: [3, 'int64'],
     version: [4, 'int64'],
     value: [5, 'bytes'],
-    lease: [6, 'int64'],
+    lease: [6, 'leaseId'],
   },
   RangeRequest: {
     key: [1, 'bytes'],
@@ -35,10 +35,13 @@ export const kvMessages = {
     more: [3, 'bool'],
     count: [4, 'int64'],
   },
+  RangeStreamResponse: {
+    range_response: [1, 'RangeResponse'],
+  },
   PutRequest: {
     key: [1, 'bytes'],
     value: [2, 'bytes'],
-    lease: [3, 'int64'],
+    lease: [3, 'leaseId'],
     prev_kv: [4, 'bool'],
     ignore_value: [5, 'bool'],
     ignore_lease: [6, 'bool'],
@@ -77,7 +80,7 @@ export const kvMessages = {
     create_revision: [5, 'int64', 'oneof'],
     mod_revision: [6, 'int64', 'oneof'],
     value: [7, 'bytes', 'oneof'],
-    lease: [8, 'int64', 'oneof'],
+    lease: [8, 'leaseId', 'oneof'],
     range_end: [64, 'bytes'],
   },
   TxnRequest: {

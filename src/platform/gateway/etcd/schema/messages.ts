@@ -1,15 +1,39 @@
 /** The protobuf codecs of the etcd API's messages. protobufjs generates them from the schema tables. */
 import protobuf from 'protobufjs/light.js'
+import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { encodeHeaderAlone, encodeRangeResponse } from './range-encoder.ts'
 import { enumOf, enums, fieldsOf, messages } from './index.ts'
 import type { Decoded, Encodable, FieldSpec, MessageName } from './index.ts'
 
 class NumberReader extends protobuf.BufferReader {
   override readonly discardUnknown: boolean = true
+  leaseIds: EtcdLeaseIds = EtcdLeaseIds.none
+}
+
+/** etcd's API has no field of this type, so its methods in the reader and the writer are free to translate lease ids. */
+const leaseIdType = 'sint64'
+
+class LeaseIdWriter extends protobuf.BufferWriter {
+  leaseIds: EtcdLeaseIds = EtcdLeaseIds.none
+
+  override [leaseIdType](storeId: number): protobuf.Writer {
+    const id = this.leaseIds.toEtcd(storeId)
+    return this.int64(
+      typeof id === 'number' ? id : { low: Number(id & 0xffff_ffffn), high: Number(id >> 32n), unsigned: false },
+    )
+  }
+}
+
+function readLeaseId(this: NumberReader): number {
+  const start = this.pos
+  const id = readSigned.call(this)
+  if (id === 0 || this.leaseIds.isEmpty) return id
+  const bits = this.buf.subarray(start, this.pos).reduceRight((high, byte) => (high << 7n) | BigInt(byte & 0x7f), 0n)
+  return this.leaseIds.toStore(BigInt.asIntN(64, bits))
 }
 
 /** Reads `int64` and `uint64` as numbers, which are exact up to 2^53 and rounded above. */
-Object.assign(NumberReader.prototype, { int64: readSigned, uint64: readUnsigned })
+Object.assign(NumberReader.prototype, { int64: readSigned, uint64: readUnsigned, [leaseIdType]: readLeaseId })
 
 function readSigned(this: protobuf.Reader): number {
   let low = 0
@@ -52,7 +76,7 @@ function descriptorOf(table: Readonly<Record<string, FieldSpec>>): protobuf.ITyp
   const fields: Record<string, protobuf.IField> = {}
   const exclusive: string[] = []
   for (const [field, [id, type, rule]] of Object.entries(table)) {
-    fields[field] = { id, type, ...(rule === 'repeated' ? { rule } : {}) }
+    fields[field] = { id, type: type === 'leaseId' ? leaseIdType : type, ...(rule === 'repeated' ? { rule } : {}) }
     if (rule === 'oneof') exclusive.push(field)
   }
   return { fields, ...(exclusive.length > 0 ? { oneofs: { which: { oneof: exclusive } } } : {}) }
@@ -65,7 +89,7 @@ function withDefaults(type: protobuf.Type, name: string): protobuf.Type {
     if (rule === 'repeated') continue
     if (rule === 'oneof') prototype[field] = null
     else if (kind === 'bytes') prototype[field] = noBytes
-    else if (kind === 'int64' || kind === 'uint64' || enumOf(kind) !== undefined) prototype[field] = 0
+    else if (['int64', 'uint64', 'leaseId'].includes(kind) || enumOf(kind) !== undefined) prototype[field] = 0
   }
   return type
 }
@@ -79,25 +103,35 @@ function typeOf(name: MessageName): protobuf.Type {
 export interface MessageCodec<In, Out> {
   readonly name: MessageName
   /** Reads a message. Its byte fields are views into `bytes`. Throws an Error for bytes that are not a valid message. */
-  decode(bytes: Uint8Array): In
-  encode(message: Out): Uint8Array
+  decode(bytes: Uint8Array, leaseIds?: EtcdLeaseIds): In
+  encode(message: Out, leaseIds?: EtcdLeaseIds): Uint8Array
 }
 
 /** Faster encoders for the most frequent messages, without protobufjs. */
-const encoders: { readonly [Name in MessageName]?: (message: Encodable<Name>) => Uint8Array } = {
+const encoders: {
+  readonly [Name in MessageName]?: (message: Encodable<Name>, leaseIds: EtcdLeaseIds) => Uint8Array | undefined
+} = {
   RangeResponse: encodeRangeResponse,
-  PutResponse: (message) =>
-    message.header && !message.prev_kv
-      ? encodeHeaderAlone(message.header)
-      : typeOf('PutResponse').encode(message).finish(),
+  PutResponse: ({ header, prev_kv }) => (header && !prev_kv ? encodeHeaderAlone(header) : undefined),
 }
 
 export function codecOf<Name extends MessageName>(name: Name): MessageCodec<Decoded<Name>, Encodable<Name>> {
   const type = typeOf(name)
+  const encodeFast = encoders[name]
   return {
     name,
-    decode: (bytes) => type.decode(new NumberReader(asBuffer(bytes))) as unknown as Decoded<Name>,
-    encode: encoders[name] ?? ((message) => type.encode(message).finish()),
+    decode(bytes, leaseIds = EtcdLeaseIds.none) {
+      const reader = new NumberReader(asBuffer(bytes))
+      reader.leaseIds = leaseIds
+      return type.decode(reader) as unknown as Decoded<Name>
+    },
+    encode(message, leaseIds = EtcdLeaseIds.none) {
+      const encoded = encodeFast?.(message, leaseIds)
+      if (encoded !== undefined) return encoded
+      const writer = new LeaseIdWriter()
+      writer.leaseIds = leaseIds
+      return type.encode(message, writer).finish()
+    },
   }
 }
 

@@ -6,6 +6,7 @@
  */
 import { RecordCursor } from '../../../../../execution/codec.ts'
 import type { RangePage } from '../../../../../execution/codec.ts'
+import { EtcdLeaseIds } from '../../../../../execution/format/etcd-lease-codec.ts'
 import { storeToEtcd } from './revision.ts'
 import type { Encodable } from './index.ts'
 
@@ -29,8 +30,8 @@ const tags = {
   count: 0x20,
 } as const
 
-/** How many bytes longer a record can be than in the store: seven for tags, five for its length, and one for each revision. */
-const growthBytesMax = 14
+/** How many bytes longer a record can be than in the store: seven for tags, five for its length, one for each revision, and two for a lease of etcd. */
+const growthBytesMax = 16
 /** The most bytes that follow the records. */
 const endBytesMax = 12
 
@@ -48,6 +49,7 @@ export function replyWithPage(
   { bytes, length, more, count }: RangePage,
   header: Encodable<'ResponseHeader'>,
   to: { readonly reply: (message: Uint8Array, isLent: boolean) => void },
+  leaseIds: EtcdLeaseIds = EtcdLeaseIds.none,
 ): void {
   const headBytes = headerBytes(header)
   const from = 1 + sizeOf(headBytes) + headBytes + length * growthBytesMax
@@ -59,7 +61,7 @@ export function replyWithPage(
   const record = new RecordCursor(into, from)
   for (let left = length; left > 0; left--) {
     record.next()
-    at = moveRecord(into, at, record)
+    at = moveRecord(into, at, record, leaseIds.toEtcd(record.lease))
   }
   sharedBuffer = undefined
   try {
@@ -69,8 +71,8 @@ export function replyWithPage(
   }
 }
 
-function moveRecord(into: Buffer, from: number, record: RecordCursor): number {
-  const { keyAt, keyBytes, version, lease, valueAt, valueBytes } = record
+function moveRecord(into: Buffer, from: number, record: RecordCursor, lease: number | bigint): number {
+  const { keyAt, keyBytes, version, valueAt, valueBytes } = record
   const createRevision = storeToEtcd(record.createRevision)
   const modRevision = storeToEtcd(record.modRevision)
   const sizeBytes =
@@ -97,12 +99,15 @@ function move(into: Buffer, from: number, tag: number, source: number, length: n
 }
 
 /** Encodes an answer. Zero and empty fields are left out, because they are the defaults for the reader. */
-export function encodeRangeResponse({ header, kvs = [], more, count = 0 }: Encodable<'RangeResponse'>): Buffer {
+export function encodeRangeResponse(
+  { header, kvs = [], more, count = 0 }: Encodable<'RangeResponse'>,
+  leaseIds: EtcdLeaseIds = EtcdLeaseIds.none,
+): Buffer {
   const headBytes = header ? headerBytes(header) : 0
   const sizes = new Float64Array(kvs.length)
   let total = header === undefined || header === null ? 0 : 1 + sizeOf(headBytes) + headBytes
   for (const [at, kv] of kvs.entries()) {
-    const bytes = recordBytes(kv)
+    const bytes = recordBytes(kv, leaseIds)
     sizes[at] = bytes
     total += 1 + sizeOf(bytes) + bytes
   }
@@ -113,7 +118,7 @@ export function encodeRangeResponse({ header, kvs = [], more, count = 0 }: Encod
   if (header) at = putHeader(into, header, headBytes)
   for (const [index, kv] of kvs.entries()) {
     at = put(into, at, tags.record, sizes[index] as number)
-    at = putRecord(into, at, kv)
+    at = putRecord(into, at, kv, leaseIds)
   }
   putEnd(into, at, more === true, count)
   return into
@@ -144,24 +149,24 @@ function putEnd(into: Buffer, from: number, more: boolean, count: number): numbe
   return putNumber(into, putNumber(into, from, tags.more, more ? 1 : 0), tags.count, count)
 }
 
-function recordBytes(kv: KeyValue): number {
+function recordBytes(kv: KeyValue, leaseIds: EtcdLeaseIds): number {
   return (
     bytesBytes(kv.key) +
     fieldBytes(kv.create_revision ?? 0) +
     fieldBytes(kv.mod_revision ?? 0) +
     fieldBytes(kv.version ?? 0) +
     bytesBytes(kv.value) +
-    fieldBytes(kv.lease ?? 0)
+    fieldBytes(leaseIds.toEtcd(kv.lease ?? 0))
   )
 }
 
-function putRecord(into: Buffer, from: number, kv: KeyValue): number {
+function putRecord(into: Buffer, from: number, kv: KeyValue, leaseIds: EtcdLeaseIds): number {
   let at = putBytes(into, from, tags.key, kv.key)
   at = putNumber(into, at, tags.createRevision, kv.create_revision ?? 0)
   at = putNumber(into, at, tags.modRevision, kv.mod_revision ?? 0)
   at = putNumber(into, at, tags.version, kv.version ?? 0)
   at = putBytes(into, at, tags.value, kv.value)
-  return putNumber(into, at, tags.lease, kv.lease ?? 0)
+  return putNumber(into, at, tags.lease, leaseIds.toEtcd(kv.lease ?? 0))
 }
 
 function bytesBytes(bytes: Uint8Array | undefined): number {
@@ -172,7 +177,8 @@ function lengthBytes(length: number): number {
   return length === 0 ? 0 : 1 + sizeOf(length) + length
 }
 
-function fieldBytes(value: number): number {
+function fieldBytes(value: number | bigint): number {
+  if (typeof value === 'bigint') return 1 + Math.ceil(BigInt.asUintN(64, value).toString(2).length / 7)
   return value === 0 ? 0 : 1 + sizeOf(value)
 }
 
@@ -190,14 +196,14 @@ function putBytes(into: Buffer, at: number, tag: number, bytes: Uint8Array | und
   return from + bytes.length
 }
 
-function putNumber(into: Buffer, at: number, tag: number, value: number): number {
+function putNumber(into: Buffer, at: number, tag: number, value: number | bigint): number {
   return value === 0 ? at : put(into, at, tag, value)
 }
 
-function put(into: Buffer, from: number, tag: number, value: number): number {
+function put(into: Buffer, from: number, tag: number, value: number | bigint): number {
   let at = from
   into[at++] = tag
-  if (value < 0) return putBelowZero(into, at, value)
+  if (typeof value === 'bigint' || value < 0) return putBigInt(into, at, BigInt(value))
   let rest = value
   for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 0x80)) into[at++] = (rest % 0x80) | 0x80
   for (; rest >= 0x80; rest >>>= 7) into[at++] = (rest & 0x7f) | 0x80
@@ -205,8 +211,10 @@ function put(into: Buffer, from: number, tag: number, value: number): number {
   return at
 }
 
-function putBelowZero(into: Buffer, from: number, value: number): number {
-  const bits = BigInt.asUintN(64, BigInt(value))
-  for (let i = 0; i < 10; i++) into[from + i] = Number((bits >> BigInt(7 * i)) & 0x7fn) | (i < 9 ? 0x80 : 0)
-  return from + 10
+function putBigInt(into: Buffer, from: number, value: bigint): number {
+  let at = from
+  let rest = BigInt.asUintN(64, value)
+  for (; rest >= 0x80n; rest >>= 7n) into[at++] = Number(rest & 0x7fn) | 0x80
+  into[at++] = Number(rest)
+  return at
 }

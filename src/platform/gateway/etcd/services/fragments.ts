@@ -1,4 +1,4 @@
-/** Splits etcd watch responses into fragments, for clients that cannot receive large messages. */
+/** Splits watch responses and streamed ranges into fragments, for clients that cannot receive large messages. */
 import type { Encodable } from '../schema/index.ts'
 
 /** The most bytes of events in one piece. A single event may be larger. */
@@ -8,15 +8,24 @@ const eventBytes = 64
 
 /** Splits events into pieces of at most {@link fragmentBytes}, in order. */
 export function fragmentsOf(events: readonly Encodable<'Event'>[]): Encodable<'Event'>[][] {
-  const parts: Encodable<'Event'>[][] = []
+  return split(events, (event) => sizeOf(event.kv) + sizeOf(event.prev_kv))
+}
+
+/** The same for the records of a range. */
+export function fragmentsOfRange(kvs: readonly Encodable<'KeyValue'>[]): Encodable<'KeyValue'>[][] {
+  return split(kvs, sizeOf)
+}
+
+function split<T>(items: readonly T[], bytesOf: (item: T) => number): T[][] {
+  const parts: T[][] = []
   let sizeBytes = Infinity
-  for (const event of events) {
-    const bytes = eventBytes + sizeOf(event.kv) + sizeOf(event.prev_kv)
+  for (const item of items) {
+    const bytes = eventBytes + bytesOf(item)
     if (sizeBytes + bytes > fragmentBytes) {
       parts.push([])
       sizeBytes = 0
     }
-    parts.at(-1)?.push(event)
+    parts.at(-1)?.push(item)
     sizeBytes += bytes
   }
   return parts

@@ -1,4 +1,4 @@
-/** etcd's KV service: `Range`, `Put`, `DeleteRange`, `Txn` and `Compact`. */
+/** etcd's KV service: `Range`, `RangeStream`, `Put`, `DeleteRange`, `Txn` and `Compact`. */
 import { isNitroError } from '../../../../../base/index.ts'
 import {
   decodeCompactResult,
@@ -15,13 +15,16 @@ import {
   encodeWriteArgs,
 } from '../../../../../execution/codec.ts'
 import type { RangePage } from '../../../../../execution/codec.ts'
+import { RpcError } from '../../../../../net/grpc/index.ts'
+import type { Engine, ReadOptions } from '../../../../api/index.ts'
 import type { Backend } from '../node/backend.ts'
-import type { CallContext } from '../rpc/call.ts'
+import type { CallContext, StreamCall } from '../rpc/call.ts'
 import { refuse } from '../rpc/errors.ts'
 import { keyRangeOf } from '../node/key-range.ts'
 import { deleteInSteps } from '../../../../store/index.ts'
+import { fragmentsOfRange } from './fragments.ts'
 import { getKey, isGet } from './kv-get.ts'
-import { readOrConsume, readRange, readWhole } from './kv-range.ts'
+import { readOrConsume, readPages, readRange, readWhole } from './kv-range.ts'
 import {
   deleteOperationOf,
   keyValueOf,
@@ -32,7 +35,7 @@ import {
   txnOf,
   txnResponseOf,
 } from './kv-requests.ts'
-import { service, unary } from '../rpc/methods.ts'
+import { service, stream, unary } from '../rpc/methods.ts'
 import type { Method } from '../rpc/methods.ts'
 import { replyWithPage } from '../schema/range-encoder.ts'
 import { etcdToStore } from '../schema/revision.ts'
@@ -42,6 +45,9 @@ export function kvService(backend: Backend): readonly Method[] {
   const kv = new KvService(backend)
   return service('etcdserverpb.KV', [
     unary('Range', ['RangeRequest', 'RangeResponse'], ['/v3/kv/range'], (request, call) => kv.range(request, call)),
+    stream('RangeStream', ['RangeRequest', 'RangeStreamResponse'], [], (request, call) =>
+      kv.rangeStream(request, call),
+    ),
     unary('Put', ['PutRequest', 'PutResponse'], ['/v3/kv/put'], (request, call) => kv.put(request, call)),
     unary('DeleteRange', ['DeleteRangeRequest', 'DeleteRangeResponse'], ['/v3/kv/deleterange'], (request, call) =>
       kv.deleteRange(request, call),
@@ -78,12 +84,14 @@ class KvService {
 
   /** Answers with a page of the store, without making objects for its records. */
   private reply(call: CallContext, page: RangePage): void {
-    replyWithPage(page, this.backend.header(page.revision), call)
+    replyWithPage(page, this.backend.header(page.revision), call, call.leaseIds)
   }
 
-  private async rangeOf(request: Decoded<'RangeRequest'>, call: CallContext): Promise<Encodable<'RangeResponse'>> {
+  private async beginRead(
+    request: Decoded<'RangeRequest'>,
+    call: CallContext,
+  ): Promise<readonly [Engine, ReadOptions]> {
     const consistency = request.serializable ? 'committed' : 'linearizable'
-    const rangeRequest = rangeRequestOf(request)
     const { timeoutMs } = call
     const { engine } = await this.backend.nodeFor(call)
     if (request.serializable) await this.backend.caughtUp()
@@ -93,9 +101,45 @@ class KvService {
       await readRange(engine, { ...keyRangeOf(request.key, request.range_end), limit: 1, keysOnly: true }, options)
       if ((await this.backend.compactRevision(options)) > 0) throw refuse('compacted')
     }
+    return [engine, options]
+  }
+
+  private async rangeOf(request: Decoded<'RangeRequest'>, call: CallContext): Promise<Encodable<'RangeResponse'>> {
+    const rangeRequest = rangeRequestOf(request)
+    const [engine, options] = await this.beginRead(request, call)
     const whole = call.isJson ? undefined : (page: RangePage): void => this.reply(call, page)
     const result = await readOrConsume(engine, rangeRequest, options, whole)
     return result === undefined ? {} : rangeResponseOf(result, this.backend.header(result.revision))
+  }
+
+  /** Sends a range in parts, as fast as the caller reads. The last message has the header, `more` and `count`. */
+  async rangeStream(
+    request: Decoded<'RangeRequest'>,
+    call: StreamCall<Encodable<'RangeStreamResponse'>>,
+  ): Promise<void> {
+    const rangeRequest = rangeRequestOf(request)
+    if (request.sort_target !== 0 || rangeRequest.reverse === true) {
+      throw new RpcError('unimplemented', 'RangeStream does not support custom sort orders')
+    }
+    if (
+      request.min_mod_revision ||
+      request.max_mod_revision ||
+      request.min_create_revision ||
+      request.max_create_revision
+    ) {
+      throw new RpcError('unimplemented', 'RangeStream does not support revision filters')
+    }
+    const [engine, options] = await this.beginRead(request, call)
+    let last: Encodable<'RangeResponse'> | undefined
+    for await (const { revision, count, more, records } of readPages(engine, rangeRequest, options)) {
+      last = { header: this.backend.header(revision), count, ...last, more }
+      for (const kvs of fragmentsOfRange(records.map(keyValueOf))) {
+        call.send({ range_response: { kvs } })
+        await new Promise<void>((resolve) => call.drained(resolve))
+        call.signal.throwIfAborted()
+      }
+    }
+    call.send({ range_response: last })
   }
 
   async put(request: Decoded<'PutRequest'>, call: CallContext): Promise<Encodable<'PutResponse'>> {

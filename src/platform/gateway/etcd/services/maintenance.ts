@@ -58,18 +58,17 @@ class MaintenanceService {
 
   async status(): Promise<Encodable<'StatusResponse'>> {
     const status = this.backend.status()
-    const { commitIndex, appliedIndex, term, logBytes, role, space } = status
+    const { commitIndex, appliedIndex, term, role, space } = status
     const { leaderId } = this.backend.position()
-    // Tools compare this size with the quota. Without a quota it stays the size of the log, as in earlier releases.
-    const bytes = space !== undefined && space.quotaBytes > 0 ? space.bytes : logBytes
     // At least 1, because clients divide by this size.
-    const dbSize = Math.max(1, bytes)
+    const dbSize = Math.max(1, space?.bytes ?? 0)
     const alarms = noSpaceMembers(status).map((id) => `memberID:${id} alarm:NOSPACE `)
     return {
       header: this.backend.header(),
       version: etcdVersion,
       dbSize,
       dbSizeInUse: dbSize,
+      dbSizeQuota: space?.quotaBytes,
       leader: leaderId,
       raftIndex: commitIndex,
       raftTerm: term,

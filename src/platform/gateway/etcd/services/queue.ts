@@ -44,9 +44,9 @@ export class Queue {
   }
 
   /** Enqueues a key for the lease, or returns the key that the lease already has. Throws RpcError, NitroError. */
-  async enter(lease: number, value: Uint8Array, { timeoutMs }: CallContext): Promise<QueuedKey> {
+  async enter(lease: number, value: Uint8Array, { timeoutMs, leaseIds }: CallContext): Promise<QueuedKey> {
     const id = lease === 0 ? await this.newLease(timeoutMs) : leaseIdOf(lease)
-    const key = concatBytes([this.prefix, utf8(id.toString(16))])
+    const key = concatBytes([this.prefix, utf8(leaseIds.toEtcd(id).toString(16))])
     const put: Operation = {
       kind: 'put',
       key,

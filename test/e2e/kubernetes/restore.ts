@@ -1,0 +1,13 @@
+/** Restores a snapshot for all founders of a cluster, and starts them. */
+import { expect, nitrostate } from '../harness/index.ts'
+import type { Cluster } from '../harness/index.ts'
+import { flags } from './programs.ts'
+
+export async function restoreAll(cluster: Cluster, file: string) {
+  for (const { name, dataDir, address } of cluster.places.values()) {
+    const place = flags({ name, 'data-dir': dataDir, listen: address, peers: cluster.peers })
+    const { code, err } = await nitrostate(['snapshot', 'restore', file, ...place])
+    expect(code === 0, err)
+  }
+  await cluster.startWhole(cluster.founders)
+}
