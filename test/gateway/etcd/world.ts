@@ -19,6 +19,7 @@ export const watchProgressMs = 5_000
 export interface World {
   readonly time: PacedTime
   readonly node: Node
+  readonly gateway: EtcdGateway
   /** `host:port` of the gateway. */
   readonly address: string
   readonly caller: Caller
@@ -34,11 +35,11 @@ export interface World {
 }
 
 /** Opens a node, a gateway and a connection. */
-export async function openWorld(options: NodeOptions = {}): Promise<World> {
+export async function openWorld(options: NodeOptions = {}, first: Partial<World> = {}): Promise<World> {
   const time = new PacedTime()
   const node = await openNode({ consensus, ...options, ports: { ...options.ports, clock: time, scheduler: time } })
   await time.until(node.ready())
-  const state = { leaderless: false, absent: false, facts: {} }
+  const state = { leaderless: false, absent: false, facts: {}, ...first }
   const position = (): NodePosition => (state.leaderless ? { ...node.position(), leaderId: 0 } : node.position())
   const { engine, auth } = node
   const status = (): NodeStatus => ({ ...node.status(), ...state.facts })
@@ -57,6 +58,7 @@ export async function openWorld(options: NodeOptions = {}): Promise<World> {
   return Object.assign(state, {
     time,
     node,
+    gateway,
     caller,
     address: listener.address,
     post: async (path: string, body: unknown) => {

@@ -1,0 +1,182 @@
+/** Restoring snapshots of etcd: what arrives in the state, and what is refused. */
+import { gzipSync } from 'node:zlib'
+import fc from 'fast-check'
+import { describe, expect, test, vi } from 'vitest'
+import { NitroError, latin1, replaceFile } from '../../../base/index.ts'
+import { Machine, decodeRangeResult, encodeRangeArgs, maxValueBytes } from '../../../execution/index.ts'
+import { blockIdOf } from '../../../execution/keys/flush.ts'
+import { openNode } from '../../../src/node/index.ts'
+import { MemoryFiles, nodeCrypto, verifySnapshotFile } from '../../../src/storage/index.ts'
+import { World } from '../../node/world.ts'
+import { database, deletion, lease, message, pageBytes, put, restore, revision, snapshot } from './snapshot-file.ts'
+
+async function load(bytes, options = {}) {
+  const files = new MemoryFiles()
+  const { etcd } = await restore(files, bytes, options)
+  const blocks = new Map()
+  const machine = new Machine({
+    readBlock: (id, at = 0, length = Infinity) => blocks.get(id).subarray(at, at + length),
+  })
+  await verifySnapshotFile(files, 'data/seed', nodeCrypto, (key, value) => {
+    blocks.set(blockIdOf(key), Uint8Array.from(value))
+    machine.load(key, value)
+  })
+  machine.finishLoad([])
+  const answer = machine.query('kv', 'range', encodeRangeArgs({ start: Uint8Array.of(1), fromKey: true }))
+  return { etcd, machine, records: decodeRangeResult(answer.subarray(1)).records }
+}
+
+const usual = {
+  key: Array.from({ length: 12 }, (_, at) => put(at + 2, `k${at}`, 'v', { lease: BigInt(at % 2) << 60n })),
+  lease: [lease(1n << 60n, 30)],
+  authUsers: [['root', message('root', '', ['root'])]],
+  auth: [['authEnabled', '\x01']],
+}
+
+describe('the state', () => {
+  test('has the last value of each key that is not deleted, with its revisions and version', async () => {
+    const changes = fc.array(fc.tuple(fc.constantFrom(...'abcdefgh'.split('')), fc.option(fc.nat(2000))), {
+      maxLength: 60,
+      size: 'max',
+    })
+    await fc.assert(
+      fc.asyncProperty(changes, async (all) => {
+        const model = new Map()
+        const records = all.map(([key, length], at) => {
+          const mod = at + 2
+          const { create = mod, version = 0 } = model.get(key) ?? {}
+          model.delete(key)
+          if (length === null) return deletion(mod, key)
+          model.set(key, { value: key.repeat(length), create, mod, version: version + 1 })
+          return put(mod, key, key.repeat(length), model.get(key))
+        })
+        const found = await load(snapshot({ key: records }))
+        const seen = found.records.map(({ key, value, createRevision, modRevision, version }) => [
+          latin1(key),
+          { value: latin1(value), create: createRevision + 1, mod: modRevision + 1, version },
+        ])
+        expect(new Map(seen)).toEqual(model)
+        expect(found.etcd).toMatchObject({ keys: model.size, revision: all.length + 1 })
+      }),
+      { numRuns: 40 },
+    )
+  })
+
+  test('has values that take several flushes, and progress is reported on the way', async () => {
+    const values = Array.from({ length: 70 }, (_, at) => Buffer.alloc(50_000, at))
+    const shares = []
+    const key = values.map((value, at) => put(at + 2, `k${at + 10}`, value))
+    const { records } = await load(snapshot({ key }), { onProgress: (share) => shares.push(share) })
+    expect(values.filter((value, at) => !value.equals(records[at].value))).toHaveLength(0)
+    expect(shares).toEqual(shares.toSorted((a, b) => a - b))
+    expect(new Set(shares.map((share) => Math.floor(share * 4))).size).toBe(5)
+  })
+
+  test.each([
+    ['a finished compaction', { meta: [['finishedCompactRev', revision(5e9)]] }],
+    ['a scheduled compaction', { meta: [['scheduledCompactRev', revision(5e9)]] }],
+    ['--bump-revision', { key: [put(2, 'a', ''), [revision(5e9), '']] }],
+  ])('is at the revision that only %s has left', async (_, buckets) => {
+    const { machine, records } = await load(snapshot({ key: [put(2, 'a', '')], ...buckets }))
+    expect([machine.revision, records.length]).toEqual([5e9, 1])
+  })
+
+  test('keeps a key whose lease is missing, and the remaining time that etcd has recorded', async () => {
+    const { machine, records } = await load(
+      snapshot({ key: [put(2, 'a', '', { lease: 9n })], lease: [lease(8n, 60, 7)] }),
+    )
+    expect([records[0].lease, machine.nextDeadline]).toEqual([0, 7000])
+  })
+
+  test('adds up the permissions for one range, and leaves out those without keys', async () => {
+    const permissions = [message(0, 'a', 'b'), message(1, 'a', 'b'), message(2, 'z', 'c'), message(0, '', '\0')]
+    const { machine } = await load(
+      snapshot({ authRoles: [['r', message('r', permissions)]], authUsers: [['u', message('u', '', ['gone', 'r'])]] }),
+    )
+    expect(machine.auth.user('u').roles).toEqual(['r'])
+    expect(machine.auth.role('r').permissions).toEqual([
+      { access: 'read', key: '\0', rangeEnd: '\0' },
+      { access: 'readwrite', key: 'a', rangeEnd: 'b' },
+    ])
+  })
+
+  test.for(['raft', 'bft'])(
+    'founds a cluster on %s, in which leases end on time',
+    async (consensus, { onTestFinished }) => {
+      const world = new World()
+      onTestFinished(() => world.stop())
+      world.usual = { consensus }
+      const names = ['a', 'b', 'c', 'd']
+      const peers = Object.fromEntries(names.map((name) => [name, `${name}:1`]))
+      for (const name of names) await restore(world.disk(name), snapshot(usual), { name, listen: peers[name], peers })
+      const nodes = await world.form(...names)
+      const { store } = nodes[0]
+      await store.put('large', new Uint8Array(1_500_000))
+      await world.pass(20_000)
+      expect((await store.range({ prefix: 'k' })).count).toBe(12)
+      await world.pass(20_000)
+      expect((await store.range({ prefix: 'k' })).count).toBe(6)
+      await Promise.all(nodes.map((node) => node.close()))
+    },
+  )
+})
+
+describe('a refusal', () => {
+  const sound = snapshot(usual)
+
+  test.each([
+    [/cut within its first pages/, sound.subarray(0, 100)],
+    [/cut: it has 2048 of/, sound.subarray(0, 2048)],
+    [/checksum at its end is missing/, database(usual)],
+    [/does not match the SHA-256/, sound.with(2000, 0xff)],
+    [/does not match the SHA-256/, Buffer.concat([database(usual), Buffer.alloc(32)])],
+    [/compressed with gzip/, gzipSync(sound)],
+    [/of etcd "4.0.0"/, snapshot({ meta: [['storageVersion', '4.0.0']] })],
+    [/"\\u0000a" begins with a zero byte/, snapshot({ key: [put(2, '\0a', '')] })],
+    [/has 5000 bytes/, snapshot({ key: [put(2, 'k'.repeat(5000), '')] })],
+    [/"big" has a value of/, snapshot({ key: [put(2, 'big', Buffer.alloc(maxValueBytes + 1))] })],
+  ])('says %s, and leaves nothing behind', async (cause, bytes) => {
+    const files = new MemoryFiles()
+    await expect(restore(files, bytes)).rejects.toThrow(cause)
+    expect(await files.list('data')).toEqual([])
+  })
+
+  test('does not follow from a key that is deleted since', async () => {
+    expect((await load(snapshot({ key: [put(2, '\0a', ''), deletion(3, '\0a')] }))).records).toEqual([])
+  })
+
+  test('is all that damage can cause without the checksum, apart from other contents', async () => {
+    const bytes = database(usual)
+    expect((await load(bytes, { skipHashCheck: true })).records).toHaveLength(12)
+    await fc.assert(
+      fc.asyncProperty(fc.nat(bytes.length / pageBytes - 1), fc.nat(150), fc.nat(255), async (page, at, byte) => {
+        const outcome = await load(bytes.with(page * pageBytes + at, byte), { skipHashCheck: true }).then(
+          () => 'loaded',
+          (error) => error.code ?? error,
+        )
+        expect(outcome).toMatch(/^(?:loaded|SnapshotInvalid|LimitExceeded|Root|UserEmpty)/)
+      }),
+      { numRuns: 300 },
+    )
+  })
+
+  test('by a full disk leaves nothing behind', async () => {
+    const files = new MemoryFiles()
+    const rename = files.rename.bind(files)
+    vi.spyOn(files, 'rename').mockImplementation((from, to) =>
+      to === 'data/seed' ? Promise.reject(new NitroError('DiskFull', '')) : rename(from, to),
+    )
+    await expect(restore(files, sound)).rejects.toMatchObject({ code: 'DiskFull' })
+    expect(await files.list('data')).toEqual([])
+  })
+})
+
+test("no empty member starts in the directory of an interrupted restore, or in etcd's", async () => {
+  const files = new MemoryFiles()
+  for (const directory of ['data', 'etcd/member/snap']) await files.makeDirectory(directory)
+  await replaceFile(files, 'data', 'seed.tmp', Uint8Array.of(1))
+  await replaceFile(files, 'etcd/member/snap', 'db', database(usual))
+  await expect(openNode({ dataDir: 'data', ports: { files } })).rejects.toThrow('has not finished: run it again')
+  await expect(openNode({ dataDir: 'etcd', ports: { files } })).rejects.toThrow('holds the data of etcd')
+  expect((await restore(files, snapshot(usual))).etcd.keys).toBe(12)
+})
