@@ -42,7 +42,7 @@ export async function alerts(report: Report, { directory }: Image): Promise<void
 
   await report.check('they are those of the table in monitoring.md', () => {
     const page = readFileSync(join(root, 'docs/operating/monitoring.md'), 'utf8')
-    const rows = (page.match(/(?<=^\| `)[A-Z]\w+(?=` \|)/gm) ?? []).map((name) => `NitroState${name}`)
+    const rows = (page.match(/(?<=^\| `)[A-Z][a-z]\w*(?=` \|)/gm) ?? []).map((name) => `NitroState${name}`)
     expect(String(rows) === String(rules.map(({ alert }) => alert)), `the table has ${rows.join(', ')}`)
   })
   await report.check('none fires in a healthy hour, with an update of a node and of a service', () =>

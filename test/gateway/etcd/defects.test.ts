@@ -6,6 +6,8 @@ import { expect, test } from 'vitest'
 import { silentLogger } from '../../../base/index.ts'
 import type { LogFields, Logger } from '../../../base/index.ts'
 import { wsTransport } from '../../../net/node.ts'
+import { EtcdLeaseIds } from '../../../execution/format/etcd-lease-codec.ts'
+import { CallCounts } from '../../../src/platform/gateway/etcd/rpc/call-counts.ts'
 import { headOf } from '../../../src/platform/gateway/etcd/rpc/call-head.ts'
 import { Dispatcher } from '../../../src/platform/gateway/etcd/rpc/dispatcher.ts'
 import { JsonGateway } from '../../../src/platform/gateway/etcd/json/json-gateway.ts'
@@ -37,7 +39,15 @@ function listening(): { readonly logger: Logger; readonly lines: LogFields[] } {
 test('by gRPC it is the status Unknown', async () => {
   const { logger, lines } = listening()
   const time = new PacedTime()
-  const { take } = new Dispatcher({ methods: broken, clock: time, scheduler: time, logger, hasLeader: () => true })
+  const { take } = new Dispatcher({
+    counts: new CallCounts(broken),
+    leaseIds: () => EtcdLeaseIds.none,
+    methods: broken,
+    clock: time,
+    scheduler: time,
+    logger,
+    hasLeader: () => true,
+  })
   const server = new GrpcServer({ clock: time, scheduler: time, headOf, take })
   const transport = wsTransport({ scheduler: time, http2: (socket) => server.connection(socket) })
   const listener = await transport.listen('127.0.0.1:0', () => {})
@@ -57,7 +67,12 @@ test('by JSON it is the status 500', async () => {
   const { logger, lines } = listening()
   const time = new PacedTime()
   const ports = { methods: broken, clock: time, scheduler: time, logger }
-  const dispatcher = new Dispatcher({ ...ports, hasLeader: () => true })
+  const dispatcher = new Dispatcher({
+    counts: new CallCounts(broken),
+    leaseIds: () => EtcdLeaseIds.none,
+    ...ports,
+    hasLeader: () => true,
+  })
   const server = createServer(new JsonGateway({ ...ports, dispatcher }).request).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
