@@ -20,9 +20,8 @@ export function keyBytes(key: BytesLike): Uint8Array {
 }
 
 /** Bytes of a value. Throws `ValueTooLarge`, `InvalidArgument`. */
-export function valueBytes(value: BytesLike): Uint8Array {
+export function valueBytes(value: BytesLike, limit: number = defaultLimits.valueBytes): Uint8Array {
   const bytes = toBytes(value, 'value')
-  const limit = defaultLimits.valueBytes
   if (bytes.length <= limit) return bytes
   throw new NitroError('ValueTooLarge', `the value has ${bytes.length} bytes; at most ${limit} are allowed`, {
     details: { bytes: bytes.length, limit },
@@ -31,8 +30,7 @@ export function valueBytes(value: BytesLike): Uint8Array {
 
 /** As {@link valueBytes}, for a single put. The cluster decides on a value that its setting `valueBytes` may allow. */
 export function sentValueBytes(value: BytesLike): Uint8Array {
-  const bytes = toBytes(value, 'value')
-  return bytes.length <= maxValueBytes ? bytes : valueBytes(bytes)
+  return valueBytes(value, maxValueBytes)
 }
 
 /** A range in the form that the state machine takes. Throws `InvalidArgument` for contradictions, `KeyTooLarge`. */

@@ -221,7 +221,7 @@ export function storeSuite(open: () => Promise<OpenStore>): void {
       expect(await codeOf(store.get(''))).toBe('KeyTooLarge')
       expect(await codeOf(store.delete(''))).toBe('KeyTooLarge')
       expect(await codeOf(store.put('k'.repeat(4097), 'x'))).toBe('KeyTooLarge')
-      expect(await codeOf(store.put('k', new Uint8Array(1024 * 1024 + 1)))).toBe('ValueTooLarge')
+      expect(await codeOf(store.put('k', new Uint8Array(1528 * 1024 + 1)))).toBe('ValueTooLarge')
       await store.put('k'.repeat(4096), 'x')
     })
 

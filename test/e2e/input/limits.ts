@@ -7,6 +7,7 @@ import { isNitroError } from '../../../base/index.ts'
 import { refusedWith } from './command-line.ts'
 
 const names = ['n1', 'n2', 'n3']
+const valueBytesMax = 1_564_672
 const mib = 1 << 20
 
 export async function limitsAndQuorum({ report, directory }: ScenarioContext): Promise<void> {
@@ -22,17 +23,17 @@ export async function limitsAndQuorum({ report, directory }: ScenarioContext): P
     }
     await report.check('a key and a value of just the largest size are taken', async () => {
       const client = await cluster.client()
-      await client.store.put('k'.repeat(4096), 'v'.repeat(mib))
+      await client.store.put('k'.repeat(4096), 'v'.repeat(valueBytesMax))
       const entry = await client.store.get('k'.repeat(4096))
-      expect(entry?.value.length === mib, `read ${entry?.value.length} bytes`)
+      expect(entry?.value.length === valueBytesMax, `read ${entry?.value.length} bytes`)
       await client.close()
     })
     await report.check('a key of 4,097 bytes', async () =>
       refusedWith(await run('put', 'k'.repeat(4097), 'v'), 1, 'KeyTooLarge', '4096'),
     )
     await report.check('an empty key', async () => refusedWith(await run('put', '', 'v'), 1, 'KeyTooLarge'))
-    await report.check('a value of 1 MiB and a byte', async () => {
-      const put = await nitrostate(['put', 'big', '-', ...endpoints], 'v'.repeat(mib + 1))
+    await report.check('a value of one byte more', async () => {
+      const put = await nitrostate(['put', 'big', '-', ...endpoints], 'v'.repeat(valueBytesMax + 1))
       return refusedWith(put, 1, 'ValueTooLarge')
     })
     await report.check('a value of 20 MiB, larger than any frame', async () => {

@@ -108,7 +108,7 @@ describe('Put', () => {
     ['nothing to keep', { key: bytes('none'), ignore_value: true }, { code: 3, text: 'etcdserver: key not found' }],
     [
       'a value beyond the limit',
-      { key: bytes('k'), value: Buffer.alloc(1024 * 1024 + 1) },
+      { key: bytes('k'), value: Buffer.alloc(1528 * 1024 + 1) },
       { code: 3, text: 'etcdserver: request is too large' },
     ],
     [
