@@ -150,7 +150,8 @@ export class TlsListener {
     let isQueued = false
     // Keep reading while queued, to notice if the peer disconnects.
     const read = (): void => {
-      for (let bytes: unknown; (bytes = socket.read()) !== null;) held = Buffer.concat([held, bytes as Buffer])
+      for (let bytes: unknown = socket.read(); bytes !== null; bytes = socket.read())
+        held = Buffer.concat([held, bytes as Buffer])
       if (held.length > helloBytesMax) return destroy()
       if (isQueued) return
       hello = encryption.named && readClientHello(held)

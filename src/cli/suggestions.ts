@@ -241,8 +241,6 @@ export function suggestionFor(args: Words): Words | undefined {
   if (atRevision.has(args[0]) && short.some((word, at) => word !== args[at])) return suggestionFor(short) ?? short
   // This is no rule, because the first word of a rule cannot be the shorthand for a service.
   if (args.length === 1 && args[0] === 'quota') return ['config', 'cluster']
-  const withQuota = args.map((word) => word.replace(/^--quota-backend-bytes(?==|$)/, '--quota-bytes'))
-  if (args[0] === 'server' && withQuota.some((word, at) => word !== args[at])) return withQuota
   const typed = parseForeignArgs(args)
   if (typed === undefined) return undefined
   const { words, flags } = typed

@@ -6,6 +6,7 @@ import { parseAddress } from '../../net/index.ts'
 import { foundingBytes, seedName } from '../replica/index.ts'
 import {
   isEtcdSnapshot,
+  lockName,
   nodeCrypto,
   nodeFiles,
   readSnapshotFile,
@@ -81,8 +82,8 @@ type Seed = Omit<RestoreResult, 'clusterId'>
 type Ports = { readonly files: Files; readonly crypto: Crypto }
 
 const incarnationBytes = 16
-/** What a new volume has, and what an interrupted restore leaves. */
-const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tmp`])
+/** What a new volume has, and what an interrupted restore and a refused start leave. */
+const ignoredNames: ReadonlySet<string> = new Set(['lost+found', `${seedName}.tmp`, lockName])
 
 /**
  * Makes a data directory out of a snapshot file. Run it for every member with the same file, then start the members with the

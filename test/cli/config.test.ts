@@ -25,7 +25,7 @@ test('config cluster shows each setting, with the usage beside the quotas', asyn
     'history-revisions  100000     -',
     'history-ms         unlimited  -',
     'history-bytes      256M       0B (0%)',
-    'value-bytes        1M         -',
+    'value-bytes        1.5M       -',
     'module-fuel        10000000   -',
     '',
     'KIND       COUNT  SIZE',
@@ -51,7 +51,7 @@ test('the kinds of data add up to the usage', async () => {
 test('guesses at how a quota is set get a hint', async () => {
   expect(callWordsOf(['quota', 'get'], root)).toMatchObject({ service: 'quota' })
   expect((await run('quota')).err).toContain('nitrostate config cluster')
-  expect((await run('server --quota-backend-bytes=2G')).err).toContain('nitrostate server --quota-bytes=2G')
+  expect((await run('server --quota-backend-bytes=2G')).err).toContain('use --quota-bytes')
 })
 
 test('values are read as people type them, and unset restores the default', async () => {

@@ -85,7 +85,6 @@ export class DataDirectory {
     const files = meteredFiles(unmetered.files, space)
     const kv = meteredKv(unmetered.kv, space)
     const ports = { ...unmetered, files, kv }
-    await checkNotAwaitingRestore(files, dataDir)
     // Without the lock, a second process that forms or joins would remove the files that the first process has made.
     const lock = await lockDirectory(files, kv, dataDir)
     try {
@@ -116,7 +115,9 @@ export class DataDirectory {
       await files.syncDirectory(dataDir)
       return found
     }
-    const left = (await files.list(dataDir)).filter((entry) => dataNames.includes(entry))
+    const entries = await files.list(dataDir)
+    await checkNotAwaitingRestore(files, dataDir, entries)
+    const left = entries.filter((entry) => dataNames.includes(entry))
     if (left.length > 0) {
       throw new NitroError(
         'IdentityLost',

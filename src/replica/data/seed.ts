@@ -18,9 +18,11 @@ import { deactivatedName, readDeactivated, saveDeactivated, versionsToDeactivate
 export const seedName = 'seed'
 
 /** Throws `InvalidArgument` if a new, empty member in this directory would look like a loss of data to its operator. */
-export async function checkNotAwaitingRestore(files: Files, directory: string): Promise<void> {
-  const names = await files.list(directory)
-  if (names.includes('identity')) return
+export async function checkNotAwaitingRestore(
+  files: Files,
+  directory: string,
+  names: readonly string[],
+): Promise<void> {
   if (names.includes(`${seedName}.tmp`)) {
     throw new NitroError('InvalidArgument', `the restore into ${directory} has not finished: run it again`)
   }

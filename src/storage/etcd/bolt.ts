@@ -95,7 +95,7 @@ export class BoltFile {
     }
   }
 
-  private async *leaves(page: Uint8Array, visited: Uint8Array, depth: number): AsyncIterable<Uint8Array> {
+  private async *leaves(page: Uint8Array, visited: Uint8Array, depth: number): AsyncGenerator<Uint8Array, void, void> {
     const elements = elementsOf(page)
     const view = viewOf(page)
     const kind = view.getUint16(8, true)

@@ -54,8 +54,7 @@ export interface EtcdSnapshot {
 
 /** Throws `NotFound`, and `SnapshotInvalid` for a compressed file, as backup tools often make them. */
 export async function isEtcdSnapshot(files: Files, path: string): Promise<boolean> {
-  const file = await files.open(path)
-  const start = await file.read(0, sectorBytes).finally(() => file.close())
+  const start = await withFile(files, path, (file) => file.read(0, sectorBytes))
   const signatures = { gzip: '\x1f\x8b\x08', zip: 'PK\x03\x04', zstd: '\x28\xb5\x2f\xfd', xz: '\xfd7zXZ', bzip2: 'BZh' }
   for (const [format, signature] of Object.entries(signatures)) {
     if (latin1(start).startsWith(signature)) throw invalid(`the file is compressed with ${format}; unpack it first`)
@@ -69,9 +68,13 @@ export async function withEtcdSnapshot<T>(
   options: EtcdSnapshotOptions,
   use: (snapshot: EtcdSnapshot) => Promise<T>,
 ): Promise<T> {
-  const file = await options.files.open(path)
+  return withFile(options.files, path, async (file) => use(await read(file, options)))
+}
+
+async function withFile<T>(files: Files, path: string, use: (file: FileHandle) => Promise<T>): Promise<T> {
+  const file = await files.open(path)
   try {
-    return await use(await read(file, options))
+    return await use(file)
   } finally {
     await file.close()
   }

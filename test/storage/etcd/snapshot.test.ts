@@ -6,7 +6,7 @@ import { NitroError, latin1, replaceFile } from '../../../base/index.ts'
 import { Machine, decodeRangeResult, encodeRangeArgs, maxValueBytes } from '../../../execution/index.ts'
 import { blockIdOf } from '../../../execution/keys/flush.ts'
 import { openNode } from '../../../src/node/index.ts'
-import { MemoryFiles, nodeCrypto, verifySnapshotFile } from '../../../src/storage/index.ts'
+import { MemoryFiles, MemoryKvFactory, nodeCrypto, verifySnapshotFile } from '../../../src/storage/index.ts'
 import { World } from '../../node/world.ts'
 import { database, deletion, lease, message, pageBytes, put, restore, revision, snapshot } from './snapshot-file.ts'
 
@@ -173,10 +173,11 @@ describe('a refusal', () => {
 
 test("no empty member starts in the directory of an interrupted restore, or in etcd's", async () => {
   const files = new MemoryFiles()
+  const ports = { files, kv: new MemoryKvFactory(files) }
   for (const directory of ['data', 'etcd/member/snap']) await files.makeDirectory(directory)
   await replaceFile(files, 'data', 'seed.tmp', Uint8Array.of(1))
   await replaceFile(files, 'etcd/member/snap', 'db', database(usual))
-  await expect(openNode({ dataDir: 'data', ports: { files } })).rejects.toThrow('has not finished: run it again')
-  await expect(openNode({ dataDir: 'etcd', ports: { files } })).rejects.toThrow('holds the data of etcd')
+  await expect(openNode({ dataDir: 'data', ports })).rejects.toThrow('has not finished: run it again')
+  await expect(openNode({ dataDir: 'etcd', ports })).rejects.toThrow('holds the data of etcd')
   expect((await restore(files, snapshot(usual))).etcd.keys).toBe(12)
 })

@@ -29,7 +29,7 @@ export class EtcdClient {
   constructor(options: EtcdClientOptions, leaseIds: EtcdLeaseIds) {
     this.options = options
     this.leaseIds = leaseIds
-    this.session = connect(options.url, options.tls).on('error', (error) => (this.failure = error))
+    this.session = connect(options.url, options.tls).on('error', (error: unknown) => (this.failure = error))
   }
 
   /** Throws `Unavailable` if there is no answer. If etcd refuses, it throws `InvalidArgument` with gRPC's `status`. */
