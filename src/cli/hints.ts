@@ -147,7 +147,8 @@ export const defaultHints: Readonly<Record<ErrorCode, string>> = {
   DataCorrupt: `read the log of the node; if its data is damaged, ${replace}`,
   LogDamaged: replace,
   StateDamaged: 'the member gets its state anew: watch it in "nitrostate status"',
-  SnapshotInvalid: 'the file is damaged or not a snapshot: save another with "nitrostate snapshot save FILE"',
+  SnapshotInvalid:
+    'the file is damaged or not a snapshot: save another with "nitrostate snapshot save FILE", or with etcdctl',
   DiskFull: 'free space on that disk and try again; see "df -h"',
   DiskFailed: 'check the disk with "dmesg", then try again',
   DirectoryUnusable:

@@ -71,7 +71,7 @@ import { NodeRooms } from './rooms.ts'
 import type { NodeEncryption } from './trust/encryption.ts'
 import { NodeTrust } from './trust/index.ts'
 import { localTrust } from './trust/local-trust.ts'
-import { warnIfBrowsersBlocked } from './trust/browser-warning.ts'
+import { mayNeedWarnings, warnOfTrustOptions } from './trust/warnings.ts'
 
 /** A running node. */
 export interface Node<List extends readonly Program[] = readonly []> extends AsyncDisposable {
@@ -165,6 +165,8 @@ export async function openLocalNode<const List extends readonly Program[] = read
     await warnOfMissingOperator(options, ports)
   }
   await operator?.read()
+  // Other nodes may start before their files exist. With these options the clients depend on them.
+  if (options.trustedCaUser !== undefined || options.certByAddress === 'always') operator?.checkLoaded()
   const nodeListener = new NodeListener(ports)
   let { advertise, dataDir } = options
   if (options.listen !== undefined) await nodeListener.open(options.listen)
@@ -390,8 +392,8 @@ export class RunningNode<List extends readonly Program[]> implements Node<List> 
     })
     nodeListener.serve((link) => this.clients.accept(link))
     void this.followLeader()
-    const warn = (): void => warnIfBrowsersBlocked(options, encryption, ports.logger)
-    if (options.allowOrigin !== undefined) this.ready().then(warn, () => undefined)
+    const warn = (): void => warnOfTrustOptions(options, encryption, replica)
+    if (mayNeedWarnings(options)) this.ready().then(warn, () => undefined)
   }
 
   as(principal: Principal): NodeFor<List> {

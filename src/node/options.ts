@@ -262,9 +262,10 @@ function checkUseOfFiles({ certByAddress, certFile, discover, tls, trustedCaFile
   if (![undefined, 'auto', 'always', 'never'].includes(certByAddress)) {
     refuse(`certByAddress is ${JSON.stringify(certByAddress)}; it must be auto, always or never`)
   }
-  if (certByAddress === 'always' && certFile === undefined) refuse('certByAddress: certFile is missing')
+  if (certByAddress === 'always' && certFile === undefined) refuse('certByAddress: certFile is missing (--cert-file)')
   if (trustedCaUser === undefined) return
-  if (trustedCaFile === undefined) refuse('trustedCaUser: trustedCaFile is missing, the file with the authority')
+  if (trustedCaFile === undefined)
+    refuse('trustedCaUser: trustedCaFile is missing, the file with the authority (--trusted-ca-file)')
   if (trustedCaUser === '' || trustedCaUser.includes('/')) refuse('trustedCaUser must name a user, and no service')
   if ((tls ?? discover) === undefined)
     refuse("trustedCaUser needs tls: 'on', or clients without a certificate would get in too")

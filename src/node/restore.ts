@@ -152,6 +152,6 @@ async function saveSeedOfEtcd(options: RestoreOptions, { files, crypto }: Ports)
 
 async function checkEmpty(files: Files, dataDir: string): Promise<void> {
   if ((await files.list(dataDir)).every((name) => ignoredNames.has(name))) return
-  const message = `${dataDir} is not empty; a restore makes a new directory. Delete what a restore that was cut short has left`
+  const message = `${dataDir} is not empty; a restore makes a new directory. Name another one, or move this one aside`
   throw new NitroError('InvalidArgument', message)
 }

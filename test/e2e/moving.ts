@@ -113,7 +113,8 @@ async function moveIn(report: Report, cluster: Cluster, program: string, directo
 async function moveOut(report: Report, cluster: Cluster, directory: string, root: Ctl, holder: string) {
   const url = `http://127.0.0.1:${(await freePorts(1))[0]}`
   const etcd = await startEtcd(join(directory, 'back'), url, {})
-  const copy = () => nitrostate(['snapshot', 'copy-to-etcd', url, '--data-dir', cluster.at('n1').dataDir])
+  const copy = (...more) =>
+    nitrostate(['snapshot', 'copy-to-etcd', url, ...more, '--data-dir', cluster.at('n1').dataDir])
   await report.check('a copy to an etcd that is behind is refused, with a remedy', async () => {
     const { err } = await copy()
     assert.match(err, /revisions would go back/)
@@ -147,6 +148,12 @@ async function moveOut(report: Report, cluster: Cluster, directory: string, root
     assert.deepEqual([keys, revision], [found.kvs.length, found.revision])
   })
   await etcd.kill()
+  await report.check('a copy that fails halfway names the etcd to empty, and its quota', async () => {
+    const small = await startEtcd(join(directory, 'small'), url, { serverFlags: ['--quota-backend-bytes=500000'] })
+    const { err } = await copy('--allow-older-revisions')
+    await small.kill()
+    assert.ok(err.includes(`"etcdctl --endpoints ${url} del `) && err.includes('--quota-backend-bytes'), err)
+  })
 }
 
 await main('moving', async ({ report, directory: top }) => {

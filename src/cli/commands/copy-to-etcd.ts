@@ -2,9 +2,10 @@
 import { readFile } from 'node:fs/promises'
 import { Command } from 'commander'
 import { NitroError, decodeInput, isNitroError, messageOf } from '../../../base/index.ts'
+import { auditStream } from '../../../execution/index.ts'
 import type { Client } from '../../client/index.ts'
 import type { CopyOptions } from '../../platform/gateway/etcd/index.ts'
-import { homePath } from '../../server/index.ts'
+import { homePath, shellLine } from '../../server/index.ts'
 import { note, type CliContext } from '../context.ts'
 import { withHint } from '../failure.ts'
 import { printRecord } from '../output.ts'
@@ -44,6 +45,7 @@ export function copyToEtcdCommand(context: CliContext): Command {
         const leftBehind = await whatStays(client)
         const options = {
           ...target,
+          clock: context.clock,
           scheduler: context.scheduler,
           timeoutMs,
           allowOlderRevisions: flags.allowOlderRevisions,
@@ -55,7 +57,7 @@ export function copyToEtcdCommand(context: CliContext): Command {
             report(share)
           }
           return copyToEtcd(client, { ...options, onProgress })
-        }).catch((error: unknown) => explain(error, hasBegun))
+        }).catch((error: unknown) => explain(error, hasBegun ? etcdctlFor(target.url, flags) : undefined))
         await printRecord(context, output ?? 'table', { ...result }, 'keys')
         if (leftBehind !== '') await note(context, `Not copied: ${leftBehind}.`)
         if (result.laterRevisions === 0) return
@@ -82,25 +84,42 @@ async function targetOf(typed: string, flags: Flags): Promise<Pick<CopyOptions, 
     createSecureContext(tls)
     return { url: url.origin, tls }
   } catch (error) {
-    throw new NitroError('InvalidArgument', `cannot use the certificate files for etcd: ${messageOf(error)}`, {
-      cause: error,
-    })
+    throw new NitroError(
+      'InvalidArgument',
+      `--etcd-cacert and --etcd-cert must be certificates in PEM, and --etcd-key the latter's key: ${messageOf(error)}`,
+      {
+        cause: error,
+      },
+    )
   }
 }
 
-async function whatStays({ admin, auth }: Client): Promise<string> {
-  const { documents, streams } = (await admin.usage().catch(() => undefined))?.kinds ?? {}
-  const counts = { users: (await auth.userList()).length, documents: documents?.count, streams: streams?.count }
+async function whatStays({ admin, auth, streams }: Client): Promise<string> {
+  const users = (await auth.userList()).length
+  const { kinds } = (await admin.usage().catch(() => undefined)) ?? {}
+  const counts = { users, documents: kinds?.documents.count, streams: 0 }
+  if (kinds?.streams.count) for await (const { name } of streams.list()) if (name !== auditStream) counts.streams++
   return Object.entries(counts)
     .flatMap(([kind, count]) => (count ? `${kind} (${count})` : []))
     .join(', ')
 }
 
-function explain(error: unknown, hasBegun: boolean): never {
+/** Without its endpoint, etcdctl would reach the local member of this cluster. */
+function etcdctlFor(url: string, { etcdCacert: cacert, etcdCert: cert, etcdKey: key = cert }: Flags): string {
+  const flags = Object.entries({ endpoints: url, cacert, cert, key })
+  return shellLine(['etcdctl', ...flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))])
+}
+
+/** `etcdctl` is given once the copy has begun. */
+function explain(error: unknown, etcdctl: string | undefined): never {
   if (!isNitroError(error)) throw error
   const { neededRevision } = error.details
-  if (hasBegun) {
-    throw withHint(error, `etcd may hold a part of the keys. Empty it with "etcdctl del --from-key ''", and copy again`)
+  if (etcdctl !== undefined) {
+    const steps = [`empty etcd with "${etcdctl} del --from-key ''"`]
+    if (error.message.includes('space exceeded'))
+      steps.push(`raise its --quota-backend-bytes, run "${etcdctl} alarm disarm"`)
+    if (error.code === 'Compacted') steps.push('stop the programs that write to this cluster or compact it')
+    throw withHint(error, `the copy is incomplete: ${steps.join(', ')}, and copy again`)
   }
   if (typeof neededRevision === 'number') {
     const restore = `etcdutl snapshot restore --bump-revision ${neededRevision + revisionMargin} --mark-compacted`

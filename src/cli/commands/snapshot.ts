@@ -14,7 +14,7 @@ import {
   verifySnapshotFile,
   withEtcdSnapshot,
 } from '../../storage/index.ts'
-import type { SnapshotFileInfo } from '../../storage/index.ts'
+import type { EtcdSnapshotInfo, SnapshotFileInfo } from '../../storage/index.ts'
 import { endpoint } from '../arguments.ts'
 import { escapeText } from '../bytes-text.ts'
 import { note, type CliContext } from '../context.ts'
@@ -134,7 +134,7 @@ function restoreCommand(context: CliContext): Command {
         await note(context, `${condition}, the secrets of apps are lost, and these must be invited anew: ${names}`)
       }
       if (hadDrawKey) await note(context, drawsNote(context))
-      await note(context, startNote(context, flags, etcd !== undefined))
+      await note(context, startNote(context, flags, etcd))
     })
 }
 
@@ -176,7 +176,7 @@ function drawsNote({ invocation }: CliContext): string {
 function startNote(
   { invocation }: CliContext,
   { name, dataDir, listen, peers }: RestoreFlags,
-  isFromEtcd: boolean,
+  etcd: EtcdSnapshotInfo | undefined,
 ): string {
   if (name === undefined || listen === undefined) {
     return (
@@ -192,10 +192,19 @@ function startNote(
     list.length > 1
       ? 'With TLS, give all the same --founding-secret. For BFT, add --consensus bft and --operator.\n'
       : ''
-  const more = isFromEtcd
-    ? 'etcd\'s flags are not in its snapshot: the manual\'s page "Moving from etcd" translates them.'
+  const more = etcd
+    ? etcdNote(etcd)
     : 'Add --tls on and --services if the old servers had them. If they had --programs, add that too.'
   return `${together}${more} Now start the node:\n  ${invocation} ${line}`
+}
+
+function etcdNote({ authEnabled }: EtcdSnapshotInfo): string {
+  const last = authEnabled ? '--tls on' : '--trusted-ca-user root'
+  return (
+    'If etcd spoke plain text, add --insecure.\n' +
+    `If it checked client certificates, add its --cert-file, --key-file and --trusted-ca-file, and ${last}.\n` +
+    'The page "Moving from etcd" of the manual has the other cases.'
+  )
 }
 
 function peerList(value: string): Readonly<Record<string, string>> {

@@ -74,6 +74,13 @@ export class OperatorCertificates {
     })
   }
 
+  /** Throws `InvalidArgument` if the last read has rejected a file. */
+  checkLoaded(): void {
+    const { certFile, trustedCaFile } = this.options
+    const [path, { reason }] = this.own.reason === undefined ? [trustedCaFile, this.trusted] : [certFile, this.own]
+    if (reason !== undefined) throw new NitroError('InvalidArgument', `cannot use ${path}: ${reason}`)
+  }
+
   private async load(
     source: Source,
     paths: readonly string[],

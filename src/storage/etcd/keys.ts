@@ -28,6 +28,7 @@ export interface KeySurvey {
 export async function surveyKeys(bolt: BoltFile, progressed: () => void): Promise<KeySurvey> {
   const places = new Map<string, number>()
   const unfit = new Map<string, string>()
+  const leases = new Map<string, bigint>()
   let place = -1
   let revision = 1
   for await (const [at, value] of bolt.records('key')) {
@@ -38,16 +39,19 @@ export async function surveyKeys(bolt: BoltFile, progressed: () => void): Promis
     const change = new StoredMessage(value)
     const key = latin1(change.bytes(fields.key))
     unfit.delete(key)
+    leases.delete(key)
     if (at.length > revisionBytes) places.delete(key)
     else {
       checkRevisions(change, revision)
       places.set(key, place)
+      if (change.int64(fields.lease) !== 0n) leases.set(key, change.int64(fields.lease))
       const reason = whyUnfit(key, change.bytes(fields.value))
       if (reason !== undefined) unfit.set(key, reason)
     }
     progressed()
   }
   if (unfit.size > 0) throw unfitKeys(unfit)
+  checkKeysOfLeases(leases.values())
   return { current: Float64Array.from(places.values()).sort(), revision }
 }
 
@@ -89,6 +93,17 @@ function checkRevisions(change: StoredMessage, revision: number): void {
   const isSound = create > 1 && create <= revision && change.count(fields.mod) === revision
   if (isSound && change.count(fields.version) > 0 && change.bytes(fields.key).length > 0) return
   throw damaged(`the change at revision ${revision} is malformed`)
+}
+
+function checkKeysOfLeases(leases: Iterable<bigint>): void {
+  const { leaseKeys } = defaultLimits
+  const counts = new Map<bigint, number>()
+  for (const id of leases) counts.set(id, (counts.get(id) ?? 0) + 1)
+  for (const [id, count] of counts) {
+    if (count <= leaseKeys) continue
+    const message = `the lease ${id.toString(16)} has ${count} keys, of at most ${leaseKeys}; spread them over more leases in etcd`
+    throw new NitroError('LimitExceeded', message)
+  }
 }
 
 function whyUnfit(key: string, value: Uint8Array): string | undefined {

@@ -55,6 +55,7 @@ export interface EtcdSnapshot {
 /** Throws `NotFound`, and `SnapshotInvalid` for a compressed file, as backup tools often make them. */
 export async function isEtcdSnapshot(files: Files, path: string): Promise<boolean> {
   const start = await withFile(files, path, (file) => file.read(0, sectorBytes))
+  if (start.length === 0) throw invalid('the file is empty')
   const signatures = { gzip: '\x1f\x8b\x08', zip: 'PK\x03\x04', zstd: '\x28\xb5\x2f\xfd', xz: '\xfd7zXZ', bzip2: 'BZh' }
   for (const [format, signature] of Object.entries(signatures)) {
     if (latin1(start).startsWith(signature)) throw invalid(`the file is compressed with ${format}; unpack it first`)

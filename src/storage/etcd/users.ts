@@ -1,5 +1,6 @@
 /** Reads the users and roles of etcd's database. */
-import { concatBytes, emptyBytes, latin1 } from '../../../base/index.ts'
+import { NitroError, concatBytes, emptyBytes, equalBytes, latin1, text, utf8 } from '../../../base/index.ts'
+import { authLimits } from '../../../execution/index.ts'
 import { accessCodes, credentialFormats, isRange } from '../../../execution/machine/foreign-state.ts'
 import type { Auth, StoredPermission } from '../../../execution/machine/foreign-state.ts'
 import { damaged } from './bolt.ts'
@@ -13,12 +14,12 @@ const permissionFields = { access: 1, key: 2, rangeEnd: 3 } as const
 /** Fills an empty `auth`. Throws `SnapshotInvalid`, and the errors of {@link Auth} for its limits. */
 export async function readUsers(bolt: BoltFile, auth: Auth, signingKey: Uint8Array): Promise<void> {
   for await (const [key, value] of bolt.records('authRoles')) {
-    const name = latin1(key)
+    const name = nameOf('role', key)
     auth.addRole(name)
     for (const permission of permissionsOf(new StoredMessage(value))) auth.grantPermission(name, permission)
   }
   for await (const [key, value] of bolt.records('authUsers')) {
-    const name = latin1(key)
+    const name = nameOf('user', key)
     const user = new StoredMessage(value)
     const hash = user.bytes(userFields.password)
     auth.addUser(name, hash.length === 0 ? emptyBytes : concatBytes([Uint8Array.of(credentialFormats.bcrypt), hash]))
@@ -29,6 +30,16 @@ export async function readUsers(bolt: BoltFile, auth: Auth, signingKey: Uint8Arr
   for await (const [key, value] of bolt.records('auth')) {
     if (latin1(key) === 'authEnabled' && value[0] === 1) auth.enable(signingKey)
   }
+}
+
+function nameOf(kind: 'user' | 'role', name: Uint8Array): string {
+  const { nameBytes } = authLimits
+  if (name.length <= nameBytes && equalBytes(utf8(text(name)), name)) return latin1(name)
+  const shown = JSON.stringify(text(name).slice(0, 64))
+  throw new NitroError(
+    'LimitExceeded',
+    `the name of the ${kind} ${shown} is not UTF-8 of at most ${nameBytes} bytes; replace that ${kind} in etcd`,
+  )
 }
 
 /** etcd may hold several permissions for one range, which add up, and ranges without any key. */

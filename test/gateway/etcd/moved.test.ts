@@ -1,6 +1,6 @@
 /** etcd's API on a cluster that came from a snapshot of etcd, and the copy back. */
 import { hashSync } from 'bcryptjs'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { frameOf } from '../../../net/grpc/index.ts'
 import { copyToEtcd } from '../../../src/platform/gateway/etcd/index.ts'
 import { MemoryFiles, MemoryKvFactory } from '../../../src/storage/index.ts'
@@ -73,7 +73,7 @@ test("a copy keeps within etcd's limits, and reports the writes that it lacks", 
   onTestFinished(() => target.close())
   const { store } = world.node
   await Promise.all(Array.from({ length: 300 }, (_, at) => store.put(`p${at}`, new Uint8Array(at < 3 ? 900_000 : 1))))
-  const options = { url: `http://${target.address}`, scheduler: world.time, timeoutMs: 5_000 }
+  const options = { url: `http://${target.address}`, clock: world.time, scheduler: world.time, timeoutMs: 5_000 }
   await expect(copyToEtcd(world.node, options)).rejects.toThrow('revisions would go back')
   const onProgress = (share) => share === 0 && void store.put('late', '')
   expect(await copyToEtcd(world.node, { ...options, allowOlderRevisions: true, onProgress })).toEqual({
@@ -88,3 +88,30 @@ test("a copy keeps within etcd's limits, and reports the writes that it lacks", 
     keys: [btoa(`k${ids[1]}`)],
   })
 })
+
+test.for([true, false])(
+  'a copy that outlasts its leases renews them, or else fails (renewing: %s)',
+  async (isRenewing, { onTestFinished }) => {
+    const [source, target] = [await openWorld(), await openWorld()]
+    onTestFinished(() => Promise.all([source.close(), target.close()]))
+    const { store, leases } = source.node
+    await store.put('a', '', { lease: (await leases.grant({ ttlMs: 5_000 })).id })
+    await store.put('b', new Uint8Array(2 ** 20))
+    const entries = store.entries.bind(store)
+    vi.spyOn(store, 'entries').mockImplementation(async function* (options) {
+      yield* entries(options)
+      for (let step = 0; step < 100; step++)
+        await Promise.all([target.time.pass(100), target.post('/v3/lease/leases', {})])
+    })
+    const { time } = isRenewing ? target : source
+    const options = {
+      url: `http://${target.address}`,
+      clock: time,
+      scheduler: time,
+      timeoutMs: 60_000,
+      allowOlderRevisions: true,
+    }
+    const outcome = await copyToEtcd(source.node, options).then(({ keys }) => `${keys} keys`, String)
+    expect(outcome).toMatch(isRenewing ? /^2 keys$/ : /etcd has 1 keys after 2 were copied/)
+  },
+)

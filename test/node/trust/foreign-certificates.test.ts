@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect } from 'node:tls'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import { silentLogger } from '../../../base/index.ts'
 import { openNode } from '../../../src/node/index.ts'
 
 const ec = (curve) => ['ec', '-pkeyopt', `ec_paramgen_curve:${curve}`]
@@ -109,9 +110,28 @@ describe.skipIf(!/^OpenSSL [3-9]/.test(String(spawnSync('openssl', ['version']).
   })
 
   test.each([
+    ['p256', { trustedCaUser: 'rot' }, /names no user/],
+    ['p256', { trustedCaUser: 'root' }, /a user with fewer rights/],
+    ['elsewhere', { trustedCaUser: 'ada' }, /do not get --cert-file/],
+    ['p256', { tls: undefined, insecure: true }, /in spite of --insecure/],
+  ])('that restarts with %s and %o warns %s', async (own, options, warning) => {
+    const dataDir = mkdtempSync(join(directory, 'data-'))
+    const warnings = []
+    const logger = { ...silentLogger, warn: (_, message) => message.includes('--') && warnings.push(message) }
+    await start('p256', { dataDir, logger, trustedCaUser: 'root' })
+    await node.auth.userAdd('ada', { noPassword: true })
+    await node.close()
+    await start(own, { dataDir, logger, ...options })
+    await vi.waitUntil(() => warnings.length > 0, 20_000)
+    expect(warnings).toEqual([expect.stringMatching(warning)])
+  })
+
+  test.each([
     [{ trustedCaUser: 'root', tls: undefined }, /needs tls/],
     [{ trustedCaUser: 'root', trustedCaFile: undefined }, /trustedCaFile is missing/],
     [{ trustedCaUser: 'nitro/gateway' }, /no service/],
+    [{ trustedCaUser: 'root', trustedCaFile: 'missing.crt' }, /cannot use missing.crt/],
+    [{ certByAddress: 'always', keyFile: 'missing.key' }, /there is no file missing.key/],
     [{ certByAddress: 'on' }, /auto, always or never/],
   ])('refuses %o', async (options, cause) => {
     await expect(start('p256', options)).rejects.toThrow(cause)

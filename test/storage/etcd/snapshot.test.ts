@@ -130,6 +130,13 @@ describe('a refusal', () => {
     [/checksum at its end is missing/, database(usual)],
     [/does not match the SHA-256/, sound.with(2000, 0xff)],
     [/does not match the SHA-256/, Buffer.concat([database(usual), Buffer.alloc(32)])],
+    [/the file is empty/, Buffer.alloc(0)],
+    [/name of the user "uuu/, snapshot({ authUsers: [['u'.repeat(300), '']] })],
+    [/name of the role .* is not UTF-8/, snapshot({ authRoles: [[[0xff], '']] })],
+    [
+      /lease 1f has 10001 keys/,
+      snapshot({ key: Array.from({ length: 10_001 }, (_, at) => put(at + 2, `k${at}`, '', { lease: 31n })) }),
+    ],
     [/compressed with gzip/, gzipSync(sound)],
     [/of etcd "4.0.0"/, snapshot({ meta: [['storageVersion', '4.0.0']] })],
     [/"\\u0000a" begins with a zero byte/, snapshot({ key: [put(2, '\0a', '')] })],

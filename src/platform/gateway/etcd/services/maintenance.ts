@@ -13,8 +13,8 @@ import { etcdToStore, storeToEtcd } from '../schema/revision.ts'
 import type { Decoded, Encodable } from '../schema/index.ts'
 import { sendSnapshot } from './snapshot.ts'
 
-/** The version of etcd's API that the gateway implements. Clients refuse servers whose version is too old. */
-export const etcdVersion = '3.5.21'
+/** The version of etcd's API that the gateway implements. Clients refuse servers whose version is too old: kubeadm 1.34.3 wants 3.5.24. */
+export const etcdVersion = '3.5.30'
 
 /** The compact revision that etcd reports if nothing was ever compacted. */
 const neverCompacted = -1
